@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Edits a document locally.
 #include "base/utf8.h"
-#include "doc/diff_words.h"
+#include "doc/diff/diff_words.h"
 #include "doc/doc_impl.h"
 
 enum weft_status weft_doc_set_agent(struct weft_doc *doc, uint64_t agent)

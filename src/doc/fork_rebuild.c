@@ -19,7 +19,7 @@
 #include "crdt/chain.h"
 #include "crdt/names.h"
 #include "crdt/rga_same.h"
-#include "doc/authors.h"
+#include "doc/history/authors.h"
 
 enum state { LANE_UNDECIDED, LANE_STAYS, LANE_GONE };
 

@@ -15,7 +15,7 @@
 #include "codec/wire.h"
 #include "node/access/access.h"
 #include "node/clients/clients.h"
-#include "node/cluster/cluster.h"
+#include "node/members/cluster.h"
 #include "node/metrics.h"
 #include "node/node.h"
 #include "node/requests/requests.h"

@@ -7,7 +7,7 @@
 
 #include "cluster.h"
 #include "codec/pack.h"
-#include "doc/diff_words.h"
+#include "doc/diff/diff_words.h"
 #include "node/basics/epoch_hex.h"
 #include "sim_node.h"
 #include "sim_request.h"

@@ -8,7 +8,7 @@
 //
 // Of the `at` lines for a slot, the latest one counts; at the same time, one without `to`. A slot
 // without such a line is at shard a. A `from` line ends in a random number, and counts until it is
-// deleted. The map only decides where people are sent: cluster/handover.h sees to it that edits
+// deleted. The map only decides where people are sent: shards/handover.h sees to it that edits
 // follow. Private to node/. May include: node/state.h.
 #ifndef WEFT_NODE_SHARD_MAP_H
 #define WEFT_NODE_SHARD_MAP_H

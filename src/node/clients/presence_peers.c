@@ -12,7 +12,7 @@
 #include "node/basics/basics.h"
 #include "node/clients/here.h"
 #include "node/clients/people.h"
-#include "node/cluster/members.h"
+#include "node/members/members.h"
 #include "node/rooms/room.h"
 #include "node/storage/documents.h"
 

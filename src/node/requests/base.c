@@ -11,15 +11,15 @@
 #include "base/endian.h"
 #include "base/hash.h"
 #include "base/hex.h"
-#include "doc/past.h"
+#include "doc/history/past.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
-#include "node/cluster/catch_up.h"
-#include "node/cluster/members.h"
+#include "node/members/members.h"
 #include "node/requests/request.h"
 #include "node/rooms/authors.h"
 #include "node/rooms/heal.h"
 #include "node/storage/documents.h"
+#include "node/sync/catch_up.h"
 
 enum {
     AGENTS_MAX = 32, // in a token

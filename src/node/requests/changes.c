@@ -11,14 +11,14 @@
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/basics/json.h"
-#include "node/cluster/compare.h"
-#include "node/cluster/members.h"
-#include "node/cluster/pull.h"
+#include "node/members/members.h"
 #include "node/requests/change_log.h"
 #include "node/requests/request.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/feeds.h"
 #include "node/storage/journal.h"
+#include "node/sync/compare.h"
+#include "node/sync/pull.h"
 
 enum phase { PHASE_WAITING, PHASE_LISTING, PHASE_BEHIND, PHASE_CURRENT };
 

@@ -3,15 +3,15 @@
 #include "node/requests/old_copies.h"
 
 #include "node/access/shard_map.h"
-#include "node/cluster/compare.h"
-#include "node/cluster/compare_checkpoint.h"
-#include "node/cluster/handover.h"
 #include "node/requests/request.h"
 #include "node/requests/search.h"
 #include "node/rooms/room.h"
+#include "node/shards/handover.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/journal.h"
+#include "node/sync/compare.h"
+#include "node/sync/compare_checkpoint.h"
 
 #define SLICE_RECORDS 256U // to look at in one turn
 #define COUNT_PAUSE_MS 10U // between two slices that only count

@@ -2,7 +2,7 @@
 // Counts and removes old copies: what this node still stores of documents that have moved to
 // another shard. Both scan the store in the background, a slice in each turn. Counting starts again
 // whenever the map changes. Removing happens before a compaction, and only for slots that are
-// finished (cluster/handover.h). First the journal is emptied, so that every old copy is in a
+// finished (shards/handover.h). First the journal is emptied, so that every old copy is in a
 // snapshot. Then each document or file is removed with all its records in one batch, and the
 // recovery copies follow.
 //

@@ -2,7 +2,7 @@
 // The life of a request: it is checked and passed to its handler, and may then wait for a commit
 // and for replicas, or stay open as a stream.
 #include "node/requests/request.h"
-#include "node/cluster/catch_up.h"
+#include "node/sync/catch_up.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -15,7 +15,7 @@
 #include "node/basics/idmap.h"
 #include "node/basics/json.h"
 #include "node/basics/queue.h"
-#include "node/cluster/replicas.h"
+#include "node/members/replicas.h"
 #include "node/requests/changes.h"
 #include "node/requests/download.h"
 #include "node/requests/old_copies.h"

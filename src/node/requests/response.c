@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Answers requests: with a body, with the state of a document, or with a problem.
-#include "node/cluster/catch_up.h"
-#include "node/cluster/upgrade.h"
+#include "node/members/upgrade.h"
 #include "node/requests/request.h"
+#include "node/sync/catch_up.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "programs/cli/source.h"
+#include "programs/cli/source/source.h"
 #include "programs/cli/versions.h"
 
 /// Writes the vector in hex. An epoch other than the first follows it.

@@ -10,7 +10,7 @@
 
 #include "base/hex.h"
 #include "codec/version.h"
-#include "doc/past.h"
+#include "doc/history/past.h"
 #include "node/basics/epoch_hex.h"
 #include "programs/cli/command.h"
 #include "programs/cli/ids.h"

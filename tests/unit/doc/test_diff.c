@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Unit tests of doc/diff.h: correct, minimal against the textbook table, bounded, out of memory.
+// Unit tests of doc/diff/diff.h: correct, minimal against the textbook table, bounded, out of memory.
 #include <criterion/criterion.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "doc/diff.h"
+#include "doc/diff/diff.h"
 
 /// One edit as it was told.
 struct told {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
-// Unit tests of doc/diff_words.h: diffs are correct and look natural to people.
+// Unit tests of doc/diff/diff_words.h: diffs are correct and look natural to people.
 #include <criterion/criterion.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "doc/diff_words.h"
+#include "doc/diff/diff_words.h"
 
 enum { TEXT_MAX = 4096 };
 

@@ -10,7 +10,7 @@
 #include "node/clients/client_edit.h"
 #include "node/clients/fanout.h"
 #include "node/clients/waiting.h"
-#include "node/cluster/gossip.h"
+#include "node/members/gossip.h"
 #include "node/rooms/edit.h"
 #include "node/rooms/stage.h"
 #include "node/storage/journal.h"

@@ -8,12 +8,12 @@
 #include <weft/history.h>
 
 #include "node/basics/epoch_hex.h"
-#include "node/cluster/fetch.h"
 #include "node/rooms/recovery.h"
 #include "node/rooms/stage.h"
 #include "node/state.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
+#include "node/sync/fetch.h"
 #include "rig.h"
 
 TestSuite(forks, .fini = rig_finish_all);

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "codec/peer.h"
-#include "node/cluster/members.h"
 #include "node/limits.h"
+#include "node/members/members.h"
 #include "rig.h"
 
 TestSuite(members, .fini = rig_finish_all);

@@ -7,7 +7,7 @@
 #include <weft/rich.h>
 
 #include "codec/record.h"
-#include "node/cluster/members.h"
+#include "node/members/members.h"
 #include "rig.h"
 
 TestSuite(notes, .fini = rig_finish_all);

@@ -7,10 +7,10 @@
 #include "base/spans.h"
 #include "node/access/list.h"
 #include "node/access/shard_map.h"
-#include "node/cluster/contacts.h"
-#include "node/cluster/handover.h"
 #include "node/rooms/edit.h"
 #include "node/rooms/room.h"
+#include "node/shards/contacts.h"
+#include "node/shards/handover.h"
 #include "node/storage/doc_store.h"
 #include "rig.h"
 

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "codec/peer.h"
-#include "node/cluster/compare.h"
 #include "node/limits.h"
 #include "node/state.h"
+#include "node/sync/compare.h"
 #include "rig.h"
 
 TestSuite(replicated, .fini = rig_finish_all);

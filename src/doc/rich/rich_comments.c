@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: MIT
+// Adds comments and lists them. A comment is a box of kind WEFT_RUN_COMMENTS.
+#include <stdlib.h>
+
+#include "doc/rich/rich_index.h"
+#include "doc/rich/rich_values.h"
+
+// Writes a comment with the caller's values and those that anchor it.
+static enum weft_status add(struct weft_id *id_out, struct weft_doc *doc,
+                            struct weft_rich_values values, struct weft_rich_values anchors)
+{
+    struct weft_rich_writer *writer;
+    struct weft_buffer all;
+    struct weft_id id;
+    enum weft_status status = weft_rich_writer_create(&writer, doc, WEFT_RUN_COMMENTS);
+    if (status != WEFT_OK)
+        return status;
+    weft_buffer_init(&all, &doc_rga(doc)->allocator);
+    status = WEFT_NO_MEMORY;
+    if (weft_buffer_append(&all, values.all, values.count * sizeof(*values.all)) != WEFT_OK ||
+        weft_buffer_append(&all, anchors.all, anchors.count * sizeof(*anchors.all)) != WEFT_OK)
+        goto out;
+    status = weft_rich_new(&id, writer, rich_values_of(&all));
+    if (status != WEFT_OK)
+        goto out;
+    status = weft_rich_commit(writer);
+    if (status == WEFT_OK)
+        *id_out = id;
+out:
+    weft_buffer_finish(&all);
+    weft_rich_writer_destroy(writer);
+    return status;
+}
+
+enum weft_status weft_rich_add_comment(struct weft_id *id_out, struct weft_doc *doc,
+                                       enum weft_unit unit, uint64_t index, uint64_t length,
+                                       struct weft_rich_values values)
+{
+    struct weft_cursor from;
+    struct weft_cursor to;
+    if (length == 0 || length > UINT64_MAX - index ||
+        weft_doc_cursor_at(&from, doc, unit, index, WEFT_BEFORE) != WEFT_OK ||
+        weft_doc_cursor_at(&to, doc, unit, index + length, WEFT_AFTER) != WEFT_OK)
+        return WEFT_RANGE;
+    struct weft_rich_value anchors[] = {
+        rich_values_make_ref(NOTES_FROM, from.id),
+        rich_values_make_ref(NOTES_TO, to.id),
+    };
+    return add(id_out, doc, values, (struct weft_rich_values){anchors, 2});
+}
+
+// Returns whether a comment begins a thread and was not removed.
+static bool is_thread(struct rich_index *index, uint64_t atom)
+{
+    return rich_index_box(index, atom, true) != RICH_NONE &&
+           rich_index_ref(index, atom, NOTES_PARENT) == RICH_NOTHING &&
+           !rich_index_flag(index, atom, NOTES_REMOVED);
+}
+
+enum weft_status weft_rich_add_reply(struct weft_id *id_out, struct weft_doc *doc,
+                                     struct weft_id thread, struct weft_rich_values values)
+{
+    struct rich_index *index;
+    enum weft_status status = rich_index_open(&index, doc);
+    if (status != WEFT_OK)
+        return status;
+    if (!is_thread(index, rich_index_atom(index->rga, thread)))
+        return WEFT_NOT_FOUND;
+    struct weft_rich_value anchor = rich_values_make_ref(NOTES_PARENT, thread);
+    return add(id_out, doc, values, (struct weft_rich_values){&anchor, 1});
+}
+
+// ----------------------------------------------------------------------------------------- listing
+
+struct listed {
+    const struct rich_index *index;
+    uint32_t note;
+    uint32_t thread; // the note of the thread's first comment
+};
+
+static int compare_listed(const void *a, const void *b)
+{
+    const struct listed *x = a;
+    const struct listed *y = b;
+    if (x->thread != y->thread)
+        return rich_index_is_newer(x->index, x->thread, y->thread) ? 1 : -1;
+    if (x->note == x->thread || y->note == y->thread)
+        return (y->note == y->thread) - (x->note == x->thread);
+    return rich_index_is_newer(x->index, x->note, y->note) -
+           rich_index_is_newer(x->index, y->note, x->note);
+}
+
+// Appends a struct listed for each comment that is shown, in order.
+static enum weft_status list(struct weft_buffer *out, struct rich_index *index)
+{
+    for (uint32_t i = 0; i < index->comments.count; i++) {
+        uint32_t note = *(const uint32_t *)pool_at(&index->comments, i);
+        uint64_t atom = rich_note_at(index, note)->atom;
+        uint64_t parent = rich_index_ref(index, atom, NOTES_PARENT);
+        uint64_t thread = parent == RICH_NOTHING ? atom : parent;
+        if (!is_thread(index, thread) || rich_index_flag(index, atom, NOTES_REMOVED))
+            continue;
+        struct listed listed = {index, note, rich_index_box(index, thread, true)};
+        if (weft_buffer_append(out, &listed, sizeof(listed)) != WEFT_OK)
+            return WEFT_NO_MEMORY;
+    }
+    if (out->size > 0)
+        qsort(out->data, out->size / sizeof(struct listed), sizeof(struct listed), compare_listed);
+    return WEFT_OK;
+}
+
+// Finds the position of one end of a thread. Returns false if it has no such end.
+static bool find_end(uint64_t *position_out, const struct weft_doc *doc, enum weft_unit unit,
+                     uint64_t thread, enum notes_word key)
+{
+    struct rich_index *index = doc->rich->index;
+    struct weft_cursor cursor = {
+        .id = rich_index_id(index, rich_index_ref(index, thread, key)),
+        .side = key == NOTES_FROM ? WEFT_BEFORE : WEFT_AFTER,
+    };
+    return weft_doc_cursor_index(position_out, doc, unit, cursor) == WEFT_OK;
+}
+
+static struct weft_rich_comment describe(const struct weft_doc *doc, enum weft_unit unit,
+                                         const struct listed *listed)
+{
+    struct rich_index *index = doc->rich->index;
+    uint64_t atom = rich_note_at(index, listed->note)->atom;
+    uint64_t thread = rich_note_at(index, listed->thread)->atom;
+    uint64_t end;
+    struct weft_rich_comment comment = {
+        .id = rich_index_id(index, atom),
+        .thread = atom == thread ? WEFT_ID_ROOT : rich_index_id(index, thread),
+        .resolved = rich_index_flag(index, thread, NOTES_RESOLVED),
+    };
+    if (find_end(&comment.index, doc, unit, thread, NOTES_FROM) &&
+        find_end(&end, doc, unit, thread, NOTES_TO) && end > comment.index)
+        comment.length = end - comment.index;
+    return comment;
+}
+
+enum weft_status weft_rich_comments(const struct weft_doc *doc, enum weft_unit unit,
+                                    bool (*visit)(void *context,
+                                                  const struct weft_rich_comment *comment),
+                                    void *context)
+{
+    struct rich_index *index;
+    struct weft_buffer all;
+    struct weft_buffer values;
+    enum weft_status status = rich_index_open(&index, doc);
+    if (status != WEFT_OK)
+        return status;
+    weft_buffer_init(&all, &index->rga->allocator);
+    weft_buffer_init(&values, &index->rga->allocator);
+    status = list(&all, index);
+    const struct listed *listed = (const void *)all.data;
+    for (size_t i = 0; i < all.size / sizeof(*listed) && status == WEFT_OK; i++) {
+        struct weft_rich_comment comment = describe(doc, unit, &listed[i]);
+        values.size = 0;
+        status = rich_index_values(&values, NULL, index, rich_note_at(index, listed[i].note)->atom);
+        comment.values = rich_values_of(&values);
+        if (status == WEFT_OK && !visit(context, &comment))
+            break;
+    }
+    weft_buffer_finish(&values);
+    weft_buffer_finish(&all);
+    return status;
+}

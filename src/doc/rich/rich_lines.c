@@ -1,0 +1,307 @@
+// SPDX-License-Identifier: MIT
+// Finds the lines of a range of text, the boxes around them, and the rows and columns of a table.
+// None of this reads more of the document than it returns, so an editor can follow a change
+// cheaply.
+#include <stdlib.h>
+
+#include "base/json_scan.h"
+#include "doc/rich/rich_index.h"
+
+enum weft_rich_shape rich_lines_parse_shape(struct span json)
+{
+    for (enum weft_rich_shape shape = WEFT_SHAPE_PRE; shape <= WEFT_SHAPE_CELL; shape++)
+        if (span_equal(json, notes_word(NOTES_SHAPE_FIRST + shape - WEFT_SHAPE_PRE)))
+            return shape;
+    return WEFT_SHAPE_PLAIN;
+}
+
+enum weft_rich_shape rich_lines_box_shape(struct rich_index *index, uint32_t box)
+{
+    enum weft_rich_shape shape =
+        rich_lines_parse_shape(rich_index_json(index, rich_note_at(index, box)->atom, NOTES_SHAPE));
+    return shape >= WEFT_SHAPE_TABLE ? shape : WEFT_SHAPE_PLAIN;
+}
+
+bool rich_lines_is_typed(struct rich_index *index, uint64_t element)
+{
+    struct span type = rich_index_json(index, element, NOTES_TYPE);
+    return type.data && type.data[0] == '"';
+}
+
+uint32_t rich_lines_parent(struct rich_index *index, uint64_t subject)
+{
+    return rich_index_box(index, rich_index_ref(index, subject, NOTES_PARENT), false);
+}
+
+// --------------------------------------------------------------------------------------- line ends
+
+// Moves a place forwards until it is before a visible "\n". Returns false at the end of the text.
+static bool seek_forwards(const struct rga *rga, struct tree_at *at)
+{
+    while (at->leaf != TREE_NONE) {
+        const struct tree_leaf *leaf = tree_leaf(&rga->tree, at->leaf);
+        for (; at->slot < leaf->count; at->slot++, at->offset = 0) {
+            uint32_t length = leaf_visible_length(leaf, at->slot);
+            if (at->offset >= length)
+                continue;
+            uint32_t iv = leaf->iv[at->slot] + (uint32_t)at->offset;
+            struct span text = text_view(&rga->text, iv, length - (uint32_t)at->offset);
+            const uint8_t *found = memchr(text.data, '\n', text.size);
+            if (!found)
+                continue;
+            for (const uint8_t *byte = text.data; byte < found; byte++)
+                at->offset += (*byte & 0xc0) != 0x80;
+            return true;
+        }
+        *at = (struct tree_at){.leaf = leaf->next};
+    }
+    return false;
+}
+
+// Moves a place backwards until it has passed a visible "\n". Returns false at the start of the
+// text.
+static bool seek_backwards(const struct rga *rga, struct tree_at *at)
+{
+    for (;;) {
+        const struct tree_leaf *leaf = tree_leaf(&rga->tree, at->leaf);
+        if (at->offset > 0) {
+            struct span text = text_view(&rga->text, leaf->iv[at->slot], (uint32_t)at->offset);
+            while (text.size > 0) {
+                uint8_t byte = text.data[--text.size];
+                at->offset -= (byte & 0xc0) != 0x80;
+                if (byte == '\n')
+                    return true;
+            }
+        }
+        while (at->slot == 0) {
+            if (leaf->prev == TREE_NONE)
+                return false;
+            at->leaf = leaf->prev;
+            leaf = tree_leaf(&rga->tree, at->leaf);
+            at->slot = leaf->count;
+        }
+        at->offset = leaf_visible_length(leaf, --at->slot);
+    }
+}
+
+static uint64_t atom_at(const struct rga *rga, struct tree_at at)
+{
+    const struct tree_leaf *leaf = tree_leaf(&rga->tree, at.leaf);
+    const struct op *op = oplog_at(&rga->log, leaf->op[at.slot]);
+    return (uint64_t)op->agent << 32 | (op->seq + (leaf->iv[at.slot] + at.offset - op->iv));
+}
+
+// ------------------------------------------------------------------------------------------- lines
+
+struct scan {
+    struct rich_index *index;
+    enum weft_unit unit;
+    uint64_t first; // the range of positions
+    uint64_t last;
+    struct weft_rich_line line; // the open line, without its length
+    bool (*visit)(void *context, const struct weft_rich_line *line);
+    void *context;
+};
+
+// Returns the place from which the lines around scalar `position` can be read: before the last
+// "\n" that does not depend on an earlier one, or at the start of the text.
+static struct tree_at find_start(struct rich_index *index, uint32_t position)
+{
+    struct rga *rga = index->rga;
+    uint32_t start;
+    if (position > 0) {
+        struct tree_at at = tree_seek(&rga->tree, &start, WEFT_SCALARS, position - 1);
+        at.offset++;
+        while (seek_backwards(rga, &at))
+            if (index->formatting == 0 || rich_lines_is_typed(index, atom_at(rga, at)))
+                return at;
+    }
+    return (struct tree_at){.leaf = rga->tree.first};
+}
+
+// Visits a line if it touches the range. Returns false if the visitor wants no more.
+static bool publish(const struct scan *scan, struct weft_rich_line *line, uint64_t end)
+{
+    line->length = end - line->index;
+    return end < scan->first || line->index > scan->last || scan->visit(scan->context, line);
+}
+
+// Ends the open line at `end`. Text after a leaf is a line of its own.
+static bool close_line(struct scan *scan, uint64_t end)
+{
+    struct weft_rich_line line = scan->line;
+    if (line.shape == WEFT_SHAPE_LEAF) {
+        if (!publish(scan, &line, line.index))
+            return false;
+        line.start = WEFT_LINE_HEADLESS;
+        line.shape = WEFT_SHAPE_PLAIN;
+    }
+    return (line.start == WEFT_LINE_HEADLESS && end == line.index) || publish(scan, &line, end);
+}
+
+static void open_line(struct scan *scan, uint64_t atom, bool typed, uint64_t position)
+{
+    struct rich_index *index = scan->index;
+    struct weft_rich_line *line = &scan->line;
+    line->start = typed ? WEFT_LINE_TYPED : WEFT_LINE_BARE;
+    line->id = rich_index_id(index, atom);
+    line->shape = WEFT_SHAPE_PLAIN;
+    line->index = position + 1;
+    if (!typed)
+        return;
+    uint32_t parent = rich_lines_parent(index, atom);
+    enum weft_rich_shape shape = rich_lines_parse_shape(rich_index_json(index, atom, NOTES_SHAPE));
+    line->shape = shape <= WEFT_SHAPE_LEAF ? shape : WEFT_SHAPE_PLAIN;
+    line->parent = parent == RICH_NONE ? WEFT_ID_ROOT
+                                       : rich_index_id(index, rich_note_at(index, parent)->atom);
+}
+
+static void scan_lines(struct scan *scan, struct tree_at at)
+{
+    struct rga *rga = scan->index->rga;
+    scan->line = (struct weft_rich_line){
+        .start = WEFT_LINE_HEADLESS,
+        .id = WEFT_ID_ROOT,
+        .parent = WEFT_ID_ROOT,
+        .index = tree_index(&rga->tree, scan->unit, at),
+    };
+    for (; seek_forwards(rga, &at); at.offset++) {
+        uint64_t atom = atom_at(rga, at);
+        bool typed = rich_lines_is_typed(scan->index, atom);
+        if (!typed && scan->line.shape == WEFT_SHAPE_PRE)
+            continue;
+        uint64_t position = tree_index(&rga->tree, scan->unit, at);
+        if (!close_line(scan, position) || position >= scan->last)
+            return;
+        open_line(scan, atom, typed, position);
+    }
+    close_line(scan, rga->tree.total.units[scan->unit]);
+}
+
+enum weft_status weft_rich_lines(const struct weft_doc *doc, enum weft_unit unit, uint64_t index,
+                                 uint64_t length,
+                                 bool (*visit)(void *context, const struct weft_rich_line *line),
+                                 void *context)
+{
+    struct rga *rga = doc_rga(doc);
+    struct scan scan = {
+        .unit = text_unit(&rga->text, unit),
+        .first = index,
+        .last = index + length,
+        .visit = visit,
+        .context = context,
+    };
+    uint64_t first;
+    uint64_t end;
+    if (!doc_find_range(rga, scan.unit, index, length, &first, &end))
+        return WEFT_RANGE;
+    enum weft_status status = rich_index_open(&scan.index, doc);
+    if (status == WEFT_OK && rga->tree.total.units[WEFT_SCALARS] > 0)
+        scan_lines(&scan, find_start(scan.index, (uint32_t)first));
+    return status;
+}
+
+// ------------------------------------------------------------------------------------------- boxes
+
+uint32_t rich_lines_path(uint32_t path_out[WEFT_RICH_DEPTH_MAX], struct rich_index *index,
+                         uint32_t box)
+{
+    uint32_t *end = path_out + WEFT_RICH_DEPTH_MAX;
+    uint32_t *first = end;
+    for (; box != RICH_NONE && first > path_out;
+         box = rich_lines_parent(index, rich_note_at(index, box)->atom)) {
+        const uint32_t *seen = first;
+        while (seen < end && *seen != box)
+            seen++;
+        if (seen < end)
+            break;
+        *--first = box;
+    }
+    memmove(path_out, first, (size_t)(end - first) * sizeof(*first));
+    return (uint32_t)(end - first);
+}
+
+enum weft_status weft_rich_path(struct weft_rich_path *path_out, const struct weft_doc *doc,
+                                struct weft_id box)
+{
+    struct rich_index *index;
+    uint32_t path[WEFT_RICH_DEPTH_MAX];
+    enum weft_status status = rich_index_open(&index, doc);
+    if (status != WEFT_OK)
+        return status;
+    uint32_t note = rich_index_box(index, rich_index_atom(index->rga, box), false);
+    path_out->count = rich_lines_path(path, index, note);
+    for (size_t i = 0; i < path_out->count; i++)
+        path_out->boxes[i] = rich_index_id(index, rich_note_at(index, path[i])->atom);
+    return WEFT_OK;
+}
+
+// A row or a column.
+struct lane {
+    struct json_scan_number order;
+    const struct rich_index *index;
+    uint32_t box;
+};
+
+static int compare_lanes(const void *a, const void *b)
+{
+    const struct lane *x = a;
+    const struct lane *y = b;
+    int order = json_scan_compare(x->order, y->order);
+    if (order != 0)
+        return order;
+    // Age decides rather than the id, which changes when a fork is healed.
+    return rich_index_is_newer(x->index, x->box, y->box) -
+           rich_index_is_newer(x->index, y->box, x->box);
+}
+
+enum weft_status rich_lines_axis(struct weft_buffer *out, struct rich_index *index, uint32_t table,
+                                 enum weft_rich_shape shape)
+{
+    const struct ordmap *map = &index->children;
+    struct weft_buffer found;
+    enum weft_status status = WEFT_OK;
+    weft_buffer_init(&found, &index->rga->allocator);
+    for (struct ordmap_at at = ordmap_seek_from(map, (uint64_t)table << 32);
+         status == WEFT_OK && at.node != ORDMAP_NONE && ordmap_key(map, at) >> 32 == table;
+         at = ordmap_next(map, at)) {
+        struct lane lane = {.index = index, .box = ordmap_value(map, at)};
+        uint64_t atom = rich_note_at(index, lane.box)->atom;
+        if (rich_lines_box_shape(index, lane.box) != shape ||
+            rich_lines_parent(index, atom) != table)
+            continue;
+        lane.order = json_scan_number(rich_index_json(index, atom, NOTES_ORDER));
+        status = weft_buffer_append(&found, &lane, sizeof(lane));
+    }
+    struct lane *lanes = (void *)found.data;
+    size_t count = found.size / sizeof(*lanes);
+    if (count > 1)
+        qsort(lanes, count, sizeof(*lanes), compare_lanes);
+    for (size_t i = 0; i < count && status == WEFT_OK; i++)
+        status = weft_buffer_append(out, &lanes[i].box, sizeof(lanes[i].box));
+    weft_buffer_finish(&found);
+    return status;
+}
+
+enum weft_status weft_rich_axis(struct weft_buffer *out, const struct weft_doc *doc,
+                                struct weft_id table, enum weft_rich_shape shape)
+{
+    struct rich_index *index;
+    struct weft_buffer boxes;
+    enum weft_status status = rich_index_open(&index, doc);
+    if (status != WEFT_OK)
+        return status;
+    weft_buffer_init(&boxes, &index->rga->allocator);
+    uint32_t note = rich_index_box(index, rich_index_atom(index->rga, table), false);
+    status = rich_lines_axis(&boxes, index, note, shape);
+    const uint32_t *all = (const void *)boxes.data;
+    size_t count = boxes.size / sizeof(*all);
+    if (status == WEFT_OK)
+        status = weft_buffer_reserve(out, count * sizeof(struct weft_id));
+    for (size_t i = 0; i < count && status == WEFT_OK; i++) {
+        struct weft_id id = rich_index_id(index, rich_note_at(index, all[i])->atom);
+        status = weft_buffer_append(out, &id, sizeof(id));
+    }
+    weft_buffer_finish(&boxes);
+    return status;
+}

@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: MIT
+node_sources += files(
+  'cluster_id.c',
+  'gossip.c',
+  'members.c',
+  'members_dial.c',
+  'replicas.c',
+  'upgrade.c',
+)

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: MIT
+// Implements node/members/replicas.h.
+#include "node/members/replicas.h"
+
+#include "node/basics/basics.h"
+#include "node/members/members.h"
+#include "node/storage/journal.h"
+
+// ---------------------------------------------------------------------------------------- barriers
+
+static struct barrier *find_barrier(const struct node *node, uint64_t id)
+{
+    const struct barrier *barrier = &node->cluster.barriers[id % BARRIERS_MAX];
+    return barrier->id == id ? (struct barrier *)(uintptr_t)barrier : NULL;
+}
+
+static void clear_barrier(struct node *node, struct barrier *barrier)
+{
+    node_free(node, barrier->feeds, barrier->feed_count * sizeof(*barrier->feeds));
+    *barrier = (struct barrier){0};
+}
+
+uint64_t replicas_barrier(struct node *node)
+{
+    if (node->cluster.turn_barrier)
+        return node->cluster.turn_barrier;
+    uint64_t id = node->cluster.next_barrier + 1;
+    struct barrier *barrier = &node->cluster.barriers[id % BARRIERS_MAX];
+    clear_barrier(node, barrier);
+    barrier->feeds = node_alloc(node, node->storage.feed_count * sizeof(*barrier->feeds));
+    if (!barrier->feeds)
+        return 0;
+    barrier->feed_count = node->storage.feed_count;
+    for (uint32_t i = 0; i < node->storage.feed_count; i++) {
+        barrier->feeds[i] =
+            (struct batch_feed){node->storage.feeds[i], node->storage.feeds[i]->synced};
+    }
+    barrier->id = id;
+    node->cluster.next_barrier = id;
+    node->cluster.turn_barrier = id;
+    return id;
+}
+
+void replicas_note(struct node *node, const struct member *member)
+{
+    for (uint32_t i = 0; i < BARRIERS_MAX; i++) {
+        struct barrier *barrier = &node->cluster.barriers[i];
+        bool covers = barrier->id != 0 && barrier->covered < CLIENT_REPLICAS_MAX;
+        for (uint32_t k = 0; k < barrier->covered && covers; k++)
+            covers = barrier->covered_by[k] != member->incarnation;
+        for (uint32_t k = 0; k < barrier->feed_count && covers; k++)
+            covers = barrier->feeds[k].feed->peer_prefix >= barrier->feeds[k].prefix;
+        if (covers)
+            barrier->covered_by[barrier->covered++] = member->incarnation;
+    }
+}
+
+static bool holds(const struct member *member, uint64_t sequence, uint64_t barrier_id,
+                  const struct barrier *barrier)
+{
+    bool covers = barrier_id == 0;
+    for (uint32_t k = 0; barrier && k < barrier->covered && !covers; k++)
+        covers = barrier->covered_by[k] == member->incarnation;
+    return covers && member->state == MEMBER_HERE && member->own_synced >= sequence &&
+           member->last_seen_ms > 0;
+}
+
+uint32_t replicas_count(const struct node *node, uint64_t sequence, uint64_t barrier_id)
+{
+    const struct barrier *barrier = barrier_id ? find_barrier(node, barrier_id) : NULL;
+    uint32_t count = 1; // this node's own disk
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
+        const struct member *member = node->cluster.members[i];
+        if (holds(member, sequence, barrier_id, barrier)) {
+            const struct member *next =
+                member->next_life ? members_find(node, member->next_life) : NULL;
+            count += !next || !holds(next, sequence, barrier_id, barrier);
+        }
+    }
+    return count;
+}
+
+void replicas_retain(struct node *node, uint64_t *barrier)
+{
+    if (*barrier && !find_barrier(node, *barrier)) {
+        uint64_t later = replicas_barrier(node); // it made room for later ones
+        *barrier = later ? later : *barrier;
+    }
+}
+
+void replicas_fence(struct node *node)
+{
+    journal_fence(node);
+    for (uint32_t i = 0; i < node->cluster.member_count; i++)
+        node->cluster.members[i]->own_synced = 0;
+    node->pending_flags |= NODE_FENCED;
+}
+
+void replicas_renew(struct node *node)
+{
+    for (uint32_t i = 0; i < BARRIERS_MAX; i++)
+        clear_barrier(node, &node->cluster.barriers[i]);
+    node->cluster.turn_barrier = 0;
+    node->pending_flags |= NODE_REPLICATED;
+}
+
+void replicas_end_turn(struct node *node)
+{
+    node->cluster.turn_barrier = 0;
+}
+
+void replicas_finish(struct node *node)
+{
+    for (uint32_t i = 0; i < BARRIERS_MAX; i++)
+        clear_barrier(node, &node->cluster.barriers[i]);
+}

@@ -1,0 +1,276 @@
+// SPDX-License-Identifier: MIT
+// Requests that add, read and list the files of documents (node/storage/file.h).
+//
+// A file is added in slices, one with each commit, so that typing goes on meanwhile. It is read
+// from its snapshot, without loading it.
+#include <string.h>
+
+#include "base/spans.h"
+#include "node/access/shard_map.h"
+#include "node/basics/epoch_hex.h"
+#include "node/basics/erasure.h"
+#include "node/basics/json.h"
+#include "node/members/members.h"
+#include "node/members/upgrade.h"
+#include "node/requests/request.h"
+#include "node/rooms/edit.h"
+#include "node/rooms/epoch.h"
+#include "node/rooms/room.h"
+#include "node/storage/doc_store.h"
+#include "node/storage/documents.h"
+#include "node/storage/file.h"
+#include "node/sync/catch_up.h"
+
+#define NOT_YET "the file has not arrived at this node yet; try again"
+
+// ------------------------------------------------------------------------------------------ adding
+
+/// Checks an upload before its first slice, and keeps its body if more slices will follow.
+/// @return false if it was refused.
+static bool admit(struct node *node, struct request *request, const struct room *owner)
+{
+    struct span body = request->params.body;
+    struct weft_epoch added = owner->head.epoch; // in which the requester added the file
+    if (!upgrade_is_complete(node))
+        request_fail(node, request, WIRE_UPGRADING, NULL);
+    else if (request->params.after.size > 0 && !epoch_from_hex(&added, request->params.after))
+        request_fail(node, request, WIRE_BAD_REQUEST, "epoch must have 48 hex digits");
+    else if (added.counter > owner->head.epoch.counter)
+        request_fail(node, request, WIRE_BEHIND, NULL);
+    else if (added.counter < erasure_before(&owner->head.epoch))
+        request_fail(node, request, WIRE_EPOCH_MISMATCH, "the document was erased since");
+    else if (!file_has_hash(body, request->params.file))
+        request_fail(node, request, WIRE_BAD_REQUEST, "HASH must be the BLAKE2b-256 of the body");
+    else
+        return body.size <= FILE_SLICE_BYTES || request->text ||
+               request_save_body(node, request, body);
+    return false;
+}
+
+/// Stages the next slice of a file, in the epoch that belongs to its document's.
+/// @return 0, or the code with which to refuse the request.
+static uint32_t stage_slice(struct node *node, struct request *request, struct room *room,
+                            const struct weft_epoch *epoch)
+{
+    struct span body = request->params.body;
+    uint32_t code;
+    int order = weft_epoch_compare(epoch, &room->head.epoch);
+    if (order < 0)
+        return WIRE_BEHIND; // another node knows a later epoch of the document
+    if (order > 0 && epoch_begin(node, room, epoch, true, (struct span){0}))
+        return WIRE_INTERNAL;
+    if (file_is_complete(room->doc)) {
+        request->repeated = true;
+        return 0;
+    }
+    if (!edit_fits(node, room, file_text_length(body.size) - weft_doc_length(room->doc, WEFT_UTF8),
+                   &code))
+        return code;
+    enum weft_status status = file_append_slice(room->doc, body, &node->scratch);
+    if (status)
+        return request_code_of(status);
+    edit_stage_new(node, room, EDIT_MADE_HERE, 0);
+    request->status = 201;
+    request->unfinished = !file_is_complete(room->doc);
+    return 0;
+}
+
+void handle_put_file(struct node *node, struct request *request, struct room *room)
+{
+    struct weft_epoch epoch = {.counter = room->head.epoch.counter};
+    struct record_key name = record_key_file(request->params.document, request->params.file);
+    if (request->slices == 0 && !admit(node, request, room))
+        return;
+    if (request->slices++ > 0 && weft_epoch_compare(&epoch, &request->epoch) != 0) {
+        request_fail(node, request, WIRE_EPOCH_MISMATCH, NULL); // it may have been erased
+        return;
+    }
+    struct room *file = request_open_document(node, request->id, record_key_span(&name));
+    if (!file) {
+        request_destroy(node, request);
+        return;
+    }
+    uint32_t code = stage_slice(node, request, file, &epoch);
+    if (code)
+        request_fail(node, request, code, NULL);
+    else
+        request_await(node, request, file);
+}
+
+// ----------------------------------------------------------------------------------------- reading
+
+struct reference {
+    struct span hash;
+    bool found;
+};
+
+static bool find_reference(void *context, const struct weft_run *run)
+{
+    struct reference *reference = context;
+    reference->found = run->text_size > 0 && memmem(run->text, run->text_size, reference->hash.data,
+                                                    reference->hash.size) != NULL;
+    return !reference->found;
+}
+
+/// Returns whether any version of the request's document mentions its file.
+static bool is_mentioned(struct node *node, const struct request_params *params)
+{
+    struct reference reference = {.hash = params->file};
+    struct room *room;
+    if (room_open(node, params->document, &room) == WEFT_OK)
+        weft_doc_visit_runs(room->doc, find_reference, &reference);
+    return reference.found;
+}
+
+/// Appends the bytes of a file, from its snapshot if that is up to date.
+/// @return As file_decode(), or an error of loading.
+static enum weft_status read_file(struct weft_buffer *out, struct node *node, struct span name)
+{
+    const struct document *document = documents_find(node, name);
+    struct doc_store_head head;
+    struct span stored;
+    if (!(document && document->room) &&
+        doc_store_head(&head, &node->storage.doc_store, name) == WEFT_OK &&
+        document_last(document) <= head.through &&
+        doc_store_text(&stored, &node->storage.doc_store, &head, name) == WEFT_OK)
+        return file_decode(out, stored);
+    struct room *room;
+    struct weft_buffer text;
+    enum weft_status status = room_open(node, name, &room);
+    if (status)
+        return status;
+    if (weft_doc_stats(room->doc).atoms == 0)
+        return WEFT_NOT_FOUND;
+    if (!file_is_complete(room->doc) || !room_clean(room))
+        return WEFT_BEHIND;
+    weft_buffer_init(&text, &node->allocator);
+    status = weft_doc_text(&text, room->doc);
+    if (status == WEFT_OK)
+        status = file_decode(out, span_of_buffer(&text));
+    weft_buffer_finish(&text);
+    return status;
+}
+
+/// Checks that a file belongs to the document as it is now. A file from an earlier epoch does if
+/// the document mentions it, as it does after it was renewed or restored. So a later document of
+/// the same name does not give access to it.
+/// @return WEFT_OK, WEFT_NOT_FOUND, WEFT_BEHIND or an error of the store.
+static enum weft_status check_owner(struct node *node, const struct request_params *params,
+                                    struct span name)
+{
+    struct weft_epoch owner;
+    struct weft_epoch file;
+    enum weft_status status = epoch_find(&owner, node, params->document);
+    if (status)
+        return status;
+    status = epoch_find(&file, node, name);
+    if (status)
+        return status;
+    if (file.counter > owner.counter || !catch_up_knows(node, name))
+        return WEFT_BEHIND;
+    if (file.counter < erasure_before(&owner) ||
+        (file.counter < owner.counter && !is_mentioned(node, params)))
+        return WEFT_NOT_FOUND;
+    return WEFT_OK;
+}
+
+static void respond_file(struct node *node, struct request_id id,
+                         const struct request_params *params, struct weft_buffer *bytes)
+{
+    struct node_response response = {.status = 304,
+                                     .content_type = file_type(span_of_buffer(bytes)),
+                                     .etag = {params->file.data, ETAG_BYTES - 1},
+                                     .file = true};
+    if (!span_equal(params->has, response.etag)) {
+        response.status = 200;
+        response.body = span_of_buffer(bytes);
+        response.buffer = bytes;
+    }
+    node->transport->respond(node->transport, id, &response);
+}
+
+void handle_get_file(struct node *node, struct request_id id, const struct request_params *params)
+{
+    struct record_key name = record_key_file(params->document, params->file);
+    struct weft_buffer bytes;
+    struct room *owner;
+    if (request_only_views(node, params) && room_open(node, params->document, &owner) == WEFT_OK &&
+        request_is_hidden(node, params, owner->doc)) {
+        request_refuse(node, id, WIRE_NO_DOCUMENT, "this document is in the trash");
+        return;
+    }
+    weft_buffer_init(&bytes, &node->allocator);
+    enum weft_status status = check_owner(node, params, record_key_span(&name));
+    if (status == WEFT_OK)
+        status = read_file(&bytes, node, record_key_span(&name));
+    // The edit that adds an image often arrives before the image does.
+    if (status == WEFT_NOT_FOUND && members_any(node) &&
+        (node->metrics.lag_entries > 0 || is_mentioned(node, params)))
+        status = WEFT_BEHIND;
+    if (status == WEFT_OK)
+        respond_file(node, id, params, &bytes);
+    else if (status == WEFT_NOT_FOUND)
+        request_refuse(node, id, WIRE_NO_DOCUMENT, "no such file");
+    else if (status == WEFT_BEHIND)
+        request_refuse(node, id, WIRE_BEHIND, NOT_YET);
+    else if (status == WEFT_NO_MEMORY)
+        request_refuse_memory(node, id);
+    else
+        request_refuse(node, id, status == WEFT_MALFORMED ? WIRE_QUARANTINED : WIRE_INTERNAL, NULL);
+    weft_buffer_finish(&bytes);
+}
+
+// ----------------------------------------------------------------------------------------- listing
+
+struct listing {
+    struct node *node;
+    struct json *json;
+    uint32_t rows_left;
+    uint32_t records_left;
+    bool has_rows;
+    struct record_key next; // the last name, if the page is full
+};
+
+static bool list_visit(void *context, struct span name, const struct doc_store_head *head)
+{
+    struct listing *listing = context;
+    struct json *json = listing->json;
+    struct span document;
+    struct span hash;
+    if (record_file_split(&document, &hash, name) && shard_map_serves(listing->node, document)) {
+        const struct document *known = documents_find(listing->node, name);
+        const struct room *room = known && known->room && known->room->doc ? known->room : NULL;
+        bool damaged = !head || (known && known->room && known->room->health == ROOM_DAMAGED);
+        uint64_t length = room ? weft_doc_length(room->doc, WEFT_SCALARS) : head ? head->length : 0;
+        if (length > 0 || damaged) {
+            json_raw(json, listing->has_rows ? ",\n{" : "\n{");
+            json_add_string(json, "document", document);
+            json_add_string(json, "hash", hash);
+            json_add_u64(json, "stored_bytes", length);
+            json_raw(json, damaged ? ",\"damaged\":true}" : "}");
+            listing->has_rows = true;
+            listing->rows_left--;
+        }
+    }
+    if (listing->rows_left > 0 && --listing->records_left > 0)
+        return true;
+    memcpy(listing->next.bytes, name.data, name.size);
+    listing->next.size = name.size;
+    return false;
+}
+
+void handle_list_files(struct node *node, struct request_id id, const struct request_params *params)
+{
+    struct weft_buffer body;
+    struct json json = {&body, false};
+    struct listing listing = {.node = node,
+                              .json = &json,
+                              .rows_left = request_list_limit(params),
+                              .records_left = LIST_SCAN_MAX};
+    weft_buffer_init(&body, &node->allocator);
+    json_raw(&json, "{\"files\":[");
+    json.failed |= doc_store_list(&node->storage.doc_store, params->after, params->prefix,
+                                  list_visit, &listing) != WEFT_OK;
+    request_put_next(&json, record_key_span(&listing.next));
+    request_respond_page(node, id, &json);
+}

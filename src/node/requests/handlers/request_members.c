@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: MIT
+// Requests about the cluster: its members, and the state of this node. They read nothing from disk.
+#include <stdio.h>
+#include <string.h>
+
+#include "node/access/principal.h"
+#include "node/basics/json.h"
+#include "node/members/members.h"
+#include "node/requests/request.h"
+#include "node/sync/catch_up.h"
+#include "node/sync/spread.h"
+
+static void put_incarnation(struct json *json, uint64_t incarnation)
+{
+    char hex[17];
+    snprintf(hex, sizeof(hex), "%016llx", (unsigned long long)incarnation);
+    json_add_string(json, "incarnation", span_of_text(hex));
+}
+
+// ----------------------------------------------------------------------------------------- members
+
+static const char *state_of(const struct member *member)
+{
+    switch (member->state) {
+    case MEMBER_LEFT:
+        return "left";
+    case MEMBER_FORGOTTEN:
+        return "forgotten";
+    default:
+        return member->pipe_count > 0 ? "up" : "down";
+    }
+}
+
+/// Writes what a node that is catching up has received since it started.
+static void put_progress(struct json *json, uint64_t documents, uint64_t entries)
+{
+    json_name(json, "catching_up");
+    json_raw(json, "{");
+    json_add_u64(json, "documents", documents);
+    json_add_u64(json, "entries", entries);
+    json_raw(json, "}");
+}
+
+static void put_self(struct json *json, const struct node *node, bool all)
+{
+    json_raw(json, "{");
+    json_add_string(json, "name", span_of_text(node->name));
+    if (all)
+        put_incarnation(json, node->storage.incarnation);
+    json_add_string(json, "state", span_of_text("self"));
+    if (all)
+        json_add_string(json, "gossip", span_of_text(node->gossip_address));
+    json_add_string(json, "client", span_of_text(node->client_address));
+    if (!all)
+        return;
+    json_add_string(json, "version", span_of_text(node->build));
+    json_add_u64(json, "lag", 0);
+    if (!catch_up_is_done(node))
+        put_progress(json, node->metrics.documents_fetched, node->metrics.entries_received);
+}
+
+static void put_member(struct json *json, const struct node *node, const struct member *member,
+                       bool all)
+{
+    json_raw(json, ",\n{");
+    json_add_string(json, "name", span_of_text(member->name));
+    if (all)
+        put_incarnation(json, member->incarnation);
+    json_add_string(json, "state", span_of_text(state_of(member)));
+    if (all)
+        json_add_string(json, "gossip", span_of_text(member->gossip_address));
+    json_add_string(json, "client", span_of_text(member->client_address));
+    if (!all) {
+        json_raw(json, "}");
+        return;
+    }
+    json_add_string(json, "version", span_of_text(member->build));
+    json_add_u64(json, "lag", member->lag);
+    if (member->pipe_count > 0 && (member->flags & PEER_CATCHING_UP))
+        put_progress(json, member->documents_fetched, member->entries_received);
+    if (member->lag > 0 && member->lag_ms > 0)
+        json_add_u64(json, "lag_ms", node->now_ms - member->lag_ms);
+    if (member->last_seen_ms > 0)
+        json_add_u64(json, "heard_ms", node->now_ms - member->last_seen_ms);
+    json_raw(json, "}");
+}
+
+/// Returns whether a member that is gone has a successor with its name, so that the name is listed
+/// only once.
+static bool is_back(const struct node *node, const struct member *gone)
+{
+    return gone->state != MEMBER_HERE && members_has_namesake(node, gone);
+}
+
+// ------------------------------------------------------------------------------------------ status
+
+static void put_unready(struct json *json, const struct node *node)
+{
+    static const struct {
+        uint32_t why;
+        const char *name;
+    } reasons[] = {{NODE_UNREADY_STORAGE, "storage"},         {NODE_UNREADY_SPACE, "space"},
+                   {NODE_UNREADY_HANGING, "disk_hangs"},      {NODE_UNREADY_DRAINING, "draining"},
+                   {NODE_UNREADY_CATCHING_UP, "catching_up"}, {NODE_UNREADY_EXPOSED, "insecure"}};
+    uint32_t why = node_unready(node);
+    const char *before = "";
+    json_name(json, "unready");
+    json_raw(json, "[");
+    for (size_t i = 0; i < sizeof(reasons) / sizeof(*reasons); i++) {
+        if (why & reasons[i].why) {
+            json_raw(json, before);
+            json_put_string(json, span_of_text(reasons[i].name));
+            before = ",";
+        }
+    }
+    json_raw(json, "]");
+}
+
+/// Writes this node's statistics as part of its own entry. Counters start with the process, so two
+/// requests show what happened in between.
+static void put_status(struct json *json, const struct node *node)
+{
+    const struct node_metrics *metrics = &node->metrics;
+    json_add_u64(json, "up_ms", node->now_ms - node->started_ms);
+    put_unready(json, node);
+    json_add_u64(json, "clients", metrics->clients);
+    json_add_u64(json, "documents_open", metrics->documents_loaded);
+    json_add_u64(json, "documents_damaged", metrics->documents_quarantined);
+    json_add_u64(json, "edits", metrics->deltas_received);
+    json_add_u64(json, "edits_of_others", metrics->entries_received);
+    json_add_u64(json, "commits", metrics->commit_ms.count);
+    json_add_u64(json, "commits_ms", metrics->commit_ms.sum_ms);
+}
+
+/// Writes the first line of the response.
+static void put_cluster(struct json *json, const struct cluster_ids *ids)
+{
+    json_raw(json, "{\"cluster\":");
+    for (uint32_t i = 0; i < ids->count; i++) {
+        json_raw(json, i > 1 ? "," : "");
+        json_hex(json, ids->items[i], CLUSTER_ID_SIZE);
+        json_raw(json, i == 0 ? ",\"aliases\":[" : "");
+    }
+    json_raw(json, ids->count > 0 ? "]" : "null,\"aliases\":[]");
+}
+
+static void respond_members(struct node *node, struct request_id id, const struct principal *who,
+                            bool status)
+{
+    bool all = !node->guard || principal_signed_in(who) || principal_operates(node, who);
+    struct weft_buffer body;
+    weft_buffer_init(&body, &node->allocator);
+    struct json json = {&body, false};
+    put_cluster(&json, &node->cluster.identity.ids);
+    json_raw(&json, ",\"members\":[\n");
+    put_self(&json, node, all);
+    if (status)
+        put_status(&json, node);
+    json_raw(&json, "}");
+    for (uint32_t i = 0; i < node->cluster.member_count; i++)
+        if (!is_back(node, node->cluster.members[i]))
+            put_member(&json, node, node->cluster.members[i], all);
+    json_raw(&json, "]}");
+    request_respond_json(node, id, 200, &json, NULL, NULL);
+}
+
+void handle_list_members(struct node *node, struct request_id id,
+                         const struct request_params *params)
+{
+    respond_members(node, id, params->who, false);
+}
+
+void handle_get_status(struct node *node, struct request_id id, const struct request_params *params)
+{
+    respond_members(node, id, params->who, true);
+}
+
+void handle_leave_cluster(struct node *node, struct request_id id,
+                          const struct request_params *params)
+{
+    if (catch_up_is_needed(node)) {
+        request_refuse(node, id, WIRE_BEHIND,
+                       "another node is still copying from this one; retry when it is ready");
+        return;
+    }
+    request_audit(node, params, id, NULL, false);
+    request_respond(node, id, 200, "application/json", span_of_text("{}\n"), NULL, NULL);
+    node->leaving = true; // it drains after this event
+}
+
+void handle_forget_node(struct node *node, struct request_id id,
+                        const struct request_params *params)
+{
+    bool up = false;
+    const char *problem = members_forget(node, params->target, &up);
+    if (problem) {
+        request_refuse(node, id, WIRE_NO_DOCUMENT, problem);
+        return;
+    }
+    request_audit(node, params, id, NULL, false);
+    request_respond(node, id, 200, "application/json",
+                    span_of_text(up ? "{\"up\":true}\n" : "{}\n"), NULL, NULL);
+}
+
+uint32_t node_unready(const struct node *node)
+{
+    uint32_t why = 0;
+    enum store_health health = node->store->health(node->store);
+    why |= health == STORE_BROKEN ? NODE_UNREADY_STORAGE : 0U;
+    why |= health == STORE_FULL ? NODE_UNREADY_SPACE : 0U;
+    why |= node->storage.hangs ? NODE_UNREADY_HANGING : 0U;
+    why |= node->draining ? NODE_UNREADY_DRAINING : 0U;
+    why |= node->exposed ? NODE_UNREADY_EXPOSED : 0U;
+    const struct cluster_identity *identity = &node->cluster.identity;
+    bool is_ready = catch_up_is_done(node) && node->opened && identity->ids.count > 0 &&
+                    identity->is_stored && spread_ready(node);
+    why |= is_ready ? 0U : NODE_UNREADY_CATCHING_UP;
+    return why;
+}

@@ -1,0 +1,560 @@
+// SPDX-License-Identifier: MIT
+// Requests that list, read, restore or delete a recovery copy.
+//
+// Restoring a copy is an edit: all its operations are applied to the current document, with the
+// same ids as before. So if several people restore the same copy, at any node, the result is the
+// same (docs/decisions/0017). Importing the history of a document from elsewhere works in the same
+// way.
+#include <stdlib.h>
+#include <string.h>
+
+#include <weft/fork.h>
+#include <weft/version.h>
+
+#include "base/endian.h"
+#include "base/spans.h"
+#include "node/access/sender.h"
+#include "node/access/shard_map.h"
+#include "node/basics/basics.h"
+#include "node/basics/epoch_hex.h"
+#include "node/basics/erasure.h"
+#include "node/basics/json.h"
+#include "node/limits.h"
+#include "node/members/upgrade.h"
+#include "node/requests/request.h"
+#include "node/rooms/edit.h"
+#include "node/rooms/recovery.h"
+#include "node/rooms/stage.h"
+#include "node/storage/doc_store.h"
+
+// ----------------------------------------------------------------------------------------- reading
+
+/// Says why a recovery copy cannot be read after WEFT_COLLECTED.
+#define RECOVERY_COLLECTED "weft 0.9 collected text of this copy, so only that version can read it"
+
+#define RECOVERY_EPOCH_DIGITS (2 * WIRE_EPOCH_SIZE)
+
+struct listing {
+    struct node *node;
+    struct span prefix;
+    struct json *json;
+    uint32_t count;
+    uint32_t limit;
+    uint64_t bytes; // size of the copies so far
+    bool more;
+    uint8_t last[RECOVERY_EPOCH_DIGITS + RECORD_NAME_BYTES_MAX]; // where the next page continues
+    size_t last_size;
+};
+
+static bool recovery_visit(void *context, const struct doc_store_recovery *copy)
+{
+    struct listing *listing = context;
+    struct json *json = listing->json;
+    if (span_begins(copy->document, listing->prefix) &&
+        shard_map_serves(listing->node, copy->document)) {
+        json_raw(json, listing->count++ ? ",\n{" : "\n{");
+        json_add_string(json, "document", copy->document);
+        json_add_epoch(json, "epoch", &copy->epoch);
+        json_add_u64(json, "parts", copy->parts);
+        json_add_u64(json, "bytes", copy->bytes);
+        json_add_u64(json, "wall_ms", copy->wall_ms);
+        json_raw(json, "}");
+    }
+    epoch_hex((char *)listing->last, &copy->epoch); // the name overwrites the NUL
+    memcpy(listing->last + RECOVERY_EPOCH_DIGITS, copy->document.data, copy->document.size);
+    listing->last_size = RECOVERY_EPOCH_DIGITS + copy->document.size;
+    listing->bytes += copy->bytes;
+    listing->more = listing->count == listing->limit || listing->bytes >= LIST_RECOVERY_BYTES;
+    return !json->failed && !listing->more;
+}
+
+/// Reads where a page of recovery copies ended: the epoch's digits, then the document's name.
+static bool read_after(struct doc_store_recovery *after_out, struct span text)
+{
+    after_out->document =
+        (struct span){text.data + RECOVERY_EPOCH_DIGITS, text.size - RECOVERY_EPOCH_DIGITS};
+    return epoch_from_hex(&after_out->epoch, (struct span){text.data, RECOVERY_EPOCH_DIGITS}) &&
+           record_name_valid(after_out->document);
+}
+
+void handle_list_copies(struct node *node, struct request_id id,
+                        const struct request_params *params)
+{
+    struct weft_buffer body;
+    struct doc_store_recovery after;
+    bool goes_on = params->after.size > 0;
+    if (goes_on &&
+        (params->after.size <= RECOVERY_EPOCH_DIGITS || !read_after(&after, params->after))) {
+        request_refuse(node, id, WIRE_BAD_REQUEST, LIST_AFTER_WRONG);
+        return;
+    }
+    weft_buffer_init(&body, &node->allocator);
+    struct json json = {&body, false};
+    struct listing listing = {
+        .node = node, .prefix = params->prefix, .json = &json, .limit = request_list_limit(params)};
+    json_raw(&json, "{\"recovery\":[");
+    if (doc_store_recoveries(&node->storage.doc_store, params->document, goes_on ? &after : NULL,
+                             recovery_visit, &listing))
+        json.failed = true;
+    request_put_next(&json, listing.more ? (struct span){listing.last, listing.last_size}
+                                         : (struct span){0});
+    request_respond_page(node, id, &json);
+}
+
+void handle_get_copy(struct node *node, struct request_id id, const struct request_params *params)
+{
+    struct request_head head = {0};
+    struct weft_epoch epoch;
+    struct weft_buffer body;
+    if (!epoch_from_hex(&epoch, params->after)) {
+        request_refuse(node, id, WIRE_BAD_REQUEST, "epoch must be the 48 hex digits of an epoch");
+        return;
+    }
+    weft_buffer_init(&body, &node->allocator);
+    enum weft_status status = doc_store_recovery_text(
+        &body, &node->storage.doc_store, params->document, &epoch, RECOVERY_READ_BYTES);
+    if (status == WEFT_COLLECTED) {
+        request_refuse(node, id, WIRE_INVALID_EDIT, RECOVERY_COLLECTED);
+    } else if (status) {
+        request_refuse(node, id, request_code_of(status),
+                       status == WEFT_NOT_FOUND ? "no such recovery copy"
+                       : status == WEFT_LIMIT ? "read it from the directory: weft recovery cat DIR"
+                                              : NULL);
+    } else {
+        epoch_hex(head.epoch, &epoch);
+        request_audit(node, params, id, &epoch, false);
+        request_respond(node, id, 200, "text/plain; charset=utf-8", span_of_buffer(&body), &head,
+                        "durable");
+    }
+    weft_buffer_finish(&body);
+}
+
+// ------------------------------------------------------------------------------------ putting back
+
+/// A copy, with its operations moved to the document's epoch.
+struct put_back {
+    struct weft_doc *doc;
+    struct times times; // when the operations arrived
+};
+
+/// An agent whose id has changed.
+struct renamed {
+    uint64_t before;
+    uint64_t now;
+};
+
+static int compare_renamed(const void *a, const void *b)
+{
+    const struct renamed *x = a;
+    const struct renamed *y = b;
+    return (x->now > y->now) - (x->now < y->now);
+}
+
+/// Translates the times of a copy to the new ids of its agents. Only reserved agents have new ones,
+/// and all operations of such an agent arrived at once. The result is sorted, because there may be
+/// very many.
+static enum weft_status rename_times(struct times *times_out, const struct times *times,
+                                     const struct weft_doc *doc, struct weft_buffer *renamed)
+{
+    struct renamed *pairs = (void *)renamed->data;
+    size_t count = renamed->size / sizeof(*pairs);
+    enum weft_status status = WEFT_OK;
+    uint64_t from = 0;
+    for (size_t i = 0; i < times_count(times) && status == WEFT_OK; i++) {
+        const struct times_step *flag = times_at(times, i);
+        from = i > 0 && times_at(times, i - 1)->agent == flag->agent ? from : 0;
+        if (flag->second && !(flag->agent & WEFT_AGENT_RESERVED_BIT))
+            status = times_note(times_out, flag->agent, from, flag->next, flag->second);
+        from = flag->next;
+    }
+    if (count > 1)
+        qsort(pairs, count, sizeof(*pairs), compare_renamed);
+    for (size_t i = 0; i < count && status == WEFT_OK; i++) {
+        uint64_t second = times_of(times, pairs[i].before, 0);
+        if (second) {
+            status = times_note(times_out, pairs[i].now, 0, weft_doc_next_seq(doc, pairs[i].now),
+                                second);
+        }
+    }
+    return status;
+}
+
+/// Adds edits of the copy's epoch that the requester sent.
+static enum weft_status add_from_requester(struct weft_apply_result *result_out, struct node *node,
+                                           struct weft_doc *doc, struct span delta)
+{
+    struct weft_delta_extent extent;
+    enum weft_status status = weft_delta_measure(&extent, delta.data, delta.size);
+    if (status)
+        return status;
+    if (!edit_extent_fits(node, doc, &extent))
+        return WEFT_LIMIT;
+    return weft_doc_apply(result_out, doc, WEFT_APPLY_STRICT, delta.data, delta.size);
+}
+
+/// Collects everything of the copy, from this node and from the requester, in its own epoch. The
+/// caller owns the document.
+static enum weft_status gather(struct weft_doc **doc_out, struct times *times, struct node *node,
+                               const struct weft_doc_options *options, struct span delta)
+{
+    struct span name = {options->name, options->name_size};
+    struct weft_mark late;
+    enum weft_status status =
+        doc_store_recovery_document(doc_out, &late, times, &node->storage.doc_store, name,
+                                    &options->epoch, RECOVERY_READ_BYTES);
+    if (status == WEFT_OK && node->guard && upgrade_is_complete(node))
+        status = sender_record_late(*doc_out, late);
+    if (delta.size == 0)
+        return status;
+    if (status == WEFT_NOT_FOUND)
+        status = weft_doc_create(doc_out, options);
+    if (status)
+        return status;
+    struct weft_apply_result result;
+    return add_from_requester(&result, node, *doc_out, delta);
+}
+
+/// Moves a history and its times into the room's document and epoch.
+/// @param copy_out Initialized by the caller.
+static enum weft_status carry_over(struct put_back *copy_out, struct node *node,
+                                   const struct room *room, const struct weft_doc *doc,
+                                   const struct times *times)
+{
+    struct weft_doc_options options = doc_store_options(
+        &node->storage.doc_store, document_name(room->document), &room->head.epoch);
+    struct weft_buffer renamed;
+    weft_buffer_init(&renamed, &node->allocator);
+    enum weft_status status = weft_doc_carry_over(&copy_out->doc, &renamed, doc, &options);
+    if (status == WEFT_OK)
+        status = rename_times(&copy_out->times, times, copy_out->doc, &renamed);
+    weft_buffer_finish(&renamed);
+    return status;
+}
+
+/// Reads a copy.
+/// @param copy_out The caller must call put_back_finish(), even after an error.
+static enum weft_status read_copy(struct put_back *copy_out, struct node *node,
+                                  const struct room *room, const struct weft_epoch *epoch,
+                                  struct span delta)
+{
+    struct span name = document_name(room->document);
+    struct weft_doc_options options = doc_store_options(&node->storage.doc_store, name, epoch);
+    struct weft_doc *kept = NULL;
+    struct times times;
+    copy_out->doc = NULL;
+    times_init(&copy_out->times, &node->allocator);
+    times_init(&times, &node->allocator);
+    // A requester may still have a copy that was erased. It must not bring that back.
+    bool erased = epoch->counter < erasure_before(&room->head.epoch);
+    enum weft_status status =
+        erased ? WEFT_NOT_FOUND : gather(&kept, &times, node, &options, delta);
+    if (status == WEFT_OK)
+        status = carry_over(copy_out, node, room, kept, &times);
+    times_finish(&times);
+    weft_doc_destroy(kept);
+    return status;
+}
+
+static void put_back_finish(struct put_back *copy)
+{
+    times_finish(&copy->times);
+    weft_doc_destroy(copy->doc);
+}
+
+static enum weft_status stage_times_part(struct node *node, struct room *room,
+                                         const struct times *times)
+{
+    struct weft_buffer bytes;
+    weft_buffer_init(&bytes, &node->allocator);
+    enum weft_status status = times_encode(&bytes, times);
+    if (status)
+        goto out;
+    status = times_merge(&room->times, span_of_buffer(&bytes));
+    if (status)
+        goto out;
+    status = stage_own(node, room, RECORD_TIMES, span_of_buffer(&bytes));
+out:
+    weft_buffer_finish(&bytes);
+    return status;
+}
+
+/// Stages when the operations were made, in entries of limited size.
+static enum weft_status stage_times(struct node *node, struct room *room, const struct times *times)
+{
+    struct times part;
+    enum weft_status status = WEFT_OK;
+    times_init(&part, &node->allocator);
+    for (size_t i = 0; i < times_count(times) && status == WEFT_OK; i++) {
+        const struct times_step *flag = times_at(times, i);
+        bool goes_on = i > 0 && times_at(times, i - 1)->agent == flag->agent;
+        uint64_t from = goes_on ? times_at(times, i - 1)->next : 0;
+        status = times_note(&part, flag->agent, from, flag->next, flag->second);
+        if (status == WEFT_OK &&
+            (times_count(&part) >= TIMES_PER_ENTRY || i + 1 == times_count(times))) {
+            status = stage_times_part(node, room, &part);
+            times_clear(&part);
+        }
+    }
+    times_finish(&part);
+    return status;
+}
+
+/// Checks whether the document already contains the copy's text as a text of its own, because it
+/// was created again with it, or renewed as far as this node knows. Restoring the copy would then
+/// duplicate the text.
+static enum weft_status check_text(struct node *node, struct room *room, const struct weft_doc *doc)
+{
+    struct span name = document_name(room->document);
+    struct weft_buffer text;
+    weft_buffer_init(&text, &node->allocator);
+    enum weft_status status = weft_doc_text(&text, doc);
+    if (status == WEFT_OK && text.size > 0) {
+        status = request_was_created_so(node, name, room->doc, span_of_buffer(&text));
+        status = status == WEFT_OK ? request_was_created_so(node, name, doc, span_of_buffer(&text))
+                                   : WEFT_OK;
+    }
+    weft_buffer_finish(&text);
+    return status == WEFT_CONFLICT ? WEFT_INVALID : status;
+}
+
+/// Finds the operations of a copy that the document lacks, and checks whether they may be applied.
+/// @param delta_out Empty: the document has everything.
+static enum weft_status find_missing(struct weft_buffer *delta_out, struct node *node,
+                                     struct room *room, const struct weft_doc *doc)
+{
+    struct weft_id at;
+    struct weft_buffer *here = &node->version;
+    here->size = 0;
+    enum weft_status status = weft_doc_delta_since(delta_out, doc, NULL, 0);
+    if (status || weft_doc_stats(room->doc).atoms == 0)
+        return status;
+    if (delta_out->size > 0) {
+        status = weft_doc_check_delta(&at, room->doc, room->cuts.data, room->cuts.size,
+                                      delta_out->data, delta_out->size);
+        if (status)
+            return status;
+    }
+    delta_out->size = 0;
+    status = weft_doc_version(here, room->doc);
+    if (status)
+        return status;
+    status = weft_doc_delta_since(delta_out, doc, here->data, here->size);
+    if (status || delta_out->size == 0)
+        return status;
+    return check_text(node, room, doc);
+}
+
+/// Checks whether the document may grow by this much.
+static enum weft_status check_size(const struct node *node, const struct room *room,
+                                   const struct weft_doc *doc, struct span missing)
+{
+    struct weft_delta_extent extent;
+    uint64_t length = weft_doc_length(doc, WEFT_UTF8); // part of it may be here already
+    size_t bytes = missing.size < length ? missing.size : (size_t)length;
+    uint32_t code;
+    enum weft_status status = weft_delta_measure(&extent, missing.data, missing.size);
+    if (status)
+        return status;
+    bool fits = edit_fits(node, room, bytes, &code) && edit_extent_fits(node, room->doc, &extent);
+    return fits ? WEFT_OK : WEFT_LIMIT;
+}
+
+/// Applies the operations of a copy that the document lacks.
+static enum weft_status put_in(struct node *node, struct room *room,
+                               const struct request_params *params, const struct put_back *copy)
+{
+    struct span name = document_name(room->document);
+    struct weft_apply_result result = {0};
+    struct weft_buffer delta;
+    weft_buffer_init(&delta, &node->allocator);
+    enum weft_status status = find_missing(&delta, node, room, copy->doc);
+    if (status || delta.size == 0)
+        goto out;
+    status = check_size(node, room, copy->doc, span_of_buffer(&delta));
+    if (status)
+        goto out;
+    status = weft_doc_apply(&result, room->doc, WEFT_APPLY_STRICT, delta.data, delta.size);
+out:
+    weft_buffer_finish(&delta);
+    if (status || result.atoms_applied == 0)
+        return status;
+    node_log_document(node, NODE_LOG_NOTICE,
+                      params->endpoint == &endpoint_restore_copy ? "recovery_restored"
+                                                                 : "history_imported",
+                      name, "copy=%.*s atoms=%llu left_out=%u", (int)params->after.size,
+                      (const char *)params->after.data, (unsigned long long)result.atoms_applied,
+                      result.runs_invalid + result.runs_missing);
+    return stage_times(node, room, &copy->times);
+}
+
+/// Returns whether the document continues with the text of an epoch, renewed once or several times.
+/// The texts may still differ, since late edits are only in the copy.
+static bool was_renewed(struct node *node, const struct room *room, struct weft_epoch epoch)
+{
+    struct span name = document_name(room->document);
+    struct weft_epoch next;
+    while (doc_store_was_renewed(&next, &node->storage.doc_store, name, &epoch) &&
+           next.counter > epoch.counter) {
+        if (weft_epoch_compare(&next, &room->head.epoch) == 0)
+            return true;
+        epoch = next;
+    }
+    return false;
+}
+
+/// @return WEFT_OK, even if the document had everything. Otherwise the document is unchanged:
+/// WEFT_RANGE (no such copy), WEFT_INVALID (the document already continues with the copy's text),
+/// WEFT_CONFLICT (an author's history has two branches), WEFT_LIMIT, or another error.
+enum weft_status handle_restore_copy(struct node *node, const struct request_params *params,
+                                     struct room *room, uint64_t agent)
+{
+    (void)agent; // the operations keep their own
+    struct weft_epoch epoch;
+    struct put_back copy;
+    if (!epoch_from_hex(&epoch, params->after))
+        return WEFT_RANGE;
+    if (was_renewed(node, room, epoch))
+        return WEFT_INVALID;
+    enum weft_status status = read_copy(&copy, node, room, &epoch, params->body);
+    if (status == WEFT_OK)
+        status = put_in(node, room, params, &copy);
+    else if (status == WEFT_NOT_FOUND)
+        status = WEFT_RANGE;
+    put_back_finish(&copy);
+    return status;
+}
+
+void request_refuse_recovery(struct node *node, struct request_id id, enum weft_status status)
+{
+    switch (status) {
+    case WEFT_RANGE:
+        request_refuse(node, id, WIRE_NO_DOCUMENT, "no such recovery copy");
+        break;
+    case WEFT_INVALID:
+        request_refuse_condition(node, id, "exists",
+                                 "the renewed document already contains this text");
+        break;
+    case WEFT_CONFLICT:
+        request_refuse(node, id, WIRE_AGENT_CONFLICT,
+                       "the copy conflicts with edits in the document");
+        break;
+    case WEFT_MALFORMED:
+    case WEFT_UNSUPPORTED:
+        request_refuse(node, id, WIRE_BAD_REQUEST,
+                       "the body is not a valid delta, or the copy is damaged");
+        break;
+    case WEFT_COLLECTED:
+        request_refuse(node, id, WIRE_INVALID_EDIT, RECOVERY_COLLECTED);
+        break;
+    case WEFT_LIMIT:
+        request_refuse(node, id, WIRE_TOO_LARGE, NULL);
+        break;
+    case WEFT_NO_MEMORY:
+        request_refuse_memory(node, id);
+        break;
+    default:
+        request_refuse(node, id, WIRE_INTERNAL, NULL);
+        break;
+    }
+}
+
+// --------------------------------------------------------------------------------------- importing
+
+/// Reads the body of an import: the size of the times, the times, and a delta with all operations.
+static enum weft_status read_history(struct weft_doc *doc, struct times *times, struct node *node,
+                                     struct span body)
+{
+    if (body.size < sizeof(uint32_t) || endian_get_u32(body.data) >= body.size - sizeof(uint32_t))
+        return WEFT_MALFORMED;
+    struct span encoded = {body.data + sizeof(uint32_t), endian_get_u32(body.data)};
+    struct span delta = {encoded.data + encoded.size, body.size - sizeof(uint32_t) - encoded.size};
+    struct weft_apply_result result;
+    enum weft_status status = times_merge(times, encoded);
+    if (status)
+        return status;
+    status = add_from_requester(&result, node, doc, delta);
+    if (status)
+        return status;
+    bool complete = result.atoms_applied > 0 && result.runs_missing + result.runs_invalid == 0;
+    return complete ? WEFT_OK : WEFT_MALFORMED;
+}
+
+/// @return WEFT_OK. Otherwise the document is unchanged: WEFT_INVALID (it exists), WEFT_RANGE (this
+/// history may have been erased), WEFT_MALFORMED, WEFT_LIMIT, or another error.
+enum weft_status handle_import_history(struct node *node, const struct request_params *params,
+                                       struct room *room, uint64_t agent)
+{
+    (void)agent; // the operations keep their own
+    struct weft_epoch epoch;
+    if (!epoch_from_hex(&epoch, params->after) || !record_name_valid(params->target))
+        return WEFT_MALFORMED;
+    if (weft_doc_stats(room->doc).atoms > 0)
+        return WEFT_INVALID;
+    if (span_equal(params->target, params->document) &&
+        epoch.counter < erasure_before(&room->head.epoch))
+        return WEFT_RANGE;
+    if (params->body.size == 0)
+        return WEFT_OK; // the requester only wants to know whether it may import
+    struct weft_doc_options options =
+        doc_store_options(&node->storage.doc_store, params->target, &epoch);
+    struct weft_doc *original = NULL;
+    struct put_back copy = {.doc = NULL};
+    struct times times;
+    times_init(&times, &node->allocator);
+    times_init(&copy.times, &node->allocator);
+    enum weft_status status = weft_doc_create(&original, &options);
+    if (status)
+        goto out;
+    status = read_history(original, &times, node, params->body);
+    if (status)
+        goto out;
+    status = carry_over(&copy, node, room, original, &times);
+    if (status)
+        goto out;
+    status = put_in(node, room, params, &copy);
+out:
+    put_back_finish(&copy);
+    times_finish(&times);
+    weft_doc_destroy(original);
+    return status;
+}
+
+void request_refuse_import(struct node *node, struct request_id id, enum weft_status status)
+{
+    if (status == WEFT_INVALID)
+        request_refuse_condition(node, id, "exists",
+                                 "the document exists already; choose another name");
+    else if (status == WEFT_RANGE)
+        request_refuse(node, id, WIRE_EPOCH_MISMATCH, "a document of this name was erased here");
+    else if (status == WEFT_MALFORMED || status == WEFT_UNSUPPORTED)
+        request_refuse(node, id, WIRE_BAD_REQUEST, "the body is not a document's whole history");
+    else
+        request_refuse_recovery(node, id, status);
+}
+
+// --------------------------------------------------------------------------------- removing copies
+
+/// Deletes a part of a copy. The request is repeated until nothing is left.
+void handle_remove_copy(struct node *node, struct request *request, struct room *room)
+{
+    struct weft_epoch copy;
+    if (!epoch_from_hex(&copy, request->params.after)) {
+        request_fail(node, request, WIRE_BAD_REQUEST, "no such epoch");
+        return;
+    }
+    switch (recovery_remove(&request->unfinished, node, room, &copy)) {
+    case WEFT_OK:
+        request_await(node, request, room);
+        break;
+    case WEFT_NOT_FOUND:
+        request_fail(node, request, WIRE_NO_DOCUMENT, "no such recovery copy");
+        break;
+    case WEFT_CONFLICT:
+        request_fail(node, request, WIRE_AGENT_CONFLICT,
+                     "the document still needs this copy; renew or delete the document first");
+        break;
+    default:
+        request_fail(node, request, WIRE_INTERNAL, NULL);
+        break;
+    }
+}

@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: MIT
+// Earlier versions of a document: reading the text at a version, a time or a label, restoring
+// it, and undoing one author's edits.
+#include <string.h>
+
+#include <weft/history.h>
+#include <weft/undo.h>
+
+#include "base/hex.h"
+#include "base/moment.h"
+#include "codec/version.h"
+#include "doc/history/past.h"
+#include "node/basics/basics.h"
+#include "node/basics/epoch_hex.h"
+#include "node/basics/yjs.h"
+#include "node/requests/request.h"
+#include "node/rooms/room.h"
+
+#define EPOCH_DIGITS (2 * WIRE_EPOCH_SIZE)
+
+// ----------------------------------------------------------------------------------- understanding
+
+static enum weft_status read_hex(struct weft_buffer *out, struct span hex)
+{
+    out->size = 0;
+    if (hex.size % 2 != 0)
+        return WEFT_MALFORMED;
+    if (weft_buffer_reserve(out, hex.size / 2))
+        return WEFT_NO_MEMORY;
+    if (!hex_decode(out->data, hex.data, hex.size / 2))
+        return WEFT_MALFORMED;
+    out->size = hex.size / 2;
+    return WEFT_OK;
+}
+
+enum weft_status request_read_version(struct weft_buffer *out, const struct room *room,
+                                      struct span words)
+{
+    struct weft_epoch epoch = {0};
+    const uint8_t *at = words.size ? memchr(words.data, '@', words.size) : NULL;
+    if (at) {
+        struct span digits = {at + 1, words.size - (size_t)(at + 1 - words.data)};
+        if (digits.size != EPOCH_DIGITS || !epoch_from_hex(&epoch, digits))
+            return WEFT_MALFORMED;
+        words.size = (size_t)(at - words.data);
+    }
+    enum weft_status status = words.size == 0 ? WEFT_MALFORMED : read_hex(out, words);
+    if (status == WEFT_OK && weft_epoch_compare(&epoch, &room->head.epoch) != 0)
+        return WEFT_CONFLICT;
+    return status;
+}
+
+void request_refuse_version(struct node *node, struct request_id id, enum weft_status status)
+{
+    switch (status) {
+    case WEFT_MALFORMED:
+        request_refuse(
+            node, id, WIRE_BAD_REQUEST,
+            "the body must be a version as this API gives it: hex digits, @ and the epoch");
+        break;
+    case WEFT_CONFLICT:
+        request_refuse(node, id, WIRE_EPOCH_MISMATCH,
+                       "that version is from another epoch of the document");
+        break;
+    case WEFT_BEHIND:
+        request_refuse(node, id, WIRE_INVALID_EDIT, "this node does not know that version");
+        break;
+    case WEFT_UNSUPPORTED:
+        request_refuse(node, id, WIRE_INVALID_EDIT, YJS_NO_HISTORY);
+        break;
+    case WEFT_NOT_FOUND:
+    case WEFT_LIMIT:
+        request_refuse(node, id, request_code_of(status), NULL);
+        break;
+    default:
+        request_refuse_memory(node, id);
+        break;
+    }
+}
+
+// --------------------------------------------------------------------------------------- restoring
+
+/// Checks that the text at a version is no larger than a document may be.
+static enum weft_status check_size_at(const struct node *node, const struct room *room,
+                                      const struct weft_buffer *version)
+{
+    uint64_t bytes;
+    enum weft_status status =
+        weft_doc_length_at(&bytes, room->doc, WEFT_UTF8, version->data, version->size);
+    if (status)
+        return status;
+    return bytes > node->limits.document_bytes_max ? WEFT_LIMIT : WEFT_OK;
+}
+
+enum weft_status handle_restore_version(struct node *node, const struct request_params *params,
+                                        struct room *room, uint64_t agent)
+{
+    struct weft_buffer *version = &node->version;
+    if (weft_doc_stats(room->doc).atoms == 0)
+        return WEFT_NOT_FOUND;
+    if (yjs_is_log(params->document))
+        return WEFT_UNSUPPORTED; // open pages would write the newer lines again
+    enum weft_status status = request_read_version(version, room, params->body);
+    if (status)
+        return status;
+    status = check_size_at(node, room, version);
+    if (status)
+        return status;
+    status = weft_doc_set_agent(room->doc, agent);
+    if (status)
+        return status;
+    return weft_doc_restore(room->doc, version->data, version->size);
+}
+
+// ---------------------------------------------------------------------------------------- the past
+
+#define TIME_TEXT_BYTES 40
+
+static bool read_time(uint64_t *second_out, struct span text, enum time_end end)
+{
+    char word[TIME_TEXT_BYTES];
+    uint64_t ms;
+    if (text.size == 0 || text.size >= sizeof(word) || memchr(text.data, '\0', text.size))
+        return false;
+    memcpy(word, text.data, text.size);
+    word[text.size] = '\0';
+    bool valid = time_parse(&ms, word, end);
+    *second_out = valid ? ms / 1000 : 0;
+    return valid;
+}
+
+/// @return WEFT_OK; WEFT_RANGE: no such label; otherwise as request_read_version().
+static enum weft_status find_version(struct weft_buffer *out, const struct room *room,
+                                     struct span at)
+{
+    uint64_t second;
+    enum weft_status status = request_read_version(out, room, at);
+    if (status == WEFT_OK)
+        status = version_check(span_of_buffer(out));
+    if (status != WEFT_MALFORMED)
+        return status;
+    out->size = 0;
+    if (read_time(&second, at, TIME_LAST))
+        return past_version(out, room->doc, &room->times, second);
+    status = past_label(out, room->doc, at);
+    return status == WEFT_NOT_FOUND ? WEFT_RANGE : status;
+}
+
+/// Responds with the document at the requested version, unless there is an error.
+static enum weft_status respond_past(struct node *node, struct request_id id,
+                                     const struct request_params *params, const struct room *room)
+{
+    struct weft_buffer *version = &node->version;
+    struct request_head head = {0};
+    enum weft_status status = find_version(version, room, params->after);
+    if (status)
+        return status;
+    if (version->size <= 1)
+        return WEFT_NOT_FOUND; // the document did not exist yet
+    status = check_size_at(node, room, version);
+    if (status)
+        return status;
+    epoch_hex(head.epoch, &room->head.epoch);
+    if (params->format != DOC_FORMAT_TEXT) {
+        struct weft_doc *past = NULL;
+        status = weft_doc_checkout(&past, room->doc, version->data, version->size);
+        if (status == WEFT_OK)
+            request_respond_format(node, id, past, params, &head, "durable");
+        weft_doc_destroy(past);
+        return status;
+    }
+    struct weft_buffer text;
+    weft_buffer_init(&text, &node->allocator);
+    status = weft_doc_text_at(&text, room->doc, version->data, version->size);
+    if (status == WEFT_OK)
+        request_respond_large(node, id, format_names[DOC_FORMAT_TEXT].content_type, &text, &head,
+                              "durable");
+    weft_buffer_finish(&text);
+    return status;
+}
+
+void handle_get_past_text(struct node *node, struct request_id id,
+                          const struct request_params *params, struct room *room)
+{
+    enum weft_status status = respond_past(node, id, params, room);
+    if (status == WEFT_RANGE) {
+        request_refuse(node, id, WIRE_NO_DOCUMENT,
+                       "at is not a version, a time or a label of this document");
+    } else if (status == WEFT_NOT_FOUND) {
+        request_refuse(node, id, WIRE_NO_DOCUMENT, "this document did not exist at that time");
+    } else if (status) {
+        request_refuse_version(node, id, status);
+    }
+}
+
+// ------------------------------------------------------------------------------- undoing an author
+
+/// Finds the version before a moment.
+/// @param since A time, which is included; or a version or a label, whose edits are not.
+static enum weft_status find_version_before(struct weft_buffer *out, const struct room *room,
+                                            struct span since)
+{
+    uint64_t last;
+    uint64_t before;
+    if (!read_time(&last, since, TIME_LAST) || !read_time(&before, since, TIME_BEFORE))
+        return find_version(out, room, since);
+    out->size = 0;
+    // For a time with seconds, both are that second.
+    return past_version(out, room->doc, &room->times, before - (before == last && before > 0));
+}
+
+static enum weft_status undo_steps(struct node *node, struct weft_doc *doc, uint64_t agent,
+                                   const struct weft_buffer *steps)
+{
+    size_t count = steps->size / sizeof(struct weft_undo_step);
+    struct weft_undo_options options = {.allocator = &node->allocator,
+                                        .steps = {(const void *)steps->data, count, count}};
+    struct weft_undo *undo;
+    enum weft_status status = weft_undo_create(&undo, doc, agent, &options);
+    if (status)
+        return status;
+    while (status == WEFT_OK) {
+        node->scratch.size = 0;
+        status = weft_undo_undo(&node->scratch, undo, doc);
+    }
+    weft_undo_destroy(undo);
+    return status == WEFT_NOT_FOUND ? WEFT_OK : status;
+}
+
+enum weft_status handle_undo_author(struct node *node, const struct request_params *params,
+                                    struct room *room, uint64_t agent)
+{
+    struct weft_buffer steps;
+    if (weft_doc_stats(room->doc).atoms == 0)
+        return WEFT_NOT_FOUND;
+    if (yjs_is_log(params->document)) {
+        node->requests.outcome.problem = YJS_NO_HISTORY;
+        return WEFT_RANGE;
+    }
+    enum weft_status status = find_version_before(&node->version, room, params->after);
+    if (status == WEFT_NO_MEMORY)
+        return status;
+    if (status) {
+        node->requests.outcome.problem =
+            "since must be a time, or a version or a label of this document";
+        return WEFT_MALFORMED;
+    }
+    weft_buffer_init(&steps, &node->allocator);
+    status = past_steps_of(&steps, room->doc, params->target, span_of_buffer(&node->version));
+    if (status == WEFT_OK && steps.size == 0) {
+        node->requests.outcome.problem = "nobody with that name has edited the document since then";
+        status = WEFT_RANGE;
+    } else if (status == WEFT_OK) {
+        status = undo_steps(node, room->doc, agent, &steps);
+    }
+    weft_buffer_finish(&steps);
+    return status;
+}

@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: MIT
+// Implements node/shards/contacts.h.
+#include "node/shards/contacts.h"
+
+#include "base/spans.h"
+#include "node/access/shard_map.h"
+#include "node/basics/basics.h"
+#include "node/members/cluster_id.h"
+#include "node/members/members_dial.h"
+#include "node/shards/handover.h"
+#include "node/sync/catch_up.h"
+#include "node/sync/pull.h"
+
+#define QUICK_FAILURES_MAX 3U // addresses that are tried without a pause
+#define UNREACHABLE_MS 10000U // without a contact, before this is logged
+
+struct contact *contacts_find(const struct node *node, struct span shard)
+{
+    for (uint32_t i = 0; i < node->cluster.contact_count; i++)
+        if (span_is(shard, node->cluster.contacts[i]->shard))
+            return node->cluster.contacts[i];
+    return NULL;
+}
+
+static void set_address(struct contact *contact, struct span address)
+{
+    memcpy(contact->member.pull_address, address.data, address.size);
+    contact->member.pull_address[address.size] = '\0';
+}
+
+/// Adds a contact that has yet to get an address.
+/// @return NULL if there is no room.
+static struct contact *add(struct node *node, struct span shard)
+{
+    struct contact *contact =
+        node->cluster.contact_count < SHARDS_MAX ? node_alloc(node, sizeof(*contact)) : NULL;
+    if (!contact)
+        return NULL;
+    memcpy(contact->shard, shard.data, shard.size);
+    memcpy(contact->member.name, shard.data, shard.size);
+    contact->member.contact = contact;
+    contact->member.flags = PEER_EXTENDED;
+    contact->member.lone_ms = node->now_ms;
+    contact->failed = true;
+    node->cluster.contacts[node->cluster.contact_count++] = contact;
+    return contact;
+}
+
+static void remove_at(struct node *node, uint32_t index)
+{
+    struct contact *contact = node->cluster.contacts[index];
+    node->cluster.contacts[index] = node->cluster.contacts[--node->cluster.contact_count];
+    weft_buffer_finish(&contact->member.access_version);
+    node_free(node, contact, sizeof(*contact));
+}
+
+void contacts_finish(struct node *node)
+{
+    while (node->cluster.contact_count > 0)
+        remove_at(node, 0);
+}
+
+// ----------------------------------------------------------------------------------------- joining
+
+static struct span shard_of(const struct peer_message *message)
+{
+    return message->shard.size > 0 ? message->shard : span_of_text(SHARD_FIRST);
+}
+
+bool contacts_is_foreign(const struct node *node, const struct peer_message *message)
+{
+    return message->shard.size > 0 ? !span_is(message->shard, node->shard)
+                                   : !shard_map_is_first(node);
+}
+
+static bool is_own_address(const struct node *node, struct span gossip)
+{
+    struct shard_line line;
+    for (uint32_t i = 0; i < node->cluster.member_count; i++)
+        if (span_is(gossip, node->cluster.members[i]->gossip_address))
+            return true;
+    for (struct rule_range lines = shard_map_lines(node); shard_map_next_line(&line, &lines);)
+        if (span_is(line.shard, node->shard) && span_equal(line.gossip, gossip))
+            return true;
+    return false;
+}
+
+/// Stops dialing all seeds outside this shard, because one of them may be another name for a node
+/// of another shard. Once this node is in the map, the nodes of its own shard find it there.
+static void remove_aliases(struct node *node)
+{
+    for (uint32_t i = node->cluster.seed_count; i-- > 0;) {
+        struct span address = span_of_text(node->cluster.seeds[i].address);
+        if (!is_own_address(node, address))
+            members_remove_seed(node, address);
+    }
+}
+
+void contacts_heartbeat(struct node *node, const struct peer_message *heartbeat)
+{
+    struct span shard = shard_of(heartbeat);
+    if (heartbeat->cluster.count == 0 && !shard_map_is_first(node))
+        return; // it is new too, and the first shard chooses the id
+    bool is_seed = members_remove_seed(node, heartbeat->gossip_address);
+    if (!is_seed && node->cluster.handover.is_registered && catch_up_is_done(node))
+        remove_aliases(node);
+    if (!is_seed && node->cluster.identity.ids.count > 0)
+        return; // whichever node has dialed will hang up
+    if (is_seed && node->cluster.identity.is_new && !node->shard_url[0])
+        node_log(node, NODE_LOG_ERROR, "shard_not_given",
+                 "help=\"--join leads to shard %.*s; to join it, start with --shard %.*s and an "
+                 "empty directory\"",
+                 (int)shard.size, (const char *)shard.data, (int)shard.size,
+                 (const char *)shard.data);
+    cluster_id_merge(node, &heartbeat->cluster);
+    struct contact *contact = contacts_find(node, shard);
+    if (!contact && heartbeat->cluster.count > 0)
+        contact = add(node, shard);
+    if (contact && !contact->member.met)
+        set_address(contact, heartbeat->pull_address);
+}
+
+// --------------------------------------------------------------------------------------- addresses
+
+/// Reads the addresses of the contact's shard from the map, and returns their number.
+static uint32_t read_addresses(struct span addresses[SHARD_NODES_MAX], const struct node *node,
+                               const struct contact *contact)
+{
+    uint32_t count = 0;
+    struct shard_line line;
+    for (struct rule_range lines = shard_map_lines(node);
+         count < SHARD_NODES_MAX && shard_map_next_line(&line, &lines);)
+        if (line.kind == SHARD_LINE_NODE && span_is(line.shard, contact->shard))
+            addresses[count++] = line.address;
+    return count;
+}
+
+uint32_t contacts_count_addresses(const struct node *node, const struct contact *contact)
+{
+    struct span addresses[SHARD_NODES_MAX];
+    return read_addresses(addresses, node, contact);
+}
+
+/// Takes the next address of the contact's shard from the map, if that has any.
+static void choose_address(struct node *node, struct contact *contact)
+{
+    struct span addresses[SHARD_NODES_MAX];
+    uint32_t count = read_addresses(addresses, node, contact);
+    if (count == 0)
+        return;
+    uint32_t current = 0;
+    while (current < count && !span_is(addresses[current], contact->member.pull_address))
+        current++;
+    uint64_t next = current < count ? current + 1 : node_random(node); // spreads the load
+    set_address(contact, addresses[next % count]);
+}
+
+/// Starts over with another node. The new alias cuts off everything that was asked of the old one.
+static void replace(struct node *node, struct contact *contact)
+{
+    struct member *member = &contact->member;
+    if (member->met)
+        member->lone_ms = node->now_ms;
+    choose_address(node, contact);
+    member->incarnation = node_random(node) | 1;
+    member->met = member->access_synced = member->access_inflight = false;
+    member->access_retry_ms = 0;
+    member->pull_after_ms =
+        node->now_ms + (contact->failures++ < QUICK_FAILURES_MAX ? 0 : PULL_RETRY_MS);
+    contact->failed = contact->inflight = false;
+    contact->job.stage = JOB_IDLE;
+    if (!contact->logged && node->now_ms - member->lone_ms >= UNREACHABLE_MS) {
+        contact->logged = true;
+        node_log(node, NODE_LOG_WARNING, "shard_unreachable", "shard=%s address=%s", contact->shard,
+                 member->pull_address);
+    }
+}
+
+void contacts_choose_urls(struct node *node)
+{
+    struct shard_map *map = node->access.map;
+    struct shard_line line;
+    for (struct rule_range lines = shard_map_lines(node); shard_map_next_line(&line, &lines);) {
+        const struct shard *shard = shard_map_find(node, line.shard);
+        if (!shard || line.kind != SHARD_LINE_NODE)
+            continue;
+        const struct contact *contact = contacts_find(node, line.shard);
+        bool answers =
+            contact ? contact->member.met && span_is(line.address, contact->member.pull_address)
+                    : span_is(line.address, node->pull_address);
+        if (answers) {
+            char *url = map->shards[shard - map->shards].url;
+            memcpy(url, line.url.data, line.url.size);
+            url[line.url.size] = '\0';
+        }
+    }
+}
+
+void contacts_request_status(struct node *node, struct contact *contact)
+{
+    struct peer_message request = {.type = PEER_PULL_SHARD};
+    request.self.incarnation = node->storage.incarnation;
+    struct pack_writer writer = node_begin_message(node, &request);
+    contact->inflight =
+        pack_writer_end(&writer) == WEFT_OK &&
+        pull_send(node, PULL_SHARD, &contact->member, span_of_buffer(&node->message));
+    contact->failed |= !contact->inflight;
+}
+
+void contacts_status(struct node *node, struct contact *contact, const struct peer_message *message)
+{
+    struct cluster_ids both = node->cluster.identity.ids;
+    (void)cluster_ids_merge(&both, &message->cluster);
+    // A backup that was restored as a new cluster still has the addresses of the old one.
+    bool is_related = both.count < node->cluster.identity.ids.count + message->cluster.count;
+    if (message->response != PEER_STATUS_OK || !span_is(message->shard, contact->shard) ||
+        !is_related) {
+        contact->failed = true;
+        return;
+    }
+    if (node->insecure && (message->flags & PEER_GUARDED))
+        node->pending_flags |= NODE_EXPOSED;
+    cluster_id_merge(node, &message->cluster);
+    if (contact->logged)
+        node_log(node, NODE_LOG_NOTICE, "shard_reachable", "shard=%s", contact->shard);
+    contact->member.met = true;
+    contact->inflight = contact->logged = false;
+    contact->process = message->self.incarnation;
+    contact->held = message->slots;
+    contact->released = message->released;
+    contacts_choose_urls(node);
+}
+
+void contacts_run(struct node *node)
+{
+    const struct shard_map *map = node->access.map;
+    if (handover_has_foreign_map(node))
+        return;
+    for (uint32_t i = 0; map && i < map->count; i++) {
+        struct span name = span_of_text(map->shards[i].name);
+        if (map->shards[i].url[0] && !span_is(name, node->shard) && !contacts_find(node, name))
+            add(node, name);
+    }
+    for (uint32_t i = node->cluster.contact_count; i-- > 0;) {
+        struct contact *contact = node->cluster.contacts[i];
+        struct member *member = &contact->member;
+        bool is_listed = shard_map_find(node, span_of_text(contact->shard));
+        if (contact->was_listed && !is_listed) {
+            remove_at(node, i);
+            continue;
+        }
+        contact->was_listed = is_listed;
+        if (contact->failed)
+            replace(node, contact);
+        // The other shard may get access control at any time, so an insecure node asks again.
+        bool is_due = !member->met || (node->insecure && contact->job.stage == JOB_IDLE);
+        if (is_due && !contact->inflight && node->now_ms >= member->pull_after_ms) {
+            member->pull_after_ms = node->now_ms + SHARD_EXCHANGE_MS;
+            contacts_request_status(node, contact);
+        }
+    }
+}

@@ -1,0 +1,5 @@
+# SPDX-License-Identifier: MIT
+node_sources += files(
+  'contacts.c',
+  'handover.c',
+)

@@ -1,0 +1,18 @@
+# SPDX-License-Identifier: MIT
+node_sources += files(
+  'catch_up.c',
+  'chains.c',
+  'compare.c',
+  'compare_checkpoint.c',
+  'compare_collect.c',
+  'copies.c',
+  'digests.c',
+  'fetch.c',
+  'fetch_list.c',
+  'pull.c',
+  'pull_send.c',
+  'pull_serve.c',
+  'rebuild.c',
+  'spread.c',
+  'spread_send.c',
+)

@@ -1,0 +1,336 @@
+// SPDX-License-Identifier: MIT
+// Implements node/sync/rebuild.h.
+#include "node/sync/rebuild.h"
+
+#include <weft/fork.h>
+#include <weft/rich.h>
+
+#include "node/access/shard_map.h"
+#include "node/basics/basics.h"
+#include "node/basics/yjs.h"
+#include "node/members/members.h"
+#include "node/rooms/checkpoint.h"
+#include "node/rooms/epoch.h"
+#include "node/rooms/heal.h"
+#include "node/rooms/room.h"
+#include "node/rooms/stage.h"
+#include "node/storage/doc_store.h"
+#include "node/storage/documents.h"
+#include "node/storage/journal.h"
+
+#define PATIENCE 8U // answers, within about 20 s, before edits that no peer has are given up
+
+/// Counts a response that lacks something. Failures of this node and missing answers do not count.
+/// @return Whether there have been enough.
+static bool count_missing(struct fetch *fetch)
+{
+    fetch->missing += fetch->missing < PATIENCE;
+    return fetch->missing == PATIENCE;
+}
+
+static enum weft_status begin(struct node *node, struct fetch *fetch,
+                              const struct weft_epoch *epoch)
+{
+    struct span name = {fetch->name, fetch->name_size};
+    struct weft_doc_options options = doc_store_options(&node->storage.doc_store, name, epoch);
+    weft_doc_destroy(fetch->doc);
+    fetch->doc = NULL;
+    return weft_doc_create(&fetch->doc, &options);
+}
+
+bool rebuild_take(struct node *node, struct fetch *fetch, const struct peer_message *message,
+                  bool *more_out)
+{
+    struct peer_list pieces = message->entries;
+    struct weft_apply_result result;
+    struct span delta;
+    struct weft_epoch here = fetch->doc ? weft_doc_epoch(fetch->doc) : (struct weft_epoch){0};
+    int order = weft_epoch_compare(&message->epoch, &here);
+    if (fetch->doc && order < 0)
+        return count_missing(fetch); // the peer is behind; another one may have more
+    if ((!fetch->doc || order > 0) && begin(node, fetch, &message->epoch))
+        return false;
+    while (peer_next_bytes(&delta, &pieces)) {
+        enum weft_status status =
+            weft_doc_apply(&result, fetch->doc, WEFT_APPLY_STRICT, delta.data, delta.size);
+        if (status == WEFT_LIMIT)
+            *more_out = false; // the document is full
+        else if (status)
+            return false;
+    }
+    return true;
+}
+
+// -------------------------------------------------------------------------- entries in the journal
+
+/// Reads an entry of the own journal again.
+/// @return WEFT_OK, WEFT_STORAGE, or another status if it is damaged or gone.
+static enum weft_status read_entry(struct node *node, uint64_t number,
+                                   struct record_entry *entry_out)
+{
+    struct record_key key = record_key_u64(number);
+    struct span value;
+    enum weft_status status =
+        node->store->get(node->store, &value, STORE_JOURNAL, record_key_span(&key));
+    if (status)
+        return status;
+    return record_entry_decode(entry_out, value);
+}
+
+/// Reads the i-th entry of a document.
+/// @return WEFT_OK, WEFT_STORAGE, or WEFT_NOT_FOUND if it has no readable delta.
+static enum weft_status read_delta(struct node *node, const struct document *document, uint32_t i,
+                                   struct record_entry *entry_out)
+{
+    enum weft_status status = read_entry(node, document_numbers(document)[i], entry_out);
+    if (status == WEFT_STORAGE)
+        return WEFT_STORAGE;
+    return status || entry_out->kind != RECORD_DELTA ? WEFT_NOT_FOUND : WEFT_OK;
+}
+
+/// Finds the greatest epoch of the document that this node has heard of.
+/// @param held_out Whether the journal has entries of it.
+static bool find_epoch(struct node *node, const struct document *document,
+                       struct weft_epoch *epoch_out, bool *held_out)
+{
+    enum weft_status status =
+        doc_store_epoch(epoch_out, &node->storage.doc_store, document_name(document));
+    *held_out = false;
+    if (status == WEFT_STORAGE)
+        return false;
+    if (status)
+        *epoch_out = (struct weft_epoch){0}; // the epoch record itself is damaged
+    for (uint32_t i = 0; i < document->tail_count; i++) {
+        struct record_entry entry;
+        status = read_entry(node, document_numbers(document)[i], &entry);
+        if (status == WEFT_STORAGE)
+            return false;
+        int order = status ? -1 : weft_epoch_compare(&entry.epoch, epoch_out);
+        if (order > 0)
+            *epoch_out = entry.epoch;
+        *held_out |= order >= 0;
+    }
+    return true;
+}
+
+/// Starts a new epoch because nobody has anything of the `lost` one any more. It begins with the
+/// last content that exists, like a renewed document. Pages and nodes that are still in the lost
+/// epoch are then told that it ended. Otherwise they would wait forever for everybody else to catch
+/// up.
+static bool begin_behind(struct node *node, struct fetch *fetch, const struct weft_epoch *lost)
+{
+    struct weft_epoch next = {.counter = lost->counter + 1};
+    struct weft_doc *last = fetch->doc;
+    fetch->doc = NULL; // otherwise begin() would destroy it
+    node->entropy->fill(node->entropy, next.random, sizeof(next.random));
+    yjs_continue(&next, (struct span){fetch->name, fetch->name_size}, lost);
+    bool begun =
+        begin(node, fetch, &next) == WEFT_OK && weft_rich_copy_initial(fetch->doc, last) == WEFT_OK;
+    weft_doc_destroy(last);
+    return begun;
+}
+
+/// Handles a peer whose epoch is older than one that this node has heard of. Usually another peer
+/// has the newer one, or this peer soon gets it. After enough answers, the node uses what its
+/// journal has of the newer epoch. If it has nothing, and no member is missing that might, it
+/// starts the next one.
+/// @return false: not now.
+static bool follow_epoch(struct node *node, struct fetch *fetch, const struct document *document)
+{
+    struct weft_epoch here = weft_doc_epoch(fetch->doc);
+    struct weft_epoch epoch;
+    uint64_t parts = 0;
+    bool held;
+    if (!find_epoch(node, document, &epoch, &held))
+        return false;
+    if (weft_epoch_compare(&epoch, &here) <= 0)
+        return true;
+    if (!count_missing(fetch) || (!held && !members_complete(node)))
+        return false;
+    if (!held && !shard_map_serves(node, document_name(document)))
+        return false; // a new epoch would replace the document at the shard that serves it
+    if (document->room->is_file)
+        return begin(node, fetch, &epoch) == WEFT_OK; // uploading it again completes it
+    if (weft_doc_stats(fetch->doc).atoms > 0 &&
+        doc_store_save_recovery_whole(&parts, &node->storage.doc_store, document_name(document),
+                                      NULL, fetch->doc, node->clock->wall_ms(node->clock))) {
+        journal_fail(node);
+        return false;
+    }
+    node->metrics.recoveries += parts;
+    return held ? begin(node, fetch, &epoch) == WEFT_OK : begin_behind(node, fetch, &epoch);
+}
+
+/// Reads the known cuts of the document's epoch (weft/fork.h). If they are unreadable, the node
+/// learns them again when it compares chains.
+static void read_cuts(struct node *node, struct fetch *fetch, struct room *room)
+{
+    struct span name = document_name(room->document);
+    struct weft_epoch here = weft_doc_epoch(fetch->doc);
+    struct weft_epoch epoch;
+    room->cuts.size = 0;
+    if (doc_store_epoch(&epoch, &node->storage.doc_store, name) ||
+        weft_epoch_compare(&epoch, &here) != 0 ||
+        doc_store_cuts(&room->cuts, &node->storage.doc_store, name))
+        room->cuts.size = 0;
+}
+
+/// Removes everything beyond a cut from the document.
+/// @return false if memory runs out.
+static bool save_cuts(struct node *node, struct fetch *fetch, struct room *room)
+{
+    struct weft_rebuilt rebuilt;
+    struct weft_doc *doc;
+    if (heal_rebuild(&doc, &rebuilt, node, &room->cuts, fetch->doc))
+        return false;
+    if (doc) {
+        weft_doc_destroy(fetch->doc);
+        fetch->doc = doc;
+    }
+    return true;
+}
+
+/// Applies the journal's entries of this epoch, except those of other branches. They may be in any
+/// order, so this repeats until nothing more can be applied.
+/// @param missing_out Whether some depend on something missing.
+static bool apply_tail(struct node *node, struct fetch *fetch, struct room *room, bool *missing_out)
+{
+    const struct document *document = room->document;
+    struct weft_epoch epoch = weft_doc_epoch(fetch->doc);
+    bool progress = true;
+    for (*missing_out = true; *missing_out && progress;) {
+        *missing_out = progress = false;
+        for (uint32_t i = 0; i < document->tail_count; i++) {
+            struct weft_apply_result result = {0};
+            struct record_entry entry;
+            struct weft_id at;
+            uint32_t runs_cut;
+            enum weft_status status = read_delta(node, document, i, &entry);
+            if (status == WEFT_STORAGE)
+                return false;
+            if (status || weft_epoch_compare(&entry.epoch, &epoch) != 0 ||
+                weft_doc_check_delta(&at, fetch->doc, NULL, 0, entry.delta.data, entry.delta.size))
+                continue;
+            if (weft_doc_apply_within(&result, &runs_cut, fetch->doc, &room->cuts, entry.delta.data,
+                                      entry.delta.size) == WEFT_NO_MEMORY)
+                return false;
+            progress |= result.atoms_applied > 0;
+            *missing_out |= result.runs_missing > 0;
+        }
+    }
+    return true;
+}
+
+/// Checks whether the document has everything in an entry.
+/// @return WEFT_OK if so, WEFT_NO_MEMORY, or another status if not.
+static enum weft_status has_all(const struct fetch *fetch, const struct room *room,
+                                const struct record_entry *entry)
+{
+    struct weft_epoch epoch = weft_doc_epoch(fetch->doc);
+    struct weft_apply_result result = {0};
+    struct weft_id at;
+    if (weft_epoch_compare(&entry->epoch, &epoch) != 0)
+        return WEFT_NOT_FOUND;
+    enum weft_status status = weft_doc_check_delta(
+        &at, fetch->doc, room->cuts.data, room->cuts.size, entry->delta.data, entry->delta.size);
+    if (status == WEFT_OK)
+        status = weft_doc_apply(&result, fetch->doc, WEFT_APPLY_STRICT, entry->delta.data,
+                                entry->delta.size);
+    return status                                               ? status
+           : result.runs_missing > 0 || result.runs_invalid > 0 ? WEFT_NOT_FOUND
+                                                                : WEFT_OK;
+}
+
+/// Saves journal entries that are still not in the document to recovery copies. They arrived while
+/// the document was damaged, count as held, and will leave the journal.
+static bool save_rest(struct node *node, struct fetch *fetch, struct room *room)
+{
+    const struct document *document = room->document;
+    for (uint32_t i = 0; i < document->tail_count; i++) {
+        struct record_entry entry;
+        enum weft_status status = read_delta(node, document, i, &entry);
+        if (status == WEFT_STORAGE)
+            return false;
+        if (status)
+            continue;
+        status = has_all(fetch, room, &entry);
+        if (status == WEFT_NO_MEMORY)
+            return false;
+        if (status)
+            epoch_save_to_recovery(node, room, &entry.epoch, entry.delta);
+    }
+    return true;
+}
+
+/// Adds entries of the own journal that the peer may lack.
+/// @return false: not now.
+static bool replay(struct node *node, struct fetch *fetch, struct room *room)
+{
+    bool missing;
+    if (!follow_epoch(node, fetch, room->document))
+        return false;
+    read_cuts(node, fetch, room);
+    // If something is missing, another peer may have it. There may also be new cuts.
+    return save_cuts(node, fetch, room) && apply_tail(node, fetch, room, &missing) &&
+           (!missing || count_missing(fetch)) && save_cuts(node, fetch, room) &&
+           save_rest(node, fetch, room);
+}
+
+/// Returns whether the peer did not know the document. A deleted document has an epoch.
+static bool has_nothing(const struct weft_doc *doc)
+{
+    static const struct weft_epoch first;
+    struct weft_epoch epoch = weft_doc_epoch(doc);
+    return weft_doc_stats(doc).atoms == 0 && weft_epoch_compare(&epoch, &first) == 0;
+}
+
+/// Returns whether a peer's document has less than the stored one, which is intact except for its
+/// collected text. Replacing it would lose edits that weft 0.9 can still read.
+static bool would_lose_edits(struct node *node, const struct weft_doc *doc, const struct room *room)
+{
+    struct weft_epoch epoch = weft_doc_epoch(doc);
+    struct doc_store_head head;
+    return room->collected &&
+           doc_store_head(&head, &node->storage.doc_store, document_name(room->document)) ==
+               WEFT_OK &&
+           weft_epoch_compare(&epoch, &head.epoch) == 0 && weft_doc_stats(doc).atoms < head.atoms;
+}
+
+bool rebuild_install(struct node *node, struct fetch *fetch, struct room *room)
+{
+    struct span name = document_name(room->document);
+    if (!fetch->doc || has_nothing(fetch->doc) || would_lose_edits(node, fetch->doc, room) ||
+        !journal_writable(node, NULL) || node->storage.pending->failed || !room_on_disk(room) ||
+        !replay(node, fetch, room))
+        return false; // staged edits cannot be read, and would count as part of the snapshot
+    struct weft_epoch epoch = weft_doc_epoch(fetch->doc);
+    uint64_t wall_ms = node->clock->wall_ms(node->clock);
+    room->head = (struct doc_store_head){0};
+    // Use the number of an entry that reaches the disk together with the snapshot. Numbers of
+    // failed batches are used again after a restart, and entries up to the snapshot's number are
+    // not read.
+    if (doc_store_save_epoch(&node->storage.doc_store, name, &room->head, &epoch, wall_ms) ||
+        doc_store_save_cuts(&node->storage.doc_store, name, &epoch, span_of_buffer(&room->cuts)) ||
+        stage_loose(node, room, RECORD_EPOCH, (struct span){0}) ||
+        doc_store_save(&node->storage.doc_store, name, fetch->doc, &room->head, &room->times,
+                       node->storage.journal_next - 1, wall_ms)) {
+        journal_fail(node);
+        stage_room(node, room);
+        return false;
+    }
+    stage_room(node, room);
+    room->health = ROOM_WHOLE;
+    node->metrics.documents_quarantined--;
+    room->document->through = room->head.through;
+    checkpoint_drop_retained(node, room);
+    room->changed_number = room->head.through;
+    room_replaced(node, room);
+    node_log_document(node, NODE_LOG_WARNING, "document_healed", name, NULL);
+    struct weft_doc *doc = fetch->doc;
+    fetch->doc = NULL;
+    if (room_adopt(node, room, doc))
+        return false;
+    documents_remember(node, room->document);
+    room_changed(node, room); // announces the digest, so that members with more edits are found
+    return true;
+}

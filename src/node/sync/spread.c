@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: MIT
+// Implements node/sync/spread.h.
+#include "node/sync/spread.h"
+
+#include "node/access/list.h"
+#include "node/access/shard_map.h"
+#include "node/basics/basics.h"
+#include "node/members/cluster_id.h"
+#include "node/members/members.h"
+#include "node/rooms/edit.h"
+#include "node/rooms/epoch.h"
+#include "node/rooms/room.h"
+#include "node/sync/catch_up.h"
+
+bool spread_reaches(const struct node *node, const struct member *member)
+{
+    if (member->contact)
+        return member->met;
+    bool recent =
+        node->cluster.spread_ms && node->now_ms - node->cluster.spread_ms < ACCESS_WAIT_MS;
+    return member->state == MEMBER_HERE && member->pull_address[0] &&
+           (recent || (member->near && member->pipe_count > 0));
+}
+
+/// Returns whether this node has had the whole list at some time.
+static bool was_complete(const struct node *node)
+{
+    return !cluster_id_is_awaited(node) && !catch_up_is_copying(node);
+}
+
+void spread_changed(struct node *node)
+{
+    node->cluster.spread_ms = node->now_ms;
+    for (uint32_t i = 0; members_or_contact(node, i); i++)
+        members_or_contact(node, i)->access_synced = false;
+}
+
+// ----------------------------------------------------------------------------------------- replies
+
+bool spread_take(struct node *node, const struct weft_epoch *epoch, struct peer_list deltas,
+                 bool is_member)
+{
+    struct room *room;
+    struct span delta;
+    if (room_open(node, span_of_text(ACCESS_LIST), &room))
+        return false;
+    // It was deleted before there was access control. Feeds bring the new epoch, but no feed leads
+    // to a new shard.
+    int order = weft_epoch_compare(epoch, &room->head.epoch);
+    if (order > 0 && !shard_map_is_first(node) && epoch_adopt(node, room, epoch))
+        order = 0;
+    if (order != 0)
+        return false;
+    bool taken = true;
+    while (taken && peer_next_bytes(&delta, &deltas))
+        taken = edit_admit_loose(node, room, delta, false) == EDIT_ADMITTED;
+    for (uint32_t i = 0; !is_member && node->access.changed && i < node->cluster.member_count; i++)
+        node->cluster.members[i]->access_again = node->access.map || !shard_map_is_first(node);
+    access_list_refresh(node);
+    room_settle(node, room);
+    return taken;
+}
+
+void spread_failed(struct node *node, struct member *member)
+{
+    if (member) {
+        member->access_inflight = false;
+        member->access_retry_ms = node->now_ms + PULL_RETRY_MS;
+    }
+}
+
+/// Compares a member's clock with this node's, which tokens and the ends of links depend on.
+/// @param theirs_ms Unix time at some moment between the request and now.
+static void compare_clocks(struct node *node, struct member *member, uint64_t theirs_ms)
+{
+    uint64_t latest_ms = node->clock->wall_ms(node->clock);
+    uint64_t earliest_ms = latest_ms - (node->now_ms - member->access_sent_ms);
+    uint64_t skew_ms = theirs_ms > latest_ms     ? theirs_ms - latest_ms
+                       : theirs_ms < earliest_ms ? earliest_ms - theirs_ms
+                                                 : 0;
+    skew_ms = skew_ms < CLOCK_SKEW_WARNING_MS ? 0 : skew_ms;
+    if (skew_ms > 0 && member->clock_skew_ms == 0) {
+        node_log(node, NODE_LOG_WARNING, "clocks_differ",
+                 "member=\"%s\" seconds=%llu help=\"set both clocks; tokens depend on them\"",
+                 member->name, (unsigned long long)(skew_ms / 1000));
+    }
+    member->clock_skew_ms = skew_ms;
+    node->metrics.clock_skew_ms = 0;
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
+        const struct member *each = node->cluster.members[i];
+        if (each->state == MEMBER_HERE && each->clock_skew_ms > node->metrics.clock_skew_ms)
+            node->metrics.clock_skew_ms = each->clock_skew_ms;
+    }
+}
+
+void spread_reply(struct node *node, struct member *member, const struct peer_message *message,
+                  uint64_t edits)
+{
+    if (member) {
+        weft_buffer_finish(&member->access_version);
+        weft_buffer_init(&member->access_version, &node->allocator);
+    }
+    if (message->response != PEER_STATUS_OK ||
+        !spread_take(node, &message->epoch, message->entries, member && !member->contact)) {
+        spread_failed(node, member);
+        return;
+    }
+    // A member that is catching up may lack the list too.
+    // The whole shard may have been away, so with other shards only their word counts.
+    node->cluster.access_ready |=
+        !message->more && (node->cluster.contact_count == 0 || (member && member->contact)) &&
+        (was_complete(node) || (member && !(member->flags & PEER_CATCHING_UP)));
+    node->pending_flags |= NODE_REPLICATED; // somebody may be waiting for this
+    if (!member)
+        return;
+    if (weft_buffer_append(&member->access_version, message->version.data, message->version.size))
+        member->access_retry_ms = node->now_ms + PULL_RETRY_MS;
+    if (member->contact && member->contact->job.stage == JOB_IDLE)
+        member->contact->failures = 0;
+    member->access_old = message->wall_ms == 0;
+    if (!member->access_old)
+        compare_clocks(node, member, message->wall_ms);
+    member->access_inflight = false;
+    member->access_synced =
+        !message->more && !member->access_partial && edits == node->access.edits;
+    if (!member->access_partial)
+        member->access_edits = edits;
+}
+
+// ----------------------------------------------------------------------------------------- waiting
+
+bool spread_ready(const struct node *node)
+{
+    bool alone = node->cluster.seed_count == 0 && members_count(node) == 0 &&
+                 node->cluster.contact_count == 0;
+    return !node->guard || node->cluster.access_ready || alone ||
+           (was_complete(node) && node->now_ms - node->started_ms >= ACCESS_WAIT_MS);
+}
+
+uint32_t spread_count(const struct node *node, uint64_t edits, bool skip_old)
+{
+    uint32_t count = 1;
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
+        const struct member *member = node->cluster.members[i];
+        count += member->state == MEMBER_HERE && member->access_edits >= edits &&
+                 !(skip_old && member->access_old);
+    }
+    return count;
+}
+
+bool spread_waits(const struct node *node, uint64_t edits)
+{
+    for (uint32_t i = 0; members_or_contact(node, i); i++) {
+        const struct member *member = members_or_contact(node, i);
+        if ((member->contact || spread_reaches(node, member)) && member->access_edits < edits)
+            return true;
+    }
+    return false;
+}

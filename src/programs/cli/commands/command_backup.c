@@ -1,0 +1,250 @@
+// SPDX-License-Identifier: MIT
+// weft backup, weft backup restore: copy a node's data into a directory or a stream, and back.
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <semaphore.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "programs/cli/source/shards.h"
+#include "programs/cli/source/source.h"
+
+#define ONE_SHARD "this backup covers only shard %s; back up each of the other shards, too"
+#define OLD_COPIES                                                                                 \
+    "old copies of documents that have moved to another shard, even if they were erased there; "   \
+    "once the move is done, run weft compact on each node of this shard, and back up again"
+
+// -------------------------------------------------------------------------------- from a directory
+
+/// The result of a backup. A thread of the store sets it.
+struct backup_result {
+    sem_t done;
+    enum weft_status status;
+    char text[STORE_LMDB_ERROR_BYTES];
+};
+
+static void backup_done(void *context, enum weft_status status, const char *text)
+{
+    struct backup_result *result = context;
+    result->status = status;
+    snprintf(result->text, sizeof(result->text), "%s", text);
+    sem_post(&result->done);
+}
+
+/// Copies a data directory into the directory `to` or, if that is NULL, into `file`.
+static int copy_directory(const char *from, const char *to, FILE *file)
+{
+    struct backup_result result = {.status = WEFT_OK};
+    struct source source;
+    sem_init(&result.done, 0, 0);
+    int code = source_open(&source, from);
+    if (code != EXIT_FINE)
+        goto out;
+    bool has_old_copies = source_dir_has_old_copies(&source);
+    enum weft_status status =
+        to ? store_lmdb_backup(source.store, to, backup_done, &result, result.text)
+           : store_lmdb_backup_stream(source.store, fileno(file), backup_done, &result,
+                                      result.text);
+    while (status == WEFT_OK && sem_wait(&result.done) != 0)
+        continue;
+    if (status != WEFT_OK || result.status != WEFT_OK)
+        code = print_error(EXIT_REFUSED, "%s", result.text);
+    else if (!to)
+        store_lmdb_record_backup(source.store);
+    if (code == EXIT_FINE && source.is_partial)
+        remark(ONE_SHARD, source.shard);
+    if (code == EXIT_FINE && has_old_copies)
+        remark("warning: this backup includes " OLD_COPIES);
+out:
+    source_close(&source);
+    sem_destroy(&result.done);
+    return code;
+}
+
+// ------------------------------------------------------------------------------------- from a node
+
+/// Like remote_once(), but says which shard the backup covers, and warns of old copies.
+static int request_backup(const char *url, const struct remote_request *request,
+                          json_t **response_out)
+{
+    struct remote remote;
+    struct shards shards = {.count = 0};
+    int code = remote_init(&remote, url);
+    if (code == EXIT_FINE)
+        code = response_out ? remote_json(&remote, response_out, request)
+                            : remote_expect(&remote, request);
+    if (remote_is(&remote, 409, "sharded"))
+        remark("each shard needs its own backup; weft shard ls shows their URLs");
+    if (code == EXIT_FINE && shards_fetch(&shards, &remote, true) == EXIT_FINE &&
+        shards.count > 1) {
+        remark(ONE_SHARD, shards.own);
+        // The node may still be counting, or a proxy may have chosen another one for the backup.
+        remark(shards.old_copies > 0 ? "warning: this backup includes " OLD_COPIES
+                                     : "it may include " OLD_COPIES);
+    }
+    remote_finish(&remote);
+    return code;
+}
+
+/// Asks the node to write the copy itself, on its own machine.
+static int copy_on_node(const char *url, const char *to)
+{
+    char here[PATH_MAX] = "";
+    char whole[2 * PATH_MAX];
+    if (to[0] != '/' && !getcwd(here, sizeof(here)))
+        return print_error(EXIT_REFUSED, "%s", strerror(errno));
+    snprintf(whole, sizeof(whole), "%s%s%s", here, here[0] != '\0' ? "/" : "", to);
+    struct remote_request request = {
+        .method = "POST", .path = {"/v1/backup?to=", whole}, .subject = "backup", .slow = true};
+    json_t *response = NULL; // is parsed because a proxy's login page has the status 200, too
+    int code = request_backup(url, &request, &response);
+    json_decref(response);
+    return code;
+}
+
+static int download(const char *url, FILE *file)
+{
+    struct remote_request request = {.path = {"/v1/backup"},
+                                     .subject = "backup",
+                                     .accept = REMOTE_FILE_TYPE,
+                                     .slow = true,
+                                     .file = file};
+    return request_backup(url, &request, NULL);
+}
+
+// ------------------------------------------------------------------------------------------ backup
+
+static int write_stream(const char *from, FILE *file)
+{
+    return source_is_url(from) ? download(from, file) : copy_directory(from, NULL, file);
+}
+
+/// The name of the file until it is complete. It is static because a signal handler needs it.
+static char partial[PATH_MAX + 16];
+
+static void remove_partial(int number)
+{
+    unlink(partial);
+    signal(number, SIG_DFL);
+    raise(number);
+}
+
+/// Makes a signal remove the unfinished file, unless it is ignored, as with nohup(1).
+static void remove_partial_on(int number)
+{
+    if (signal(number, remove_partial) == SIG_IGN)
+        signal(number, SIG_IGN);
+}
+
+/// Writes the stream next to the file, and renames it once it is complete and on disk.
+static int write_file(const char *from, const char *name)
+{
+    snprintf(partial, sizeof(partial), "%s.partial-XXXXXX", name);
+    remove_partial_on(SIGHUP);
+    remove_partial_on(SIGINT);
+    remove_partial_on(SIGTERM);
+    int fd = mkostemp(partial, O_CLOEXEC);
+    FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
+    if (!file)
+        return print_error(EXIT_REFUSED, "cannot write %s: %s", name, strerror(errno));
+    int code = write_stream(from, file);
+    if (code == EXIT_FINE && (fflush(file) != 0 || fsync(fd) != 0 || rename(partial, name) != 0))
+        code = print_error(EXIT_REFUSED, "cannot write %s: %s", name, strerror(errno));
+    fclose(file);
+    if (code == EXIT_FINE)
+        remark("%s is a backup of %s; restore it with weft backup restore", name, from);
+    else
+        unlink(partial);
+    return code;
+}
+
+/// Like write_file(), with the current time in place of %F, %a and so on. So a job without a shell
+/// can keep several backups.
+static int write_dated_file(const char *from, const char *pattern)
+{
+    char name[PATH_MAX];
+    struct tm utc;
+    time_t now = time(NULL);
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wformat-nonliteral"
+    size_t size = strftime(name, sizeof(name), pattern, gmtime_r(&now, &utc));
+#pragma GCC diagnostic pop
+    return size > 0 ? write_file(from, name) : print_error(EXIT_USAGE, "the name is too long");
+}
+
+static int run_backup(const struct arguments *arguments)
+{
+    const char *from = arguments_word(arguments, 0);
+    const char *to = arguments_word(arguments, 1);
+    const char *extension = strrchr(to, '.');
+    if (strcmp(from, "-") == 0)
+        return print_error(EXIT_USAGE, "to restore a stream, run weft backup restore - DIR");
+    if (strcmp(to, "-") == 0 && isatty(STDOUT_FILENO))
+        return print_error(EXIT_USAGE, "a terminal would damage the backup; redirect the output, "
+                                       "and run docker or kubectl without -t");
+    if (strcmp(to, "-") == 0)
+        return write_stream(from, stdout);
+    if (extension && strcmp(extension, ".gz") == 0)
+        return write_dated_file(from, to);
+    int code = source_is_url(from) ? copy_on_node(from, to) : copy_directory(from, to, NULL);
+    if (code == EXIT_FINE)
+        remark("%s is a copy of %s; check it with weft check", to, from);
+    return code;
+}
+
+const struct command backup_command = {
+    .name = "backup",
+    .arguments = "DIR|URL -|FILE.gz|DIR",
+    .summary =
+        "Back up all data to standard output, a file or a directory. The node may be running.",
+    .details = "The name of a file may contain the time, as for date(1): %F is today in UTC. A "
+               "directory must be new or empty; with a URL, it is on the node's machine. With "
+               "shards, a backup covers only one, and includes the node's old copies of documents "
+               "that have moved away; weft compact removes them.",
+    .examples = {"weft backup http://127.0.0.1:9338 - | aws s3 cp - s3://backups/weft.gz",
+                 "weft backup ./data /backup/weft-%F.gz"},
+    .positional_min = 2,
+    .positional_max = 2,
+    .run = run_backup,
+};
+
+// ----------------------------------------------------------------------------------------- restore
+
+static int run_restore(const struct arguments *arguments)
+{
+    const char *from = arguments_word(arguments, 0);
+    const char *to = arguments_word(arguments, 1);
+    struct store_lmdb_report report;
+    char error[STORE_LMDB_ERROR_BYTES];
+    int fd = strcmp(from, "-") == 0 ? STDIN_FILENO : open(from, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return print_error(EXIT_REFUSED, "cannot read %s: %s", from, strerror(errno));
+    enum weft_status status = store_lmdb_restore(to, fd, &report, error);
+    if (status != WEFT_OK)
+        return print_error(status == WEFT_MALFORMED ? EXIT_DAMAGED : EXIT_REFUSED, "%s", error);
+    remark("%s is restored; start a node with --data %s", to, to);
+    if (report.records_bad > 0)
+        remark("warning: %" PRIu64 " records were already damaged when the backup was made; see "
+               "weft check",
+               report.records_bad);
+    remark("warning: " STORE_LMDB_RESTORE_WARNING);
+    return EXIT_FINE;
+}
+
+const struct command backup_restore_command = {
+    .name = "backup restore",
+    .arguments = "-|FILE.gz DIR",
+    .summary = "Restore a backup into a new or empty data directory.",
+    .details = "An incomplete or damaged backup is refused with exit code 5.",
+    .examples = {"aws s3 cp s3://backups/weft.gz - | weft backup restore - ./data",
+                 "weft backup restore /backup/weft-2026-12-21.gz ./data"},
+    .positional_min = 2,
+    .positional_max = 2,
+    .run = run_restore,
+};

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: MIT
+// weft recovery rm: removes many copies with few requests.
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/moment.h"
+#include "programs/cli/output.h"
+#include "programs/cli/source/shards.h"
+#include "programs/cli/source/source.h"
+
+#define BATCH_COPIES 500U
+
+/// Recovery copies to remove.
+struct old_copies {
+    struct weft_buffer copies; // struct source_recovery
+    uint64_t last_ms;          // later copies stay
+    enum weft_status status;
+};
+
+static void add_old_copy(void *context, const struct source_recovery *recovery)
+{
+    struct old_copies *old = context;
+    if (recovery->wall_ms <= old->last_ms && old->status == WEFT_OK)
+        old->status = weft_buffer_append(&old->copies, recovery, sizeof(*recovery));
+}
+
+/// Asks a node to remove the copies that a body lists, and empties the body.
+/// @param removed Increased by the number of removed copies.
+static int remove_batch(struct remote *remote, struct weft_buffer *body, size_t *removed)
+{
+    json_t *response = NULL;
+    struct remote_request request = {.method = "POST",
+                                     .path = {"/v1/recoveries/remove"},
+                                     .subject = "recovery copies",
+                                     .body = span_of_buffer(body)};
+    int code = remote_json(remote, &response, &request);
+    body->size = 0;
+    *removed += (size_t)json_integer_value(json_object_get(response, "removed"));
+    json_int_t refused = json_integer_value(json_object_get(response, "refused"));
+    const json_t *problem = json_object_get(response, "problem");
+    const char *why = json_string_value(json_object_get(problem, "detail"));
+    if (refused > 0)
+        code = print_error(json_integer_value(json_object_get(problem, "status")) == 404
+                               ? EXIT_DIFFERENT
+                               : EXIT_REFUSED,
+                           "%lld recovery cop%s not removed: %.200s", (long long)refused,
+                           refused == 1 ? "y was" : "ies were", why ? why : "no reason given");
+    json_decref(response);
+    return code;
+}
+
+/// Removes the copies of one shard, in batches. A batch that fails does not stop the others.
+static int remove_at(struct remote *remote, struct slot_set slots,
+                     const struct source_recovery *copies, size_t count, size_t *removed)
+{
+    struct weft_buffer body;
+    size_t lines = 0;
+    int code = EXIT_FINE;
+    weft_buffer_init(&body, NULL);
+    for (size_t i = 0; i < count; i++) {
+        char line[sizeof(copies->epoch) + sizeof(copies->document) + 1];
+        snprintf(line, sizeof(line), "%s %s\n", copies[i].epoch, copies[i].document);
+        if (slot_set_has(&slots, slot_of(span_of_text(copies[i].document)))) {
+            lines++;
+            if (weft_buffer_append(&body, line, strlen(line)))
+                code = print_status_error(WEFT_NO_MEMORY);
+        }
+        if (body.size > 0 && (lines % BATCH_COPIES == 0 || i + 1 == count)) {
+            int batch_code = remove_batch(remote, &body, removed);
+            code = code != EXIT_FINE ? code : batch_code;
+        }
+    }
+    weft_buffer_finish(&body);
+    return code;
+}
+
+/// Removes copies, each at the shard of its document.
+static int remove_copies(const struct arguments *arguments, const struct source_recovery *copies,
+                         size_t count, size_t *removed)
+{
+    struct remote remote;
+    struct shards shards = {.count = 0};
+    int code = remote_init(&remote, arguments_word(arguments, 0));
+    if (code == EXIT_FINE)
+        code = shards_fetch(&shards, &remote, false);
+    if (code == EXIT_FINE && shards.count == 0)
+        code = remove_at(&remote, slot_set_all(), copies, count, removed);
+    for (size_t i = 0; i < shards.count; i++) {
+        memcpy(remote.shard, shards.list[i].name, sizeof(remote.shard));
+        int shard_code = remove_at(&remote, shards.list[i].served, copies, count, removed);
+        code = code != EXIT_FINE ? code : shard_code;
+    }
+    remote_finish(&remote);
+    return code;
+}
+
+static int remove_old(const struct arguments *arguments, const char *name, uint64_t last_ms)
+{
+    struct old_copies old = {.last_ms = last_ms};
+    struct source source;
+    weft_buffer_init(&old.copies, NULL);
+    int code = source_open(&source, arguments_word(arguments, 0));
+    code = code == EXIT_FINE ? source_recoveries(&source, name, add_old_copy, &old) : code;
+    const struct source_recovery *copies = (const void *)old.copies.data;
+    size_t found = old.copies.size / sizeof(*copies);
+    if (code == EXIT_FINE && old.status != WEFT_OK)
+        code = print_error(EXIT_REFUSED, "out of memory");
+    if (code == EXIT_FINE && found == 0 && last_ms == UINT64_MAX)
+        code = print_error(EXIT_DIFFERENT, "%s: no such recovery copy", source.text);
+    size_t removed = 0;
+    if (found > 0) {
+        int remove_code = remove_copies(arguments, copies, found, &removed);
+        code = code != EXIT_FINE ? code : remove_code;
+    }
+    if (removed > 0 || code == EXIT_FINE)
+        remark("%s: %zu recovery cop%s removed", source.text, removed, removed == 1 ? "y" : "ies");
+    source_close(&source);
+    weft_buffer_finish(&old.copies);
+    return code;
+}
+
+static int remove_one(const struct arguments *arguments, const char *name, const char *epoch)
+{
+    struct source_recovery copy;
+    size_t removed = 0;
+    int code = source_check_epoch(epoch);
+    if (code != EXIT_FINE)
+        return code;
+    snprintf(copy.document, sizeof(copy.document), "%s", name);
+    snprintf(copy.epoch, sizeof(copy.epoch), "%s", epoch);
+    return remove_copies(arguments, &copy, 1, &removed);
+}
+
+static int run_recovery_rm(const struct arguments *arguments)
+{
+    const char *name = arguments_word(arguments, 1);
+    const char *before = arguments_value(arguments, "before");
+    uint64_t last_ms = UINT64_MAX;
+    const char *epoch = arguments_word(arguments, 2);
+    if ((!name && !before) || (epoch && before))
+        return print_error(EXIT_USAGE, "name a document, or give --before with a time");
+    if (epoch)
+        return remove_one(arguments, name, epoch);
+    if (before && !time_parse(&last_ms, before, TIME_BEFORE))
+        return print_error(EXIT_USAGE,
+                           "--before: \"%.60s\" is not a time; write it like 2026-11-25T10:00Z",
+                           before);
+    return remove_old(arguments, name, last_ms);
+}
+
+static const struct command_option recovery_rm_options[] = {
+    {"before", '\0', "TIME", "only copies older than this"},
+    {.name = NULL},
+};
+
+const struct command recovery_rm_command = {
+    .name = "recovery rm",
+    .arguments = "URL|DIR [DOC [EPOCH]]",
+    .summary = "Delete recovery copies for good on one node: a single one, those of a document, or "
+               "all old ones.",
+    .details = "Other nodes keep their copies. With shards, this reaches one node of each.",
+    .options = recovery_rm_options,
+    .examples = {"weft recovery rm http://127.0.0.1:9338 notes",
+                 "weft recovery rm http://127.0.0.1:9338 --before 2026-11-25"},
+    .positional_min = 1,
+    .positional_max = 3,
+    .run = run_recovery_rm,
+};

@@ -1,0 +1,569 @@
+// SPDX-License-Identifier: MIT
+// weft verify: checks whether nodes have the same documents. It compares digests first. If they
+// differ, it finds the first operation that differs. If they are equal, it also compares the texts,
+// except when it checks all documents. With --all it compares recovery copies and files, too.
+// With shards, the nodes of each shard are compared with each other.
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "io/system/clock.h"
+#include "programs/cli/history.h"
+#include "programs/cli/output.h"
+#include "programs/cli/source/shards.h"
+#include "programs/cli/source/source.h"
+
+#define NODES_MAX 256
+#define WAIT_MS_DEFAULT 2000
+#define RETRY_MS 100
+
+struct verification {
+    struct source given[NODES_MAX];
+    size_t given_count;
+    struct source *nodes; // those of `given` that are being compared
+    size_t count;
+    struct shards shards;
+    uint64_t wait_ms;
+    uint64_t copies_until_ms; // how long to wait for all recovery copies, or all files
+    struct output output;
+    bool different;
+};
+
+/// Reports a difference that has no digest.
+static void report(struct verification *verification, const char *name, const char *difference)
+{
+    verification->different = true;
+    output_row(&verification->output, json_pack("{s:s#, s:b, s:s, s:s}", "document", name,
+                                                (int)strcspn(name, RECORD_FILE_SEPARATOR), "equal",
+                                                0, "digest", "", "difference", difference));
+}
+
+// ----------------------------------------------------------------------------------------- digests
+
+/// Fetches a node's digest of a document. An empty digest means that the node does not have the
+/// document.
+static int fetch_digest(struct source *node, const char *name, char digest_out[HEX_DIGEST_BYTES])
+{
+    struct remote_request request = {.path = {"/v1/docs/", name, "/digest"}, .subject = name};
+    int code = remote_call(&node->remote, &request);
+    if (code != EXIT_FINE)
+        return code;
+    digest_out[0] = '\0';
+    if (node->remote.status == 404)
+        return EXIT_FINE;
+    if (node->remote.status != 200)
+        return remote_refusal(&node->remote, &request);
+    json_t *state =
+        json_loadb((const char *)node->remote.body.data, node->remote.body.size, 0, NULL);
+    const char *digest = json_string_value(json_object_get(state, "digest"));
+    if (digest)
+        snprintf(digest_out, HEX_DIGEST_BYTES, "%s", digest);
+    json_decref(state);
+    return EXIT_FINE;
+}
+
+/// Asks all nodes until they agree or the time is over.
+/// @param odd_out A node that differs from the first one, or 0 when all agree.
+static int compare_digests(struct verification *verification, const char *name, size_t *odd_out,
+                           char digests[NODES_MAX][HEX_DIGEST_BYTES])
+{
+    assert(verification->count > 0);
+    uint64_t until_ms = clock_monotonic_ms() + verification->wait_ms;
+    for (;;) {
+        *odd_out = 0;
+        for (size_t i = 0; i < verification->count; i++) {
+            int code = fetch_digest(&verification->nodes[i], name, digests[i]);
+            if (code != EXIT_FINE)
+                return code;
+            if (*odd_out == 0 && strcmp(digests[i], digests[0]) != 0)
+                *odd_out = i;
+        }
+        if (*odd_out == 0 || clock_monotonic_ms() >= until_ms)
+            return EXIT_FINE;
+        nanosleep(&(struct timespec){.tv_nsec = RETRY_MS * 1000000L}, NULL);
+    }
+}
+
+// ------------------------------------------------------------------------------------- differences
+
+static void describe(char *text_out, size_t room, const struct history_atom *atom, const char *url)
+{
+    if (atom->kind == UINT8_MAX)
+        snprintf(text_out, room, "nothing at %s", url);
+    else if (atom->kind == WEFT_RUN_INSERT && atom->text[0] >= 32)
+        snprintf(text_out, room, "insert \"%.*s\" after %016" PRIx64 ":%" PRIu64 " at %s",
+                 (int)atom->text_size, (const char *)atom->text, atom->target.agent,
+                 atom->target.seq, url);
+    else
+        snprintf(text_out, room, "%s %016" PRIx64 ":%" PRIu64 " at %s", history_kind(atom->kind),
+                 atom->target.agent, atom->target.seq, url);
+}
+
+static void explain_difference(char *text_out, size_t room, struct weft_doc *a, struct weft_doc *b,
+                               const char *url_a, const char *url_b)
+{
+    struct history history_a;
+    struct history history_b;
+    struct history_atom atom_a;
+    struct history_atom atom_b;
+    struct weft_epoch epoch_a = weft_doc_epoch(a);
+    struct weft_epoch epoch_b = weft_doc_epoch(b);
+    char held_a[300];
+    char held_b[300];
+    bool ready = history_init(&history_a, a) == WEFT_OK;
+    ready = history_init(&history_b, b) == WEFT_OK && ready;
+    if (weft_epoch_compare(&epoch_a, &epoch_b) != 0) {
+        snprintf(text_out, room, "epochs differ: %" PRIu64 " at %s, %" PRIu64 " at %s",
+                 epoch_a.counter, url_a, epoch_b.counter, url_b);
+    } else if (ready && history_difference(&atom_a, &atom_b, &history_a, &history_b)) {
+        const struct history_atom *atom = atom_a.kind != UINT8_MAX ? &atom_a : &atom_b;
+        describe(held_a, sizeof(held_a), &atom_a, url_a);
+        describe(held_b, sizeof(held_b), &atom_b, url_b);
+        bool fork = atom_a.kind != UINT8_MAX && atom_b.kind != UINT8_MAX;
+        snprintf(text_out, room, "%soperation %016" PRIx64 ":%" PRIu64 ": %s, %s",
+                 fork ? "a fork, an id was used twice: " : "", atom->id.agent, atom->id.seq, held_a,
+                 held_b);
+    } else {
+        snprintf(text_out, room, "the nodes differed, and agreed when asked again");
+    }
+    history_finish(&history_a);
+    history_finish(&history_b);
+}
+
+static int find_difference(struct verification *verification, const char *name, size_t odd,
+                           bool has_first, bool has_odd, char *text_out, size_t room)
+{
+    struct source *first = &verification->nodes[0];
+    struct source *other = &verification->nodes[odd];
+    struct weft_doc *a = NULL;
+    struct weft_doc *b = NULL;
+    if (!has_first || !has_odd) {
+        snprintf(text_out, room, "there is none at %s",
+                 has_first ? verification->nodes[odd].text : verification->nodes[0].text);
+        return EXIT_FINE;
+    }
+    int code = source_doc(first, name, &a);
+    if (code == EXIT_FINE)
+        code = source_doc(other, name, &b);
+    if (code == EXIT_FINE)
+        explain_difference(text_out, room, a, b, verification->nodes[0].text,
+                           verification->nodes[odd].text);
+    weft_doc_destroy(a);
+    weft_doc_destroy(b);
+    return code;
+}
+
+/// Compares the texts although the digests are equal.
+/// @param odd_out A node whose text differs, or 0.
+static int compare_texts(struct verification *verification, const char *name, const char *digest,
+                         size_t *odd_out)
+{
+    struct weft_buffer first;
+    struct weft_buffer other;
+    int code = EXIT_FINE;
+    weft_buffer_init(&first, NULL);
+    weft_buffer_init(&other, NULL);
+    *odd_out = 0;
+    for (size_t i = 0; code == EXIT_FINE && i < verification->count && *odd_out == 0; i++) {
+        struct weft_buffer *text = i == 0 ? &first : &other;
+        text->size = 0;
+        code = source_text(&verification->nodes[i], name, text);
+        // It was edited in the meantime.
+        if (strcmp(verification->nodes[i].remote.etag, digest) != 0)
+            break;
+        if (i > 0 && !span_equal(span_of_buffer(&other), span_of_buffer(&first)))
+            *odd_out = i;
+    }
+    weft_buffer_finish(&first);
+    weft_buffer_finish(&other);
+    return code;
+}
+
+// --------------------------------------------------------------------------------------- documents
+
+static int verify_document(struct verification *verification, const char *name, bool print_equal)
+{
+    char digests[NODES_MAX][HEX_DIGEST_BYTES];
+    char difference[900] = "";
+    size_t odd = 0;
+    int code = compare_digests(verification, name, &odd, digests);
+    if (code != EXIT_FINE)
+        return code;
+    if (odd == 0 && digests[0][0] == '\0') {
+        return print_error(EXIT_DIFFERENT, "none of these nodes has a document \"%s\"", name);
+    } else if (odd != 0) {
+        code = find_difference(verification, name, odd, digests[0][0] != '\0',
+                               digests[odd][0] != '\0', difference, sizeof(difference));
+    } else {
+        code = compare_texts(verification, name, digests[0], &odd);
+        if (code == EXIT_FINE && odd != 0)
+            snprintf(
+                difference, sizeof(difference),
+                "%s and %s have equal digests but different texts. This is a bug, please report it",
+                verification->nodes[0].text, verification->nodes[odd].text);
+    }
+    bool equal = difference[0] == '\0';
+    verification->different = verification->different || !equal;
+    if (code == EXIT_FINE && (!equal || print_equal))
+        output_row(&verification->output,
+                   json_pack("{s:s, s:b, s:s, s:s}", "document", name, "equal", (int)equal,
+                             "digest", digests[0], "difference", difference));
+    return code;
+}
+
+// --------------------------------------------------------------------------------- recovery copies
+
+/// Reads a copy from all nodes.
+/// @param difference_out Empty if they have the same text.
+static int compare_copy(struct verification *verification, const char *name, const char *epoch,
+                        char *difference_out, size_t room)
+{
+    struct remote_request request = {.path = {"/v1/recovery/", name, "?epoch=", epoch},
+                                     .subject = "recovery copy",
+                                     .accept = "text/plain"};
+    const struct remote *first = &verification->nodes[0].remote;
+    difference_out[0] = '\0';
+    for (size_t i = 0; i < verification->count && difference_out[0] == '\0'; i++) {
+        struct remote *remote = &verification->nodes[i].remote;
+        int code = remote_call(remote, &request);
+        if (code != EXIT_FINE)
+            return code;
+        // 413: the copy is too large for HTTP, so all that is known is that the node has it.
+        if (remote->status != 200 && remote->status != 404 && remote->status != 413)
+            return remote_refusal(remote, &request);
+        if ((remote->status == 404) != (first->status == 404))
+            snprintf(difference_out, room, "recovery copy %s: there is none at %s", epoch,
+                     verification->nodes[remote->status == 404 ? i : 0].text);
+        else if (remote->status == 200 && first->status == 200 &&
+                 !span_equal(span_of_buffer(&remote->body), span_of_buffer(&first->body)))
+            snprintf(difference_out, room, "recovery copy %s: %s and %s have different texts",
+                     epoch, verification->nodes[0].text, verification->nodes[i].text);
+    }
+    return EXIT_FINE;
+}
+
+/// Verifies a recovery copy.
+/// @param key The hex digits of its epoch, then the name of its document.
+static int verify_copy(struct verification *verification, const char *key)
+{
+    char epoch[HEX_EPOCH_BYTES];
+    char difference[900];
+    const char *name = key + sizeof(epoch) - 1;
+    snprintf(epoch, sizeof(epoch), "%.*s", (int)sizeof(epoch) - 1, key);
+    int code = compare_copy(verification, name, epoch, difference, sizeof(difference));
+    while (code == EXIT_FINE && difference[0] != '\0' &&
+           clock_monotonic_ms() < verification->copies_until_ms) {
+        nanosleep(&(struct timespec){.tv_nsec = RETRY_MS * 1000000L}, NULL);
+        code = compare_copy(verification, name, epoch, difference, sizeof(difference));
+    }
+    if (code == EXIT_FINE && difference[0] != '\0')
+        report(verification, name, difference);
+    return code;
+}
+
+// ------------------------------------------------------------------------------------------- files
+
+/// Returns how much of a file is stored. Its name is its hash, so nothing else can differ.
+static uint64_t stored_bytes(const struct source_document *file)
+{
+    return file->damaged ? 0 : file->length;
+}
+
+static void note_file(void *context, const struct source_document *file)
+{
+    *(uint64_t *)context = stored_bytes(file);
+}
+
+static int verify_file(struct verification *verification, const char *name)
+{
+    uint64_t sizes[NODES_MAX] = {0};
+    char difference[900];
+    for (size_t i = 0; i < verification->count;) {
+        sizes[i] = 0;
+        int code = source_files(&verification->nodes[i], name, note_file, &sizes[i]);
+        if (code != EXIT_FINE)
+            return code;
+        if (sizes[i] == sizes[0]) {
+            i++;
+        } else if (clock_monotonic_ms() < verification->copies_until_ms) {
+            nanosleep(&(struct timespec){.tv_nsec = RETRY_MS * 1000000L}, NULL);
+            i = 0;
+        } else {
+            snprintf(difference, sizeof(difference),
+                     "file %s: missing, incomplete or damaged at %s",
+                     strstr(name, RECORD_FILE_SEPARATOR) + 1,
+                     verification->nodes[sizes[i] < sizes[0] ? i : 0].text);
+            report(verification, name, difference);
+            break;
+        }
+    }
+    return EXIT_FINE;
+}
+
+// ------------------------------------------------------------------------------------- all of them
+
+/// What the nodes have listed. A document has its name and digest, a file its name and size, and a
+/// recovery copy the key for verify_copy() and its size.
+struct listing {
+    json_t *entries; // key -> [the first node's fingerprint, how many nodes have the same]
+    bool failed;     // memory ran out
+};
+
+static void add_entry(struct listing *listing, const char *key, const char *fingerprint)
+{
+    json_t *entry = json_object_get(listing->entries, key);
+    json_t *count = json_array_get(entry, 1);
+    if (!entry) // an empty fingerprint is that of a damaged document, which equals nothing
+        listing->failed |=
+            json_object_set_new(listing->entries, key,
+                                json_pack("[si]", fingerprint, *fingerprint != '\0')) != 0;
+    else if (*fingerprint != '\0' &&
+             strcmp(json_string_value(json_array_get(entry, 0)), fingerprint) == 0)
+        json_integer_set(count, json_integer_value(count) + 1);
+}
+
+static void add_document(void *context, const struct source_document *document)
+{
+    add_entry(context, document->name, document->digest);
+}
+
+static void add_file(void *context, const struct source_document *file)
+{
+    char size[24];
+    snprintf(size, sizeof(size), "%" PRIu64, stored_bytes(file));
+    add_entry(context, file->name, size);
+}
+
+static void add_copy(void *context, const struct source_recovery *copy)
+{
+    char key[sizeof(copy->epoch) + sizeof(copy->document)];
+    char size[48];
+    snprintf(key, sizeof(key), "%s%s", copy->epoch, copy->document);
+    snprintf(size, sizeof(size), "%" PRIu64 " %" PRIu64, copy->parts, copy->bytes);
+    if (strlen(copy->epoch) == HEX_EPOCH_BYTES - 1)
+        add_entry(context, key, size);
+}
+
+static int list_documents(struct source *node, struct listing *listing)
+{
+    char digest[HEX_DIGEST_BYTES];
+    int code = source_list(node, "", add_document, listing);
+    // A list is also empty for someone who may read nothing. Asking for a document tells them so.
+    if (code == EXIT_FINE && json_object_size(listing->entries) == 0)
+        code = fetch_digest(node, "*", digest);
+    return code;
+}
+
+static int list_copies(struct source *node, struct listing *listing)
+{
+    return source_recoveries(node, NULL, add_copy, listing);
+}
+
+static int list_files(struct source *node, struct listing *listing)
+{
+    int code = remote_call(&node->remote, &(struct remote_request){.path = {"/v1/files?limit=1"}});
+    if (code != EXIT_FINE || node->remote.status == 404) // weft 0.9 has no files
+        return code;
+    return source_files(node, "", add_file, listing);
+}
+
+static int verify_name(struct verification *verification, const char *name)
+{
+    return verify_document(verification, name, false);
+}
+
+/// Calls `list` for each node, and then `verify` for each key that they did not list alike.
+/// @param count_out How many different keys there are.
+static int verify_listed(struct verification *verification,
+                         int (*list)(struct source *node, struct listing *listing),
+                         int (*verify)(struct verification *verification, const char *key),
+                         size_t *count_out)
+{
+    struct listing listing = {.entries = json_object()};
+    const char *key;
+    json_t *entry;
+    int code = EXIT_FINE;
+    for (size_t i = 0; code == EXIT_FINE && i < verification->count; i++)
+        code = list(&verification->nodes[i], &listing);
+    if (code == EXIT_FINE && listing.failed)
+        code = print_status_error(WEFT_NO_MEMORY);
+    verification->copies_until_ms = clock_monotonic_ms() + verification->wait_ms;
+    json_object_foreach(listing.entries, key, entry)
+    {
+        size_t equal = (size_t)json_integer_value(json_array_get(entry, 1));
+        if (code == EXIT_FINE && equal != verification->count)
+            code = verify(verification, key);
+    }
+    *count_out = json_object_size(listing.entries);
+    json_decref(listing.entries);
+    return code;
+}
+
+static int verify_all(struct verification *verification)
+{
+    size_t documents = 0;
+    size_t copies = 0;
+    size_t files = 0;
+    struct remote *first = &verification->nodes[0].remote;
+    int code = verify_listed(verification, list_documents, verify_name, &documents);
+    if (code == EXIT_FINE)
+        code = remote_call(first, &(struct remote_request){.path = {"/v1/recovery?limit=1"}});
+    if (code == EXIT_FINE && (first->status == 401 || first->status == 403)) {
+        remark("recovery copies and files were not compared: that needs the right to manage all "
+               "documents");
+    } else if (code == EXIT_FINE) {
+        code = verify_listed(verification, list_copies, verify_copy, &copies);
+        if (code == EXIT_FINE)
+            code = verify_listed(verification, list_files, verify_file, &files);
+    }
+    if (code != EXIT_FINE || verification->different)
+        return code;
+    const char *shard = verification->nodes->remote.shard;
+    remark("%zu document%s equal on %zu node%s%s%s", documents, documents == 1 ? " is" : "s are",
+           verification->count, verification->count == 1 ? "" : "s",
+           shard[0] != '\0' ? " of shard " : "", shard);
+    if (copies > 0)
+        remark("%zu recovery cop%s equal, too", copies, copies == 1 ? "y is" : "ies are");
+    if (files > 0)
+        remark("%zu file%s equal, too", files, files == 1 ? " is" : "s are");
+    return EXIT_FINE;
+}
+
+// ------------------------------------------------------------------------------------------ shards
+
+static int compare_shards(const void *a, const void *b)
+{
+    return strcmp(((const struct source *)a)->remote.shard,
+                  ((const struct source *)b)->remote.shard);
+}
+
+/// Verifies a document, or all, at the nodes of one shard.
+static int verify_shard(struct verification *verification, const struct shard_info *shard,
+                        const char *name)
+{
+    verification->count = 0;
+    for (size_t i = verification->given_count; i-- > 0;) {
+        if (strcmp(verification->given[i].remote.shard, shard->name) == 0) {
+            verification->nodes = &verification->given[i];
+            verification->count++;
+        }
+    }
+    if (verification->count == 0)
+        return print_error(EXIT_UNREACHABLE,
+                           "shard %s (%s) was not checked; add its nodes to --nodes", shard->name,
+                           shard->url);
+    return name ? verify_document(verification, name, true) : verify_all(verification);
+}
+
+/// Verifies a document, or all if `name` is NULL. A shard that fails does not stop the others.
+static int verify_shards(struct verification *verification, const char *name)
+{
+    const struct shards *shards = &verification->shards;
+    int code = EXIT_FINE;
+    qsort(verification->given, verification->given_count, sizeof(struct source), compare_shards);
+    for (const struct shard_info *shard = shards->list; shard < shards->list + shards->count;
+         shard++) {
+        char slots[SLOT_SET_TEXT_BYTES];
+        char difference[SLOT_SET_TEXT_BYTES + 100];
+        snprintf(difference, sizeof(difference),
+                 "slots %s may still have edits only at shard %.32s",
+                 slot_set_format(slots, shard->draining), shard->name);
+        uint32_t slot = name ? slot_of(span_of_text(name)) : 0;
+        if (name ? slot_set_has(&shard->draining, slot) : !slot_set_is_empty(shard->draining))
+            report(verification, name ? name : "", difference);
+        if (name ? !slot_set_has(&shard->served, slot) : slot_set_is_empty(shard->served))
+            continue;
+        int shard_code = verify_shard(verification, shard, name);
+        code = code != EXIT_FINE ? code : shard_code;
+    }
+    return code;
+}
+
+// ----------------------------------------------------------------------------------------- command
+
+/// Opens the nodes, and points each of them at its own shard.
+/// @param urls Cut into pieces, which the nodes borrow.
+static int open_nodes(struct verification *verification, char *urls)
+{
+    char *rest = NULL;
+    int code = EXIT_FINE;
+    for (char *url = strtok_r(urls, ",", &rest); url && code == EXIT_FINE;
+         url = strtok_r(NULL, ",", &rest)) {
+        if (verification->given_count == NODES_MAX)
+            return print_error(EXIT_USAGE, "at most %d nodes can be compared", NODES_MAX);
+        if (!source_is_url(url))
+            return print_error(EXIT_USAGE, "%s: must look like http://HOST:PORT", url);
+        code = source_open(&verification->given[verification->given_count++], url);
+    }
+    if (code == EXIT_FINE && verification->given_count < 2)
+        return print_error(EXIT_USAGE, "--nodes needs at least two URLs, separated by commas");
+    for (size_t i = 0; code == EXIT_FINE && i < verification->given_count; i++) {
+        struct remote *remote = &verification->given[i].remote;
+        code = shards_fetch(&verification->shards, remote, false);
+        if (code == EXIT_FINE && verification->shards.count > 0)
+            memcpy(remote->shard, verification->shards.own, sizeof(remote->shard));
+    }
+    verification->nodes = verification->given;
+    verification->count = verification->given_count;
+    return code;
+}
+
+static int run_verify(const struct arguments *arguments)
+{
+    static const char *const columns[] = {"document", "equal", "digest", "difference", NULL};
+    const char *name = arguments_word(arguments, 0);
+    const char *nodes = arguments_value(arguments, "nodes");
+    bool all = arguments_has(arguments, "all");
+    if (!nodes || (!name) != all)
+        return print_error(EXIT_USAGE, "usage: weft verify %s", arguments->command->arguments);
+    struct verification *verification = calloc(1, sizeof(*verification));
+    char *urls = verification ? strdup(nodes) : NULL;
+    if (!urls) {
+        free(verification);
+        return print_error(EXIT_REFUSED, "out of memory");
+    }
+    verification->wait_ms = WAIT_MS_DEFAULT;
+    int code = arguments_number(&verification->wait_ms, arguments, "wait", CONFIG_TIME, 0, 3600000);
+    if (code == EXIT_FINE)
+        code = open_nodes(verification, urls);
+    if (code == EXIT_FINE) {
+        output_begin(&verification->output, arguments, columns);
+        if (verification->shards.count > 0)
+            code = verify_shards(verification, name);
+        else
+            code = all ? verify_all(verification) : verify_document(verification, name, true);
+        code = output_end(&verification->output, code);
+    }
+    if (code == EXIT_FINE && verification->different)
+        code = EXIT_DIFFERENT;
+    for (size_t i = 0; i < verification->given_count; i++)
+        source_close(&verification->given[i]);
+    free(urls);
+    free(verification);
+    return code;
+}
+
+static const struct command_option verify_options[] = {
+    {"nodes", 'n', "URL,URL,...", "the nodes to compare"},
+    {"all", 'a', NULL, "compare all documents, recovery copies and files"},
+    {"wait", 'w', "TIME", "how long to wait for edits that are still under way; default 2s"},
+    {.name = NULL},
+};
+
+const struct command verify_command = {
+    .name = "verify",
+    .arguments = "DOC|--all --nodes URL,URL,...",
+    .summary = "Check that nodes have the same documents.",
+    .details = "Where documents differ, this shows the first operation that does. A single "
+               "document's text is compared, too; --all compares digests. Exit code 0 means "
+               "equal, 1 different. With shards, name the nodes of all of them.",
+    .options = verify_options,
+    .examples = {"weft verify notes --nodes http://127.0.0.1:9338,http://127.0.0.1:9348",
+                 "weft verify --all --nodes http://a:9338,http://b:9338 --wait 10s"},
+    .positional_max = 1,
+    .formatted = true,
+    .run = run_verify,
+};

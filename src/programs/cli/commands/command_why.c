@@ -1,0 +1,428 @@
+// SPDX-License-Identifier: MIT
+// weft why: explains in sentences why a character stands where it does, or why it is gone.
+#include <assert.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/moment.h"
+#include "programs/cli/ids.h"
+#include "programs/cli/people.h"
+#include "programs/cli/runs.h"
+#include "programs/cli/source/source.h"
+#include "programs/cli/why.h"
+
+struct query {
+    const struct arguments *arguments;
+    const char *name;
+    struct weft_doc *doc;
+    struct history history;
+    struct people people;
+    struct times times;
+    enum weft_unit unit;
+};
+
+// ----------------------------------------------------------------------------- finding the element
+
+static const char *const unit_names[] = {"characters", "utf16", "bytes"};
+
+static int read_unit(struct query *query)
+{
+    const char *unit = arguments_value(query->arguments, "unit");
+    for (int i = 0; i < 3; i++) {
+        if (!unit || strcmp(unit, unit_names[i]) == 0) {
+            query->unit = (enum weft_unit)i;
+            return EXIT_FINE;
+        }
+    }
+    return print_error(EXIT_USAGE, "--unit must be characters, utf16 or bytes, not \"%.40s\"",
+                       unit);
+}
+
+static int find_position(struct weft_id *id_out, const struct query *query, const char *word)
+{
+    errno = 0;
+    uint64_t index = strtoull(word, NULL, 10);
+    uint64_t length = weft_doc_length(query->doc, query->unit);
+    if (errno != 0 || index >= length)
+        return print_error(EXIT_REFUSED,
+                           "\"%s\" has %" PRIu64 " %s, counted from 0; --text looks for \"%s\"",
+                           query->name, length, unit_names[query->unit], word);
+    if (weft_doc_id_at(id_out, query->doc, query->unit, index) != WEFT_OK)
+        return print_error(EXIT_REFUSED, "position %s is inside a character", word);
+    return EXIT_FINE;
+}
+
+static int find_text(struct weft_id *id_out, const struct query *query, const char *word)
+{
+    struct weft_buffer text;
+    weft_buffer_init(&text, NULL);
+    int code = EXIT_FINE;
+    if (weft_doc_text(&text, query->doc) != WEFT_OK)
+        code = print_error(EXIT_REFUSED, "out of memory");
+    size_t size = strlen(word);
+    const uint8_t *first =
+        text.size > 0 && size > 0 ? memmem(text.data, text.size, word, size) : NULL;
+    if (code == EXIT_FINE && !first)
+        code = print_error(
+            EXIT_DIFFERENT,
+            "\"%s\" does not contain \"%.80s\"; for deleted text, give the id that weft log "
+            "shows",
+            query->name, word);
+    if (code == EXIT_FINE &&
+        weft_doc_id_at(id_out, query->doc, WEFT_UTF8, (uint64_t)(first - text.data)) != WEFT_OK)
+        code = print_error(EXIT_USAGE, "\"%.80s\" is not valid UTF-8", word);
+    if (code == EXIT_FINE) {
+        assert(first);
+        size_t rest = text.size - (size_t)(first - text.data) - 1;
+        if (memmem(first + 1, rest, word, size))
+            remark("\"%.80s\" occurs more than once; this is the first", word);
+    }
+    weft_buffer_finish(&text);
+    return code;
+}
+
+/// Finds the element that a word stands for: a position, an id, or otherwise some text of the
+/// document. With --text it is always text.
+static int find_queried(struct weft_id *id_out, const struct query *query, const char *word)
+{
+    bool digits = *word != '\0' && strspn(word, "0123456789") == strlen(word);
+    if (arguments_has(query->arguments, "text"))
+        return find_text(id_out, query, word);
+    if (digits)
+        return find_position(id_out, query, word);
+    if (id_parse(id_out, word))
+        return EXIT_FINE;
+    return find_text(id_out, query, word);
+}
+
+// --------------------------------------------------------------------------------------- sentences
+
+static void print_name(const struct query *query, uint64_t agent)
+{
+    const char *name = people_name(&query->people, agent);
+    if (name)
+        print_tame(name);
+    else
+        printf("agent %016" PRIx64, agent);
+}
+
+/// Returns when an operation arrived, if known.
+static const char *time_of(char text_out[TIME_BYTES], const struct query *query, struct weft_id id)
+{
+    time_format(text_out, 1000 * times_of(&query->times, id.agent, id.seq));
+    return text_out;
+}
+
+static void print_time(const struct query *query, struct weft_id id)
+{
+    char text[TIME_BYTES];
+    if (times_of(&query->times, id.agent, id.seq) > 0)
+        printf(" at %s", time_of(text, query, id));
+}
+
+static void print_id(struct weft_id id)
+{
+    char text[ID_BYTES];
+    id_format(text, id);
+    fputs(text, stdout);
+}
+
+static void print_character(const struct why_element *element)
+{
+    print_excerpt(element->text.data, element->text.size, 1);
+    fputs(" (", stdout);
+    print_id(element->id);
+    putchar(')');
+}
+
+static void print_what(const struct query *query, const struct why *why)
+{
+    const struct why_element *element = &why->element;
+    print_character(element);
+    if (why->visible)
+        printf(" is character %" PRIu64 " of \"", why->index);
+    else
+        printf(" is deleted; it stood before character %" PRIu64 " of \"", why->index);
+    print_tame(query->name);
+    printf("\".\n\n");
+}
+
+static void print_insert(const struct query *query, const struct why *why)
+{
+    const struct why_element *element = &why->element;
+    const struct history_run *run = element->run;
+    printf("Inserted by ");
+    print_name(query, run->agent);
+    print_time(query, element->id);
+    printf(" with Lamport time %" PRIu64, element->lamport);
+    if (run->length > 1) {
+        printf(", as number %" PRIu64 " of %" PRIu64 " characters of one insert, ",
+               element->offset + 1, run->length);
+        print_excerpt(why->history->text.data + run->text_offset, run->text_size, 40);
+    }
+    printf(".\n");
+    if (!why->has_parent) {
+        printf("It was put at the start of the document, when nothing stood before it.\n");
+        return;
+    }
+    printf("It was put %s ", why->left ? "before (to the left of)" : "after (to the right of)");
+    print_character(&why->parent);
+    printf(", by ");
+    print_name(query, why->parent.id.agent);
+    printf("%s.\n", element->offset > 0 ? ", the character typed just before it" : "");
+}
+
+static void print_key(const struct why_element *element)
+{
+    if (element->outer)
+        printf("(%016" PRIx64 ")", element->id.agent);
+    else
+        printf("(%" PRIu64 ", %016" PRIx64 ")", element->lamport, element->id.agent);
+}
+
+static void print_siblings(const struct query *query, const struct why *why)
+{
+    const struct why_element *siblings = (const void *)why->siblings.data;
+    size_t count = why->siblings.size / sizeof(*siblings);
+    if (count == 0) {
+        printf("Nothing else was put at that place.\n");
+        return;
+    }
+    printf("At that place also stands what was put there without knowing of it. Of characters %s "
+           "one\nparent the one with the %s %s stands first; its own is ",
+           why->left ? "left of" : "right of", why->left ? "smaller" : "greater",
+           why->element.outer ? "(agent)" : "(Lamport time, agent)");
+    print_key(&why->element);
+    printf(":\n");
+    for (size_t i = 0; i < count; i++) {
+        bool greater = why_greater(&siblings[i], &why->element);
+        printf("  ");
+        print_character(&siblings[i]);
+        printf(" by ");
+        print_name(query, siblings[i].id.agent);
+        printf(" stands %s it: ", greater == why->left ? "behind" : "before");
+        if (siblings[i].outer != why->element.outer) {
+            printf("text keeps its line when someone else begins a new one.\n");
+            continue;
+        }
+        print_key(&siblings[i]);
+        printf(" is %s.\n", greater ? "greater" : "smaller");
+    }
+}
+
+static void print_deletes(const struct query *query, const struct why *why)
+{
+    const struct why_atom *deletes = (const void *)why->deletes.data;
+    const struct why_atom *undeletes = (const void *)why->undeletes.data;
+    size_t count = why->deletes.size / sizeof(*deletes);
+    size_t cancels = why->undeletes.size / sizeof(*undeletes);
+    if (count == 0)
+        printf("Nobody deleted it.\n");
+    for (size_t i = 0; i < count; i++) {
+        printf("Deleted by ");
+        print_name(query, deletes[i].id.agent);
+        print_time(query, deletes[i].id);
+        printf(" (");
+        print_id(deletes[i].id);
+        printf(", Lamport time %" PRIu64 ")", deletes[i].lamport);
+        for (size_t j = 0; j < cancels; j++) {
+            if (undeletes[j].target.agent != deletes[i].id.agent ||
+                undeletes[j].target.seq != deletes[i].id.seq)
+                continue;
+            printf("; cancelled by ");
+            print_name(query, undeletes[j].id.agent);
+            print_time(query, undeletes[j].id);
+            printf(" (");
+            print_id(undeletes[j].id);
+            putchar(')');
+        }
+        printf(".\n");
+    }
+    if (count > 0)
+        printf("%s\n", why->visible ? "All of that is cancelled, so it is there."
+                                    : "A delete that nobody cancelled is enough: it is not there.");
+}
+
+static void print_beside(const char *where, bool there, const struct why_element *beside)
+{
+    printf("%s it stands ", where);
+    if (there)
+        print_character(beside);
+    else
+        fputs("nothing", stdout);
+}
+
+static void print_line(const struct query *query, const struct why *why)
+{
+    print_what(query, why);
+    print_insert(query, why);
+    print_siblings(query, why);
+    print_deletes(query, why);
+    print_beside("\nBefore", why->has_before, &why->before);
+    print_beside("; behind", why->has_after, &why->after);
+    printf(" (deleted characters count here).\n");
+}
+
+// -------------------------------------------------------------------------------------------- JSON
+
+static json_t *atom_object(const struct query *query, struct weft_id id, uint64_t lamport)
+{
+    char text[ID_BYTES];
+    char time[TIME_BYTES];
+    id_format(text, id);
+    return json_pack("{s:s, s:s, s:s?, s:I}", "id", text, "time", time_of(time, query, id),
+                     "author", people_name(&query->people, id.agent), "lamport",
+                     (json_int_t)lamport);
+}
+
+static json_t *element_object(const struct query *query, const struct why_element *element)
+{
+    json_t *object = atom_object(query, element->id, element->lamport);
+    json_object_set_new(object, "text",
+                        element->text.size > 0 ? output_text(element->text) : json_null());
+    return object;
+}
+
+static json_t *siblings_array(const struct query *query, const struct why *why)
+{
+    const struct why_element *siblings = (const void *)why->siblings.data;
+    json_t *array = json_array();
+    for (size_t i = 0; i < why->siblings.size / sizeof(*siblings); i++) {
+        json_t *object = element_object(query, &siblings[i]);
+        bool behind = why_greater(&siblings[i], &why->element) == why->left;
+        json_object_set_new(object, "stands", json_string(behind ? "behind" : "before"));
+        json_array_append_new(array, object);
+    }
+    return array;
+}
+
+static json_t *deletes_array(const struct query *query, const struct why *why)
+{
+    const struct why_atom *deletes = (const void *)why->deletes.data;
+    const struct why_atom *undeletes = (const void *)why->undeletes.data;
+    json_t *array = json_array();
+    for (size_t i = 0; i < why->deletes.size / sizeof(*deletes); i++) {
+        json_t *object = atom_object(query, deletes[i].id, deletes[i].lamport);
+        json_t *cancelled = json_array();
+        for (size_t j = 0; j < why->undeletes.size / sizeof(*undeletes); j++) {
+            if (undeletes[j].target.agent == deletes[i].id.agent &&
+                undeletes[j].target.seq == deletes[i].id.seq)
+                json_array_append_new(cancelled,
+                                      atom_object(query, undeletes[j].id, undeletes[j].lamport));
+        }
+        json_object_set_new(object, "cancelled_by", cancelled);
+        json_array_append_new(array, object);
+    }
+    return array;
+}
+
+static json_t *why_object(const struct query *query, const struct why *why)
+{
+    const struct why_element *element = &why->element;
+    json_t *object = element_object(query, element);
+    json_object_set_new(object, "document", json_string(query->name));
+    json_object_set_new(object, "index", json_integer((json_int_t)why->index));
+    json_object_set_new(object, "visible", json_boolean(why->visible));
+    json_object_set_new(object, "run", run_json(why->history, element->run));
+    json_object_set_new(object, "parent",
+                        why->has_parent ? element_object(query, &why->parent) : json_null());
+    json_object_set_new(object, "side", json_string(why->left ? "left" : "right"));
+    json_object_set_new(object, "siblings", siblings_array(query, why));
+    json_object_set_new(object, "deletes", deletes_array(query, why));
+    json_object_set_new(object, "before",
+                        why->has_before ? element_object(query, &why->before) : json_null());
+    json_object_set_new(object, "after",
+                        why->has_after ? element_object(query, &why->after) : json_null());
+    return object;
+}
+
+// ----------------------------------------------------------------------------------------- running
+
+/// Follows an operation that is not an insert to the element that it affects, and prints the steps.
+static int follow_to_element(struct weft_id *id, const struct query *query)
+{
+    for (;;) {
+        const struct history_run *run = why_run(&query->history, *id);
+        char text[ID_BYTES];
+        char target[ID_BYTES] = "";
+        id_format(text, *id);
+        if (!run)
+            return print_error(EXIT_DIFFERENT, "\"%s\" has no operation %s", query->name, text);
+        if (run->kind == WEFT_RUN_INSERT)
+            return EXIT_FINE;
+        if (run->kind != WEFT_RUN_DELETE && run->kind != WEFT_RUN_UNDELETE)
+            return print_error(EXIT_REFUSED, "%s is not a character: it is an operation of kind %s",
+                               text, history_kind(run->kind));
+        *id = why_target(run, *id);
+        id_format(target, *id);
+        remark("%s is the %s of %s", text, history_kind(run->kind), target);
+    }
+}
+
+static int explain(const struct query *query, const char *word)
+{
+    struct weft_id id = {0};
+    struct why why;
+    int code = find_queried(&id, query, word);
+    if (code == EXIT_FINE)
+        code = follow_to_element(&id, query);
+    if (code != EXIT_FINE)
+        return code;
+    enum weft_status status = why_init(&why, &query->history, query->doc, id);
+    if (status != WEFT_OK)
+        code = print_status_error(status);
+    else if (query->arguments->format == FORMAT_TABLE)
+        print_line(query, &why);
+    else
+        code = output_object(query->arguments, why_object(query, &why));
+    why_finish(&why);
+    return code;
+}
+
+static int run_why(const struct arguments *arguments)
+{
+    struct query query = {.arguments = arguments, .name = arguments_word(arguments, 1)};
+    times_init(&query.times, NULL);
+    int code = read_unit(&query);
+    if (code == EXIT_FINE)
+        code = source_fetch_times(&query.doc, &query.times, arguments);
+    if (code != EXIT_FINE) {
+        times_finish(&query.times);
+        return code;
+    }
+    enum weft_status status = people_init(&query.people, query.doc);
+    if (history_init(&query.history, query.doc) != WEFT_OK || status != WEFT_OK)
+        code = print_error(EXIT_REFUSED, "out of memory");
+    else
+        code = explain(&query, arguments_word(arguments, 2));
+    history_finish(&query.history);
+    people_finish(&query.people);
+    times_finish(&query.times);
+    weft_doc_destroy(query.doc);
+    return code;
+}
+
+static const struct command_option why_options[] = {
+    {"unit", 'u', "UNIT", "what a POSITION counts: characters (default), utf16 or bytes"},
+    {"text", 't', NULL,
+     "treat the last argument as text, even if it looks like a position or an id"},
+    {.name = NULL},
+};
+
+const struct command why_command = {
+    .name = "why",
+    .arguments = "URL|DIR DOC POSITION|AGENT:SEQ|TEXT",
+    .summary = "Explain why a character is where it is, or why it is gone.",
+    .details = "Shows who inserted it, what else was inserted in the same place, and who deleted "
+               "it. POSITION counts from 0. AGENT:SEQ is an id from weft log or weft blame. Given "
+               "a TEXT, this explains its first character.",
+    .options = why_options,
+    .examples = {"weft why http://127.0.0.1:9338 notes 12", "weft why ./data notes 'brave new'"},
+    .positional_min = 3,
+    .positional_max = 3,
+    .formatted = true,
+    .run = run_why,
+};

@@ -1,0 +1,440 @@
+// SPDX-License-Identifier: MIT
+// Implements programs/cli/sync/sync_folder.h.
+#include "programs/cli/sync/sync_folder.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <xxhash.h>
+
+#include "base/hash.h"
+#include "base/hex.h"
+#include "base/utf8.h"
+
+#define OPEN_FOLDER (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+#define FILE_BYTES_MAX (1 << 30)
+#define DEPTH_MAX 128 // of folders; a document's name is too short for more
+#define WRITING_S 2   // a file that is open and changed this recently may be incomplete
+#define HASH_DIGITS 32
+
+/// The files in .weft that belong to one document.
+struct record_names {
+    char record[HASH_DIGITS + sizeof(".json")];
+    char next[HASH_DIGITS + sizeof(".next")];
+    char file[HASH_DIGITS + sizeof(".file")];
+};
+
+static struct record_names names_with(const char *digits)
+{
+    struct record_names names;
+    snprintf(names.record, sizeof(names.record), "%.32s.json", digits);
+    snprintf(names.next, sizeof(names.next), "%.32s.next", digits);
+    snprintf(names.file, sizeof(names.file), "%.32s.file", digits);
+    return names;
+}
+
+static struct record_names names_of(const char *document)
+{
+    uint8_t bytes[HASH_DIGITS / 2];
+    char digits[HASH_DIGITS + 1] = "";
+    struct hash hash;
+    hash_init(&hash, sizeof(bytes));
+    hash_update(&hash, document, strlen(document));
+    hash_finish(&hash, bytes, sizeof(bytes));
+    hex_encode(digits, bytes, sizeof(bytes));
+    return names_with(digits);
+}
+
+static const char *string_at(const json_t *record, const char *key)
+{
+    return json_string_value(json_object_get(record, key));
+}
+
+/// Converts the result of a system call.
+static int error_of(int result)
+{
+    return result < 0 ? errno : 0;
+}
+
+int sync_folder_open(struct sync_folder *folder, const char *path)
+{
+    *folder = (struct sync_folder){-1, -1};
+    if (mkdir(path, 0777) != 0 && errno != EEXIST)
+        return errno;
+    folder->root = open(path, OPEN_FOLDER & ~O_NOFOLLOW);
+    if (folder->root < 0 || (mkdirat(folder->root, ".weft", 0700) != 0 && errno != EEXIST))
+        return errno;
+    folder->records = openat(folder->root, ".weft", OPEN_FOLDER);
+    return folder->records < 0 ? errno : error_of(flock(folder->records, LOCK_EX));
+}
+
+void sync_folder_close(struct sync_folder *folder)
+{
+    if (folder->records >= 0)
+        close(folder->records);
+    if (folder->root >= 0)
+        close(folder->root);
+}
+
+// ------------------------------------------------------------------------------------------- paths
+
+static bool allows_part(const char *part, size_t size)
+{
+    static const char *const endings[] = {"~", ".swp", ".swo", "___jb_tmp___", "___jb_old___"};
+    if (size == 0 || size > NAME_MAX || part[0] == '.' || (part[0] == '#' && part[size - 1] == '#'))
+        return false;
+    for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++) {
+        size_t length = strlen(endings[i]);
+        if (size >= length && memcmp(part + size - length, endings[i], length) == 0)
+            return false;
+    }
+    return true;
+}
+
+bool sync_folder_allows(const char *path)
+{
+    for (const char *end; (end = strchr(path, '/')); path = end + 1)
+        if (!allows_part(path, (size_t)(end - path)))
+            return false;
+    return allows_part(path, strlen(path));
+}
+
+/// Opens the folder that contains a file.
+/// @param leaf_out The last part of the path.
+/// @return A descriptor, or -1 with errno set.
+static int open_parent(const char **leaf_out, const struct sync_folder *folder, const char *path,
+                       bool create)
+{
+    errno = EINVAL;
+    int parent = sync_folder_allows(path) ? openat(folder->root, ".", OPEN_FOLDER) : -1;
+    for (const char *end; parent >= 0 && (end = strchr(path, '/')); path = end + 1) {
+        char part[NAME_MAX + 1];
+        snprintf(part, sizeof(part), "%.*s", (int)(end - path), path);
+        bool failed = create && mkdirat(parent, part, 0777) != 0 && errno != EEXIST;
+        int child = failed ? -1 : openat(parent, part, OPEN_FOLDER);
+        int error = errno;
+        close(parent);
+        errno = error;
+        parent = child;
+    }
+    *leaf_out = path;
+    return parent;
+}
+
+/// @param fd The folder at `path`, which is empty or ends with a slash; taken.
+static uint64_t scan(int fd, char path[PATH_MAX], int depth, json_t *paths)
+{
+    size_t length = strlen(path);
+    uint64_t sum = 0;
+    DIR *entries = fd < 0 ? NULL : fdopendir(fd);
+    if (!entries && errno != ENOENT && paths)
+        json_object_set_new_nocheck(paths, path, json_integer(errno));
+    if (!entries && fd >= 0)
+        close(fd);
+    for (struct dirent *entry; entries && (entry = readdir(entries));) {
+        struct stat status;
+        size_t size = strlen(entry->d_name);
+        if (!allows_part(entry->d_name, size) || length + size + 2 > PATH_MAX ||
+            fstatat(fd, entry->d_name, &status, AT_SYMLINK_NOFOLLOW) != 0)
+            continue;
+        snprintf(path + length, PATH_MAX - length, "%s%s", entry->d_name,
+                 S_ISDIR(status.st_mode) ? "/" : "");
+        if (S_ISDIR(status.st_mode) && depth < DEPTH_MAX) {
+            sum += scan(openat(fd, entry->d_name, OPEN_FOLDER), path, depth + 1, paths);
+        } else if (S_ISREG(status.st_mode)) {
+            int64_t stamp[] = {status.st_ctim.tv_sec, status.st_ctim.tv_nsec, status.st_size};
+            sum += XXH3_64bits_withSeed(path, length + size, XXH3_64bits(stamp, sizeof(stamp)));
+            if (paths)
+                json_object_set_new_nocheck(paths, path, json_true());
+        }
+    }
+    if (entries)
+        closedir(entries);
+    return sum;
+}
+
+uint64_t sync_folder_scan(const char *folder_path, json_t *paths)
+{
+    char path[PATH_MAX] = "";
+    return scan(open(folder_path, OPEN_FOLDER & ~O_NOFOLLOW), path, 0, paths);
+}
+
+// ------------------------------------------------------------------------------------------- files
+
+/// Returns whether a process has the file open for writing. Only then is a lease refused this way.
+static bool has_writer(int fd)
+{
+    if (fcntl(fd, F_SETLEASE, F_RDLCK) != 0)
+        return errno == EAGAIN;
+    fcntl(fd, F_SETLEASE, F_UNLCK);
+    return false;
+}
+
+static int read_all(json_t **text_out, int fd, size_t size)
+{
+    char *bytes = malloc(size + 1);
+    if (!bytes)
+        return ENOMEM;
+    ssize_t count = read(fd, bytes, size + 1);
+    int error = count < 0 ? errno : (size_t)count != size ? EAGAIN : 0;
+    *text_out = error ? NULL : json_stringn_nocheck(bytes, size);
+    free(bytes);
+    return error;
+}
+
+/// @param writer_out Whether somebody has it open for writing; false if its text is `base`.
+static int read_at(json_t **text_out, bool *writer_out, struct stat *status_out, int parent,
+                   const char *leaf, const json_t *base)
+{
+    struct stat after;
+    *text_out = NULL;
+    *writer_out = false;
+    if (fstatat(parent, leaf, status_out, AT_SYMLINK_NOFOLLOW) != 0)
+        return errno;
+    if (!S_ISREG(status_out->st_mode) || status_out->st_size > FILE_BYTES_MAX)
+        return S_ISREG(status_out->st_mode) ? EFBIG : EINVAL;
+    int fd = openat(parent, leaf, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0)
+        return errno;
+    int error = read_all(text_out, fd, (size_t)status_out->st_size);
+    *writer_out = !error && !json_equal(*text_out, base) && has_writer(fd);
+    if (!error && (fstat(fd, &after) != 0 || after.st_size != status_out->st_size ||
+                   after.st_mtim.tv_nsec != status_out->st_mtim.tv_nsec))
+        error = EAGAIN;
+    close(fd);
+    return error;
+}
+
+int sync_folder_read(json_t **text_out, const struct sync_folder *folder, const char *path,
+                     const json_t *base)
+{
+    struct stat status;
+    const char *leaf;
+    bool writer = false;
+    json_t *text = NULL;
+    int parent = open_parent(&leaf, folder, path, false);
+    int error = parent < 0 ? errno : read_at(&text, &writer, &status, parent, leaf, base);
+    struct span bytes = {(const uint8_t *)json_string_value(text), json_string_length(text)};
+    if (!error && writer && time(NULL) - status.st_mtime <= WRITING_S)
+        error = EAGAIN;
+    else if (!error && (!utf8_is_valid(bytes) || (!base && memchr(bytes.data, 0, bytes.size))))
+        error = EILSEQ;
+    if (parent >= 0)
+        close(parent);
+    *text_out = error ? NULL : json_incref(text);
+    json_decref(text);
+    return error == ENOENT ? 0 : error;
+}
+
+/// Returns whether a file has a text, and nobody is about to change it.
+static bool still_has(struct stat *status_out, int parent, const char *leaf, const json_t *expected)
+{
+    json_t *text;
+    bool writer;
+    bool same = read_at(&text, &writer, status_out, parent, leaf, NULL) == 0 && !writer &&
+                json_equal(text, expected);
+    json_decref(text);
+    return same;
+}
+
+/// Writes a new file in .weft, and waits until its content is on the disk.
+/// @param like A file whose permissions it gets, or NULL.
+static int write_new(const struct sync_folder *folder, const char *name, const char *bytes,
+                     size_t size, const struct stat *like)
+{
+    unlinkat(folder->records, name, 0);
+    int fd = openat(folder->records, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+    if (fd < 0)
+        return errno;
+    int error = 0;
+    for (size_t done = 0; done < size && !error;) {
+        ssize_t count = write(fd, bytes + done, size - done);
+        error = count < 0 ? errno : 0;
+        done += (size_t)count;
+    }
+    if (like)
+        fchmod(fd, like->st_mode & 0777); // some file systems have no permissions
+    if (!error)
+        error = error_of(fdatasync(fd));
+    close(fd);
+    return error;
+}
+
+static int write_record(const struct sync_folder *folder, const char *name, const json_t *record)
+{
+    char *text = json_dumps(record, JSON_COMPACT);
+    int error = text ? write_new(folder, name, text, strlen(text), NULL) : ENOMEM;
+    free(text);
+    return error;
+}
+
+/// Moves a file from .weft to its place. An old file is exchanged with it and checked afterwards,
+/// so that a change at the last moment is not lost.
+static int move_in(int records, const char *name, int parent, const char *leaf,
+                   const json_t *expected)
+{
+    struct stat status;
+    if (renameat2(records, name, parent, leaf, expected ? RENAME_EXCHANGE : RENAME_NOREPLACE) ==
+        0) {
+        if (!expected || still_has(&status, records, name, expected))
+            return 0;
+        return renameat2(records, name, parent, leaf, RENAME_EXCHANGE) == 0 ? EAGAIN : errno;
+    }
+    if (errno != EINVAL) // which means that the file system can only rename in the usual way
+        return errno == EEXIST || errno == ENOENT ? EAGAIN : errno;
+    bool unchanged = expected ? still_has(&status, parent, leaf, expected)
+                              : fstatat(parent, leaf, &status, AT_SYMLINK_NOFOLLOW) != 0;
+    return unchanged ? error_of(renameat(records, name, parent, leaf)) : EAGAIN;
+}
+
+/// Ends a replacement: its record becomes valid if its file has been moved.
+static int conclude(const struct sync_folder *folder, const struct record_names *names, bool moved)
+{
+    int records = folder->records;
+    int error = error_of(moved ? renameat(records, names->next, records, names->record)
+                               : unlinkat(records, names->next, 0));
+    if (error && error != ENOENT)
+        return error;
+    unlinkat(records, names->file, 0);
+    return 0;
+}
+
+int sync_folder_replace(const struct sync_folder *folder, json_t *record, const json_t *expected,
+                        const json_t *text)
+{
+    struct record_names names = names_of(string_at(record, "name"));
+    struct stat status;
+    const char *leaf;
+    int parent = open_parent(&leaf, folder, string_at(record, "path"), true);
+    if (parent < 0)
+        return errno;
+    int error = EAGAIN;
+    if (expected && !still_has(&status, parent, leaf, expected))
+        goto out;
+    error = write_new(folder, names.file, json_string_value(text), json_string_length(text),
+                      expected ? &status : NULL);
+    if (!error)
+        error = error_of(fstatat(folder->records, names.file, &status, 0));
+    if (error)
+        goto out;
+    json_object_set_new(record, "inode", json_integer((json_int_t)status.st_ino));
+    error = write_record(folder, names.next, record);
+    json_object_del(record, "inode");
+    if (!error)
+        error = move_in(folder->records, names.file, parent, leaf, expected);
+out:
+    close(parent);
+    int concluded = conclude(folder, &names, !error);
+    return concluded ? concluded : error;
+}
+
+int sync_folder_remove(const struct sync_folder *folder, const char *path, const json_t *expected)
+{
+    struct stat status;
+    const char *leaf;
+    int parent = open_parent(&leaf, folder, path, false);
+    if (parent < 0)
+        return errno;
+    int error =
+        still_has(&status, parent, leaf, expected) ? error_of(unlinkat(parent, leaf, 0)) : EAGAIN;
+    close(parent);
+    return error;
+}
+
+int sync_folder_rescue(char name_out[SYNC_FOLDER_RESCUED_SIZE], const struct sync_folder *folder,
+                       const json_t *text)
+{
+    const char *bytes = json_string_value(text);
+    size_t size = json_string_length(text);
+    snprintf(name_out, SYNC_FOLDER_RESCUED_SIZE, "%016" PRIx64 ".md",
+             (uint64_t)XXH3_64bits(bytes, size));
+    return write_new(folder, name_out, bytes, size, NULL);
+}
+
+// ----------------------------------------------------------------------------------------- records
+
+static json_t *load(const struct sync_folder *folder, const char *name)
+{
+    struct stat status;
+    json_t *text;
+    bool writer;
+    int error = read_at(&text, &writer, &status, folder->records, name, NULL);
+    json_t *record =
+        error ? NULL
+              : json_loadb(json_string_value(text), json_string_length(text), JSON_ALLOW_NUL, NULL);
+    json_decref(text);
+    if (string_at(record, "name") && string_at(record, "path"))
+        return record;
+    json_decref(record);
+    return NULL;
+}
+
+static int recover(const struct sync_folder *folder, const struct record_names *names)
+{
+    struct stat status;
+    json_t *next = load(folder, names->next);
+    bool is_waiting =
+        fstatat(folder->records, names->file, &status, 0) == 0 &&
+        (json_int_t)status.st_ino == json_integer_value(json_object_get(next, "inode"));
+    int error = conclude(folder, names, next && !is_waiting);
+    json_decref(next);
+    return error;
+}
+
+int sync_folder_list_records(const struct sync_folder *folder, json_t *paths)
+{
+    struct dirent **entries;
+    int count = scandirat(folder->records, ".", &entries, NULL, NULL);
+    if (count < 0)
+        return errno;
+    int error = 0;
+    for (int i = 0; i < count; i++) {
+        struct record_names names = names_with(entries[i]->d_name);
+        bool is_next = strcmp(entries[i]->d_name, names.next) == 0;
+        if (is_next && !error)
+            error = recover(folder, &names);
+        json_t *record = is_next || strcmp(entries[i]->d_name, names.record) == 0
+                             ? load(folder, names.record)
+                             : NULL;
+        if (record)
+            json_object_set(paths, string_at(record, "name"), json_object_get(record, "path"));
+        json_decref(record);
+        free(entries[i]);
+    }
+    free(entries);
+    return error;
+}
+
+json_t *sync_folder_load(const struct sync_folder *folder, const char *name)
+{
+    struct record_names names = names_of(name);
+    return load(folder, names.record);
+}
+
+int sync_folder_save(const struct sync_folder *folder, const json_t *record)
+{
+    struct record_names names = names_of(string_at(record, "name"));
+    int error = write_record(folder, names.file, record);
+    if (error)
+        return error;
+    if (renameat(folder->records, names.file, folder->records, names.record) != 0)
+        return errno;
+    // Any other record that is lost leaves an older one, from which the same steps follow again.
+    return json_object_get(record, "pending") ? error_of(fsync(folder->records)) : 0;
+}
+
+int sync_folder_forget(const struct sync_folder *folder, const char *name)
+{
+    struct record_names names = names_of(name);
+    return unlinkat(folder->records, names.record, 0) == 0 || errno == ENOENT ? 0 : errno;
+}
