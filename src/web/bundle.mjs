@@ -36,9 +36,9 @@ const policyOf = (scripts, images) => `default-src 'none'; script-src 'self' 'wa
 // Modules and styles, each bundled with its imports; bindings leave out their editor, which the page provides. Then
 // files that are served as they are.
 const modules = {
-  "/early.js": "editor/early.js", // after the files whose hashes it contains
-  "/early.css": "editor/early.css",
-  "/editor.css": "editor/editor.css",
+  "/early.js": "editor/shell/early.js", // after the files whose hashes it contains
+  "/early.css": "editor/styles/early.css",
+  "/editor.css": "editor/styles/editor.css",
   "/cluster.js": "cluster/cluster.js",
   "/cluster.css": "cluster/cluster.css",
   "/client.js": "client/index.js",
@@ -69,7 +69,7 @@ const files = {
 const pinned = (path) => `.${path}?v=${hashOf(assets.get(path))}`;
 const urlOf = (path) => JSON.stringify(pinned(path));
 const pinnedCore = { name: "pinned core", setup: ({ onResolve }) =>
-  onResolve({ filter: /core_files\.js$/ }, () => ({ path: join(web, "editor/core_files.js") })) };
+  onResolve({ filter: /core_files\.js$/ }, () => ({ path: join(web, "editor/shell/core_files.js") })) };
 const options = {
   "/early.js": () => ({ define: { MODULES: JSON.stringify(editorModules), CORE_URL: urlOf("/weft_core_full.wasm") } }),
 };
@@ -108,7 +108,7 @@ async function bundle(path, source, { minify = true, define = {}, plugins = [] }
 // Returns the URLs of what the page needs to start, and of what each kind of editor adds to that.
 async function bundleEditor() {
   const { outputFiles, metafile } = await build({
-    entryPoints: ["editor/main.js"], bundle: true, splitting: true, minify: true, format: "esm", target: TARGET,
+    entryPoints: ["editor/shell/main.js"], bundle: true, splitting: true, minify: true, format: "esm", target: TARGET,
     outdir: "editor", entryNames: "[name]-[hash]", charset: "utf8", legalComments: "none", write: false, metafile: true,
     absWorkingDir: web, logLevel: "warning", loader: { ".svg": "text" }, plugins: [pinnedCore],
     external: ["./closed.js"], // the page sends such edits itself
@@ -121,9 +121,9 @@ async function bundleEditor() {
     .filter(({ kind }) => kind === "import-statement").flatMap((each) => withImports(each.path))];
   const urlsOf = (...sources) => [...new Set(sources.flatMap((source) =>
     withImports(Object.keys(metafile.outputs).find((path) => metafile.outputs[path].entryPoint === source))))];
-  const main = urlsOf("editor/main.js", "client/rich.js");
+  const main = urlsOf("editor/shell/main.js", "client/rich.js");
   const beyondMain = (source) => urlsOf(source).filter((url) => !main.includes(url));
-  return { main, rich: beyondMain("editor/rich/editor.js"), plain: beyondMain("editor/plain.js") };
+  return { main, rich: beyondMain("editor/rich/editor.js"), plain: beyondMain("editor/document/plain.js") };
 }
 
 // Tries zlib with several block sizes, since each block has its own codes, and keeps the smallest result.
@@ -177,7 +177,7 @@ const define = {
   FILES: JSON.stringify(offline.map((path) => (path.endsWith(".wasm") ? pinned(path) : `.${path}`))),
   BUILD: JSON.stringify(hashOf(offline.map((path) => hashOf(assets.get(path))).join(""))),
 };
-assets.set("/sw.js", await bundle("/sw.js", "editor/sw.js", { define }));
+assets.set("/sw.js", await bundle("/sw.js", "editor/shell/sw.js", { define }));
 
 // -------------------------------------------------------------------------------------------------------- output
 

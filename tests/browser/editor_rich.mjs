@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Rich documents in the editor page: writing, pasting, tables, printing, history, and the first frame.
 import { inflateSync } from "node:zlib";
-import { randomName } from "../../src/web/editor/titles.js";
+import { randomName } from "../../src/web/editor/shell/titles.js";
 import { BROWSER, withInputMethod } from "./support/browser.mjs";
 import { until } from "./support/cluster.mjs";
 import { diagnostic, expect } from "./support/tap.mjs";

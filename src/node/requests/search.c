@@ -16,7 +16,7 @@
 #include "node/storage/journal.h"
 #include "node/storage/summary.h"
 
-#define RANDOM_DIGITS 20U // after "d-", as in src/web/editor/titles.js
+#define RANDOM_DIGITS 20U // after "d-", as in src/web/editor/shell/titles.js
 #define STAMP_UNIT_MS 100U
 
 struct span search_name(struct span name)

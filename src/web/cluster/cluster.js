@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The cluster page. While it is visible, it polls all nodes every two seconds, and compares documents now and then.
-import { ownNode, withoutShard } from "../editor/address.js";
-import { authorization } from "../editor/passes.js";
-import { $, element } from "../editor/dom.js";
-import { moment, plural } from "../editor/words.js";
+import { ownNode, withoutShard } from "../editor/shell/address.js";
+import { authorization } from "../editor/account/passes.js";
+import { $, element } from "../editor/shell/dom.js";
+import { moment, plural } from "../editor/shell/words.js";
 import { Documents } from "./documents.js";
 import { bars, drawBars, drawLinks } from "./draw.js";
 import { authorizeWith, lagOf, Nodes } from "./nodes.js";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Combines what the nodes report about themselves and each other. Each node is asked directly: none knows everything,
 // and the one that served this page may be down.
-import { withoutShard } from "../editor/address.js";
+import { withoutShard } from "../editor/shell/address.js";
 
 const RESPONSE_MS = 3000;
 const PATIENCE_MS = 15000; // for a node that others can reach: it may be busy, or behind a load balancer

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The table of shards. The rest of the page shows one of them: the one that `?shard=NAME` names, or this node's.
 import { parseSlots } from "../client/http.js";
-import { ownNode } from "../editor/address.js";
-import { $, element } from "../editor/dom.js";
-import { plural } from "../editor/words.js";
+import { ownNode } from "../editor/shell/address.js";
+import { $, element } from "../editor/shell/dom.js";
+import { plural } from "../editor/shell/words.js";
 import { request } from "./nodes.js";
 
 let shown = new URLSearchParams(location.search).get("shard"); // behind a proxy, "this node's" may vary; it stays

@@ -5,12 +5,12 @@ import { readFileSync } from "node:fs";
 import { runInNewContext } from "node:vm";
 import { expect, run } from "../../browser/support/tap.mjs";
 import { Patience, savedWord } from "../../../src/web/client/saved.js";
-import { changesOf } from "../../../src/web/editor/changes.js";
-import { colorOf, COLORS, colorsOf } from "../../../src/web/editor/colors.js";
-import { restoreCopy } from "../../../src/web/editor/restore_copy.js";
+import { changesOf } from "../../../src/web/editor/history/changes.js";
+import { colorOf, COLORS, colorsOf } from "../../../src/web/editor/shell/colors.js";
+import { restoreCopy } from "../../../src/web/editor/document/restore_copy.js";
 import {
   adviceOn, ago, clock, day, mergedWords, moment, whereEdits, wrongWithName,
-} from "../../../src/web/editor/words.js";
+} from "../../../src/web/editor/shell/words.js";
 
 const now = new Date(2026, 4, 12, 9, 30).getTime(), earlier = new Date(2026, 4, 12, 9, 14).getTime();
 const state = (parts, pending) => ({ status: "connected", offline: false, synced: false, persisted: true, nodes: 3,
@@ -166,7 +166,7 @@ async function textFromACopyThatARenewedDocumentLacksIsAddedAtOnce() {
 
 // A browser whose storage is damaged, or that allows none, may have a worker of before.
 async function aPageLoadsEvenIfTheWorkerCannotReadItsCache() {
-  const worker = readFileSync(new URL("../../../src/web/editor/sw.js", import.meta.url), "utf8");
+  const worker = readFileSync(new URL("../../../src/web/editor/shell/sw.js", import.meta.url), "utf8");
   const refuse = async () => { throw new Error("the operation is insecure"); };
   for (const open of [() => new Promise(() => {}), refuse]) {
     const listeners = {}, origin = "http://localhost";
@@ -188,7 +188,7 @@ async function linksFromAStrangerDoNotPushOutThePassesOfABrowser() {
     localStorage: { getItem: (key) => (key === "weft.passes" ? stored : null), setItem: (_, text) => stored = text },
     fetch: async (_, { body: pass }) => Response.json({ pass, name: pass === "new" ? null : "Eve", can: can(pass) }) };
   for (const [name, value] of Object.entries(page)) Object.defineProperty(globalThis, name, { value });
-  const { credentialsFor, entered } = await import("../../../src/web/editor/passes.js");
+  const { credentialsFor, entered } = await import("../../../src/web/editor/account/passes.js");
   await entered;
   for (const name of ["mine", "new"]) {
     const sent = await credentialsFor(name).token();

@@ -3,9 +3,9 @@
 import check from "lucide-static/icons/check.svg";
 import ellipsis from "lucide-static/icons/ellipsis.svg";
 import x from "lucide-static/icons/x.svg";
-import { button, element, icon, iconButton } from "../dom.js";
-import { disc } from "../people.js";
-import { ago } from "../words.js";
+import { button, element, icon, iconButton } from "../shell/dom.js";
+import { disc } from "../document/people.js";
+import { ago } from "../shell/words.js";
 import { openMenu } from "./popup.js";
 
 const BODY_MAX = 3000; // characters; a comment must fit into one note

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // A list to choose from while the focus stays where people type: in the text after `/`, or in the field for a link.
-import { element } from "../dom.js";
+import { element } from "../shell/dom.js";
 import { rowOf, STEPS } from "./popup.js";
 
 export class Choices {

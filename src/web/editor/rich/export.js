@@ -2,13 +2,13 @@
 // Downloads a rich document as PDF, as Markdown or as a web page. It is loaded on first use, and needs no node.
 import { getHTMLFromFragment } from "@tiptap/core";
 import { Transform } from "@tiptap/pm/transform";
-import { hide, showOnce } from "../dialogs.js";
-import { isRightToLeft } from "../direction.js";
-import { element } from "../dom.js";
-import { extensionOf, fileNameOf, saveFile } from "../download.js";
-import { imagesIn } from "../images.js";
-import { notice } from "../notices.js";
-import { plural } from "../words.js";
+import { hide, showOnce } from "../shell/dialogs.js";
+import { isRightToLeft } from "../document/direction.js";
+import { element } from "../shell/dom.js";
+import { extensionOf, fileNameOf, saveFile } from "../shell/download.js";
+import { imagesIn } from "../document/images.js";
+import { notice } from "../shell/notices.js";
+import { plural } from "../shell/words.js";
 import { hashOf } from "./image.js";
 import { decide } from "./suggestions.js";
 

@@ -6,7 +6,7 @@ import chevronDown from "lucide-static/icons/chevron-down.svg";
 import chevronUp from "lucide-static/icons/chevron-up.svg";
 import x from "lucide-static/icons/x.svg";
 import { findNext, findPrev, getMatchHighlights, search, SearchQuery, setSearchState } from "prosemirror-search";
-import { $, button, element, iconButton } from "../dom.js";
+import { $, button, element, iconButton } from "../shell/dom.js";
 
 export const Search = Extension.create({ name: "search", addProseMirrorPlugins: () => [search()] });
 

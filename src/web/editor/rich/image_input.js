@@ -4,10 +4,10 @@
 import { Extension } from "@tiptap/core";
 import { Fragment, Slice } from "@tiptap/pm/model";
 import { Plugin, TextSelection } from "@tiptap/pm/state";
-import { isAtGoogle } from "../address.js";
-import { $, element } from "../dom.js";
-import { notice, unnotice } from "../notices.js";
-import { plural } from "../words.js";
+import { isAtGoogle } from "../shell/address.js";
+import { $, element } from "../shell/dom.js";
+import { notice, unnotice } from "../shell/notices.js";
+import { plural } from "../shell/words.js";
 import { documentsUrl, hashOf } from "./image.js";
 
 const TYPES = "image/png,image/jpeg,image/gif,image/webp"; // a phone offers its camera, too
@@ -29,7 +29,7 @@ async function insertLater(editor, { from, to }, make) {
   unnotice("image");
   editor.on("transaction", follow);
   try {
-    const slice = await make(await import("../images.js"));
+    const slice = await make(await import("../document/images.js"));
     if (slice.size === 0 || !isEditing()) return;
     const { tr, selection } = editor.state, hasCaret = selection.from === from && selection.to === to;
     // Code cannot contain images, so they follow it.

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The tools of a selected image: two handles for its width, and a card. Enter offers the same in a menu.
-import { hide } from "../dialogs.js";
-import { button, element } from "../dom.js";
-import { extensionOf, saveFile } from "../download.js";
-import { notice } from "../notices.js";
+import { hide } from "../shell/dialogs.js";
+import { button, element } from "../shell/dom.js";
+import { extensionOf, saveFile } from "../shell/download.js";
+import { notice } from "../shell/notices.js";
 import { hashOf } from "./image.js";
 import { openMenu, openPopup, showCard } from "./popup.js";
 

@@ -2,12 +2,12 @@
 // Creates rich documents from files: Markdown, web pages, plain text, and ZIP files of these with their images. It is
 // loaded on first use, and needs no node.
 import { generateJSON } from "@tiptap/core";
-import { go } from "../address.js";
-import { fileNameOf } from "../download.js";
-import { adoptImages, Refusal } from "../images.js";
-import { createDocument } from "../new_document.js";
-import { notice, unnotice } from "../notices.js";
-import { plural } from "../words.js";
+import { go } from "../shell/address.js";
+import { fileNameOf } from "../shell/download.js";
+import { adoptImages, Refusal } from "../document/images.js";
+import { createDocument } from "../list/new_document.js";
+import { notice, unnotice } from "../shell/notices.js";
+import { plural } from "../shell/words.js";
 import { repairHtml } from "./paste.js";
 import { extensions } from "./schema.js";
 

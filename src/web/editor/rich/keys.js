@@ -2,7 +2,7 @@
 // Keys that Tiptap does not handle as people expect.
 import { Extension } from "@tiptap/core";
 import { Plugin } from "@tiptap/pm/state";
-import { element } from "../dom.js";
+import { element } from "../shell/dom.js";
 
 const KEEP_TAB = ["listItem", "taskItem", "table", "codeBlock"];
 const MODIFIERS = ["Shift", "Control", "Alt", "Meta"];

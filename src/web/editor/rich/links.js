@@ -2,11 +2,11 @@
 // Links in a rich text: the dialog that asks for an address or a document, and the card at the link with the caret.
 import { Extension, getMarkRange, posToDOMRect } from "@tiptap/core";
 import { Plugin } from "@tiptap/pm/state";
-import { addressOf, urlOf } from "../address.js";
-import { hide } from "../dialogs.js";
-import { findDocuments } from "../documents.js";
-import { $, button, element } from "../dom.js";
-import { titleOf } from "../titles.js";
+import { addressOf, urlOf } from "../shell/address.js";
+import { hide } from "../shell/dialogs.js";
+import { findDocuments } from "../list/documents.js";
+import { $, button, element } from "../shell/dom.js";
+import { titleOf } from "../shell/titles.js";
 import { Choices } from "./choices.js";
 import { openPopup, showCard } from "./popup.js";
 import { refuse } from "./suggesting.js";

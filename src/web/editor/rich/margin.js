@@ -4,7 +4,7 @@
 import chevronDown from "lucide-static/icons/chevron-down.svg";
 import chevronUp from "lucide-static/icons/chevron-up.svg";
 import x from "lucide-static/icons/x.svg";
-import { $, element, iconButton } from "../dom.js";
+import { $, element, iconButton } from "../shell/dom.js";
 import { Card } from "./card.js";
 
 const WIDE = "(min-width: 68.75rem)"; // review.css has the same

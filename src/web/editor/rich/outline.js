@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The outline: a document's title and headings, in the left margin. Without room there, the menu offers it.
-import { $, element } from "../dom.js";
+import { $, element } from "../shell/dom.js";
 import { openMenu } from "./popup.js";
 import { perBlock } from "./schema.js";
 

@@ -3,9 +3,9 @@
 // express in their own ways, and converts text that is clearly Markdown.
 import { Extension } from "@tiptap/core";
 import { Plugin, TextSelection } from "@tiptap/pm/state";
-import { urlOf } from "../address.js";
-import { element } from "../dom.js";
-import { notice, unnotice } from "../notices.js";
+import { urlOf } from "../shell/address.js";
+import { element } from "../shell/dom.js";
+import { notice, unnotice } from "../shell/notices.js";
 import { reportLost } from "./image_input.js";
 
 const JUDGED = 10000; // characters that decide whether a text is Markdown
@@ -115,7 +115,7 @@ function isMarkdown(text) {
 }
 
 async function pasteMarkdown(editor, doc, text) {
-  const parts = await Promise.all([import("./markdown.js"), import("../images.js")]).catch(() => null);
+  const parts = await Promise.all([import("./markdown.js"), import("../document/images.js")]).catch(() => null);
   const json = parts?.[0].parseMarkdown(text), lost = await parts?.[1].adoptImages(doc, json);
   const pastePlain = () => editor.view.pasteText(text);
   if (editor.isDestroyed) return;

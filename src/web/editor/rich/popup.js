@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Menus and cards that appear beside something in the toolbar or in the text.
 import { autoUpdate, computePosition, flip, offset, shift } from "@floating-ui/dom";
-import { hide, show } from "../dialogs.js";
-import { element, icon } from "../dom.js";
-import { named } from "../keys_help.js";
+import { hide, show } from "../shell/dialogs.js";
+import { element, icon } from "../shell/dom.js";
+import { named } from "../shell/keys_help.js";
 
 const GAP_PX = 6;
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The bar's button for comments and suggestions, and the list that it opens.
 import messageSquare from "lucide-static/icons/message-square.svg";
-import { show } from "../dialogs.js";
-import { $, button, element, icon, remember, remembered } from "../dom.js";
+import { show } from "../shell/dialogs.js";
+import { $, button, element, icon, remember, remembered } from "../shell/dom.js";
 import { Card } from "./card.js";
 
 const SEEN_MAX = 2000; // ids that this browser remembers, of all documents

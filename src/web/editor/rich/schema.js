@@ -10,9 +10,9 @@ import { TableKit } from "@tiptap/extension-table";
 import { Plugin } from "@tiptap/pm/state";
 import { Decoration, DecorationSet } from "@tiptap/pm/view";
 import { StarterKit } from "@tiptap/starter-kit";
-import { urlOf } from "../address.js";
-import { isRightToLeft } from "../direction.js";
-import { copyText, element, speak } from "../dom.js";
+import { urlOf } from "../shell/address.js";
+import { isRightToLeft } from "../document/direction.js";
+import { copyText, element, speak } from "../shell/dom.js";
 import { Image } from "./image.js";
 import { Suggestions } from "./suggestion_schema.js";
 

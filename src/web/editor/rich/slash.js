@@ -2,7 +2,7 @@
 // Typing `/` on an empty line lists the blocks that can be inserted.
 import { Extension } from "@tiptap/core";
 import { Suggestion } from "@tiptap/suggestion";
-import { $ } from "../dom.js";
+import { $ } from "../shell/dom.js";
 import { Choices } from "./choices.js";
 import { isEnabled, placeBeside } from "./popup.js";
 import { INSERT, TOOLS } from "./tools.js";

@@ -4,9 +4,9 @@ import { Extension } from "@tiptap/core";
 import { Plugin, Selection, TextSelection } from "@tiptap/pm/state";
 import { ReplaceStep } from "@tiptap/pm/transform";
 import { fromDocument } from "../../bindings/prosemirror.js";
-import { me } from "../me.js";
-import { notice } from "../notices.js";
-import { randomName } from "../titles.js";
+import { me } from "../account/me.js";
+import { notice } from "../shell/notices.js";
+import { randomName } from "../shell/titles.js";
 import { endBefore, KINDS, linesOf, suggest, suggestionAt, textRange } from "./suggestions.js";
 
 export const ONLY_EDITING = "Switch to Editing to change this.";

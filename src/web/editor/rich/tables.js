@@ -14,7 +14,7 @@ import tableCellsMerge from "lucide-static/icons/table-cells-merge.svg";
 import tableCellsSplit from "lucide-static/icons/table-cells-split.svg";
 import textAlignEnd from "lucide-static/icons/text-align-end.svg";
 import trash2 from "lucide-static/icons/trash-2.svg";
-import { element, icon } from "../dom.js";
+import { element, icon } from "../shell/dom.js";
 import { command, openTools } from "./popup.js";
 
 const tool = (label, icon, name) => ({ label, icon, ...command(name) });

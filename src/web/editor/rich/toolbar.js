@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The toolbar of the rich editor. It is one tab stop, and the arrow keys move within it.
 import chevronDown from "lucide-static/icons/chevron-down.svg";
-import { $, element, icon } from "../dom.js";
-import { named } from "../keys_help.js";
+import { $, element, icon } from "../shell/dom.js";
+import { named } from "../shell/keys_help.js";
 import { isEnabled, needsEditing, openMenu, openTools } from "./popup.js";
 import { ONLY_EDITING } from "./suggesting.js";
 import { MODES, PHONE_TOOLBAR, TOOLBAR, TOOLS } from "./tools.js";

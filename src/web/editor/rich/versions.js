@@ -2,7 +2,7 @@
 // Shows in a version of a rich text what has changed. The history compares plain text, in which each block begins with
 // a line end, so this finds those lines among the blocks.
 import { Decoration } from "@tiptap/pm/view";
-import { element } from "../dom.js";
+import { element } from "../shell/dom.js";
 
 const EMBED = "\ufffc"; // stands for an image or a line break
 

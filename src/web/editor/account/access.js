@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: MIT
+// Adapts the page to the user's rights when they are restricted.
+import { showAccount } from "./account.js";
+import { $, speak } from "../shell/dom.js";
+
+export const mayWrite = (access) => access === "write" || access === "manage";
+
+/**
+ * Shows or hides controls. shut: the user may not even view the text, so a message replaces it. foreign: the page
+ * cannot edit this kind of document.
+ */
+export function showAccess(access, shut, foreign) {
+  const writes = mayWrite(access) && !foreign, wasShut = !$("shut").hidden;
+  $("shut").hidden = !shut;
+  if (shut || wasShut) $("paper").hidden = shut;
+  $("history").disabled = access === "view" || !$("gone").hidden;
+  $("sheet").dataset.access = access; // bar.css shows or hides parts of the bar by this
+  $("reading").hidden = writes || shut;
+  $("reading").textContent = access === "comment" ? "Can comment" : "Read only";
+  $("share").hidden = !mayWrite(access);
+  $("past_bar").classList.toggle("reading", !writes);
+  if (shut && !wasShut) showAccount().then(() => speak($("shut_title").textContent));
+}

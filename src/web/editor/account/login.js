@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: MIT
+// Signs in with a company account, if the node has a login provider: OpenID Connect, code flow with PKCE (RFC 7636).
+//
+//   401 or a click -> signIn() -> pages of the login -> /?code=... -> `returned` -> idToken(), renewed while used
+//
+// Nodes verify the ID token directly, so they need no secret and keep no session.
+import { ownNode } from "../shell/address.js";
+import { remember, remembered } from "../shell/dom.js";
+import { notice } from "../shell/notices.js";
+
+const REQUEST_MS = 10000;
+const LEFT_MS = 30000; // renew a token when it has this much time left
+const RETRIES = 10, RETRY_MS = 500;
+
+const encode = (bytes) => btoa(String.fromCharCode(...new Uint8Array(bytes)))
+  .replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+const draw = () => encode(crypto.getRandomValues(new Uint8Array(32)));
+const home = `${ownNode()}/`;
+
+let refused = false; // by the provider, or its token by the node: signing in again would loop
+let settings = null; // a promise of the node's { issuer, client, scopes }
+
+async function fetchJson(url, body) {
+  const response = await fetch(url, { method: body ? "POST" : "GET", body, signal: AbortSignal.timeout?.(REQUEST_MS) });
+  if (response.ok) return response.json();
+  const { detail } = await response.json().catch(() => ({}));
+  throw Object.assign(new Error(`${url}: ${response.status}`), { status: response.status, detail });
+}
+
+// A node responds with 503 while it fetches a new key of the login.
+async function fetchPass(id, retries = RETRIES) {
+  try {
+    return await fetchJson("v1/pass", id);
+  } catch (error) {
+    if (error.status !== 503 || retries === 0) throw error;
+    await new Promise((done) => setTimeout(done, RETRY_MS));
+    return fetchPass(id, retries - 1);
+  }
+}
+
+const loadSettings = () => (settings ??= fetchJson("v1/login").catch(() => {
+  settings = null; // the node may be down
+  return {};
+}));
+
+/** Whether the node has a login provider. */
+export const hasLogin = async () => Boolean((await loadSettings()).issuer);
+
+// { id: the token, pass: a shorter one, refresh, until, endpoint, client, end, person, name, groups }
+const session = () => remembered("login", null);
+const fresh = () => (session()?.until > Date.now() + LEFT_MS ? session().id : null);
+
+// Gets an ID token, and the cookie that lets the node include the text in its first response.
+async function take({ endpoint, client, end }, fields) {
+  const { id_token: id, refresh_token: refresh = fields.refresh_token } =
+    await fetchJson(endpoint, new URLSearchParams({ client_id: client, ...fields }));
+  const { iat, exp } = JSON.parse(atob(id.split(".")[1].replaceAll("-", "+").replaceAll("_", "/")));
+  const { pass, person, name, groups = [] } = await fetchPass(id), until = Date.now() + 1000 * (exp - iat);
+  remember("login", { id, pass, refresh, endpoint, client, end, person, name, groups, until });
+  return id;
+}
+
+async function renew() {
+  const { refresh, ...login } = session();
+  try {
+    if (refresh) return await take(login, { grant_type: "refresh_token", refresh_token: refresh });
+  } catch (error) {
+    if (!(error.status < 500)) throw error; // it may work later
+  }
+  remember("login", null); // the person has to sign in again
+  return null;
+}
+
+/** The signed-in user's token, or null. Tabs share it, and only one of them renews it. */
+export async function idToken() {
+  if (session() === null) return null;
+  return fresh() ?? navigator.locks.request("weft login", () => fresh() ?? (session() && renew()));
+}
+
+/** The user who is signed in through the provider: { person, name, groups }, or null. */
+export const whoIsIn = session;
+
+/** Redirects to the login provider, if the node has one. `clicked`: even if signing in has just failed. */
+export async function signIn(clicked = false) {
+  if (!clicked && (refused || fresh())) return;
+  const { issuer, client, scopes = "openid profile email" } = await loadSettings();
+  if (!issuer) return;
+  const { authorization_endpoint: authorizationEndpoint, token_endpoint: tokenEndpoint, end_session_endpoint: end } =
+    await fetchJson(`${issuer.replace(/\/$/, "")}/.well-known/openid-configuration`);
+  const state = draw(), verifier = draw(), url = new URL(authorizationEndpoint);
+  const hash = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(verifier));
+  const fields = { response_type: "code", client_id: client, redirect_uri: home, scope: scopes, state,
+    code_challenge: encode(hash), code_challenge_method: "S256" };
+  for (const [name, value] of Object.entries(fields)) url.searchParams.set(name, value);
+  const back = location.pathname + location.search;
+  remember("signing_in", { state, verifier, client, endpoint: tokenEndpoint, end, back });
+  location.assign(url);
+}
+
+/** Signs out, and redirects to the provider's own sign-out page if it has one. */
+export function signOut() {
+  const { id, client, end } = session() ?? {};
+  remember("login", null);
+  const url = new URL(end ?? home); // the provider's address may have a query already
+  if (end) for (const entry of Object.entries({ client_id: client, id_token_hint: id })) url.searchParams.set(...entry);
+  location.assign(url);
+}
+
+async function comeBack() {
+  const query = new URLSearchParams(location.search), begun = remembered("signing_in", null);
+  if (!query.has("state") || query.get("state") !== begun?.state) return;
+  remember("signing_in", null);
+  try {
+    await take(begun, { grant_type: "authorization_code", code: query.get("code") ?? "", redirect_uri: home,
+      code_verifier: begun.verifier });
+    location.replace(begun.back);
+    await new Promise(() => {}); // this page ends here
+  } catch ({ detail }) {
+    const why = query.get("error_description") ?? (detail && `The server says: ${detail}.`);
+    refused = true;
+    history.replaceState(history.state, "", begun.back);
+    notice("login", `Couldn't sign you in. ${why ?? "Reload the page to try again."}`,
+      { actions: { Reload: () => location.reload() } });
+  }
+}
+
+/** Resolves once a redirect back from the provider has been handled, or at once if there was none. */
+export const returned = comeBack();

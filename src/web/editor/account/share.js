@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: MIT
+// The Share dialog: links for editing, commenting and viewing, and a way to revoke all links.
+import { addressOf } from "../shell/address.js";
+import { hide, show, showQuestion } from "../shell/dialogs.js";
+import { $, button, element, speak } from "../shell/dom.js";
+import { notice } from "../shell/notices.js";
+
+const COPIED_MS = 2000;
+const EARLY_S = 3600; // a link that ends this much earlier than requested was cut short by the node
+const RIGHTS = {
+  write: ["Can edit", "Read, write, see the history"],
+  comment: ["Can comment", "Read, comment, see the history"],
+  view: ["Can view", "Read the latest text"],
+};
+
+let requests = 0; // only the links of the latest request are shown
+
+const date = (seconds) => new Date(seconds * 1000).toLocaleDateString([], { dateStyle: "long" });
+
+const post = (doc, path, fields) =>
+  doc.http(path, { method: "POST", body: JSON.stringify(fields), headers: { "Content-Type": "application/json" } });
+
+// Resolves to { url, expires }. 400 means that this node has no access control, so the plain address is enough.
+async function linkTo(doc, right, seconds) {
+  const response = await post(doc, "/v1/links", { document: doc.name, right, for: seconds });
+  if (response.status === 400) return null;
+  if (!response.ok) throw new Error(String(response.status));
+  return response.json();
+}
+
+/** Copies the link in a field, and says so on the button. */
+export async function copyLink(field, pressed) {
+  field.select();
+  // Only https pages have navigator.clipboard.
+  const isCopied = await navigator.clipboard?.writeText(field.value).then(() => true, () => false) ||
+    document.execCommand("copy");
+  if (!isCopied) return; // the link stays selected
+  speak(pressed.textContent = "Copied");
+  setTimeout(() => (pressed.textContent = "Copy link"), COPIED_MS);
+}
+
+function createRow(right, [name, meaning]) {
+  const canSend = matchMedia("(pointer: coarse)").matches && navigator.share !== undefined;
+  const field = element("input", { id: `link_${right}`, readOnly: true, onfocus: () => field.select() });
+  const send = () => navigator.share({ title: $("name").textContent, url: field.value }).catch(() => {}); // cancelled
+  const described = { "aria-describedby": `label_${right}` };
+  return element("li", {},
+    element("label", { id: `label_${right}`, htmlFor: field.id }, name, " ", element("small", {}, meaning)), field,
+    button("Send", send, { ...described, hidden: !canSend }),
+    button("Copy link", ({ target }) => copyLink(field, target), { ...described, id: `share_${right}` }));
+}
+
+// links: one for each right, in order; the rows of the others are hidden. null: there are no links yet.
+function showLinks(links) {
+  [...$("share_links").children].forEach((row, index) => {
+    row.hidden = links !== null && index >= links.length;
+    row.querySelector("input").value = links?.[index]?.url ?? "";
+    for (const control of row.querySelectorAll("input, button")) control.disabled = links === null;
+  });
+}
+
+async function makeLinks(doc) {
+  const mine = ++requests, seconds = Number($("share_for").value) || undefined;
+  $("share_wrong").textContent = "";
+  showLinks(null);
+  const links = await Promise.all(Object.keys(RIGHTS).map((right) => linkTo(doc, right, seconds))).catch(() => null);
+  if (mine !== requests) return;
+  if (links === null) $("share_wrong").textContent = "Couldn't make a link. Try again when you're online.";
+  else if (links[0] === null) {
+    $("share_text").textContent = "Anyone who can reach this server can open and edit this document.";
+    showLinks([{ url: new URL(addressOf(doc.name), location).href }]);
+  } else if (doc.name.endsWith("*")) {
+    $("share_wrong").textContent = "You can't share a document whose name ends in an asterisk (*). " +
+      "In a link, * is a wildcard, so the link would also give access to other documents.";
+  } else {
+    const { expires } = links[0], isShort = expires < Date.now() / 1000 + (seconds ?? Infinity) - EARLY_S;
+    const end = isShort ? ` These links end with your own access, on ${date(expires)}.` : "";
+    $("share_text").textContent = `Anyone with a link can open this document. They don't need an account.${end}`;
+    $("share_lasting").hidden = false;
+    $("share_stop").hidden = doc.access !== "manage";
+    showLinks(links);
+  }
+}
+
+async function stopSharing(doc) {
+  const text = "All links to this document stop working, even for people who have it open now. " +
+    "They keep what is already on their devices.";
+  hide($("sharing"));
+  if (!await showQuestion("Stop sharing?", [element("p", {}, text)], "Stop sharing", { isDangerous: true })) return;
+  const { ok } = await post(doc, "/v1/access/revoke", { pattern: doc.name }).catch(() => ({}));
+  if (ok) notice("unshared", "Sharing is off. The old links no longer work.");
+  else notice("unshared", "The links still work. Try again when you're online.", { tone: "bad" });
+}
+
+/** current() returns the open document. */
+export function offerShare(current) {
+  $("share_links").append(...Object.entries(RIGHTS).map(([right, words]) => createRow(right, words)));
+  $("share").addEventListener("click", () => {
+    const doc = current(), forever = $("share_for").lastElementChild;
+    $("share_title").textContent = `Share “${$("name").textContent}”`;
+    $("share_stop").hidden = $("share_lasting").hidden = true;
+    $("share_for").selectedIndex = 0;
+    $("label_comment").lastChild.textContent =
+      $("sheet").dataset.kind === "plain" ? "Read, see the history; plain text has no comments" : RIGHTS.comment[1];
+    forever.hidden = forever.disabled = doc.access !== "manage";
+    show($("sharing"));
+    makeLinks(doc);
+  });
+  $("share_for").addEventListener("change", () => makeLinks(current()));
+  $("share_stop").addEventListener("click", () => stopSharing(current()));
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: MIT
+// The message that replaces the text when an open document is deleted. Typing on would recreate the document by
+// accident, so there is nothing to type into until the user has chosen what to do.
+import { $, speak } from "../shell/dom.js";
+
+function change(gone) {
+  $("gone").hidden = !gone;
+  $("paper").hidden = $("history").disabled = gone;
+}
+
+/** Shows who deleted the document; "" if that is unknown. */
+export function showDeleter(who) {
+  $("gone_title").textContent = who === "" ? "This document was deleted" : `${who} deleted this document`;
+}
+
+/** Explains what restoring brings back. Offline, that is only the text. */
+export function showRestorable(connected) {
+  $("gone_way").textContent = connected ? "Restore brings the document and its history back for everyone."
+    : "You're offline, so if you restore it now, you get only the text. If you want the history too, don't " +
+      "restore it until you're back online.";
+}
+
+/** Shows the choice. Calls restoreCopy() for "Restore" and awaits it, or startOver() for "Start over". */
+export function showGone(who, { restoreCopy, startOver }) {
+  const writing = document.querySelector("dialog[open]:not(.beside)") === null;
+  showDeleter(who);
+  const disable = (way) => ($("gone_back").disabled = $("gone_start").disabled = way);
+  disable(false);
+  $("gone_back").onclick = async () => {
+    disable(true);
+    await restoreCopy();
+    disable(false);
+  };
+  $("gone_start").onclick = startOver;
+  change(true);
+  if (writing) $("gone_title").focus(); // not a button: the user may still be typing
+  else speak($("gone_title").textContent);
+}
+
+/** Shows the text again. */
+export const hideGone = () => change(false);

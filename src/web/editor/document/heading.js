@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: MIT
+// What the page shows of the open document's data: its title, and whether it is in the trash. The title is in the bar
+// and in the window, and above a rich text.
+import { mayWrite } from "../account/access.js";
+import { hide } from "../shell/dialogs.js";
+import { rememberHeading } from "../list/documents.js";
+import { $, speak } from "../shell/dom.js";
+import { takeStarted } from "../list/new_document.js";
+import { unnotice } from "../shell/notices.js";
+import { isRandomName, titleOf, UNTITLED } from "../shell/titles.js";
+import { announceTrashed, setTrashed } from "../shell/trash.js";
+
+const POLL_MS = 2000; // for viewers, who have no replica
+
+const fields = () => [$("title_field"), $("headline_field")];
+
+export class Heading {
+  #data = {};
+  #typed = null; // a title that was typed before the document was ready for it
+  #before = ""; // the title when the field got the focus
+  #timer = null; // while polling
+  #closed = new AbortController();
+
+  // changed(): the document was moved to the trash, or restored. done(): the user wants to go on in the text.
+  constructor(doc, { changed, done }) {
+    Object.assign(this, { doc, changed, done });
+    const { signal } = this.#closed;
+    const listen = (target, event, listener) => target.addEventListener(event, listener, { signal });
+    signal.addEventListener("abort", doc.on("data", () => this.#read()));
+    for (const field of fields()) {
+      listen(field, "focus", () => (this.#before = field.value));
+      listen(field, "input", () => this.#rename(field.value.replaceAll("\n", " ")));
+      listen(field, "blur", () => this.#show());
+      listen(field, "keydown", (event) => this.#onKey(event));
+      field.blur();
+    }
+    listen($("trash"), "click", () => this.#trash());
+    listen($("untrash"), "click", () => this.#restore());
+    this.#show();
+    if (takeStarted(doc.name)) $("headline_field").focus();
+    this.#load();
+  }
+
+  /** What people call the document. */
+  get title() {
+    return titleOf(this.doc.name, this.#typed ?? this.#data.title);
+  }
+
+  get trashed() {
+    return this.#data.trashed === true;
+  }
+
+  /** Whether the caret is in the title. */
+  get hasFocus() {
+    return fields().includes(document.activeElement);
+  }
+
+  /** Call this when the user's right changes. isViewer: they cannot open the document, but may be able to view it. */
+  update(isViewer) {
+    if (isViewer && this.#timer === null) this.#poll();
+    if (!isViewer) this.#stopPolling();
+    this.#show();
+  }
+
+  close() {
+    this.#closed.abort();
+    this.#stopPolling();
+  }
+
+  async #load() {
+    const isLoaded = await this.doc.loadRich().then(() => true, () => false);
+    if (this.#closed.signal.aborted) return;
+    if (!isLoaded) addEventListener("online", () => this.#load(), { once: true, signal: this.#closed.signal });
+    else if (this.#typed !== null) this.#rename(this.#typed);
+    else this.#read();
+  }
+
+  #read() {
+    if (this.#timer !== null) return;
+    this.#take(this.doc.data.toJSON());
+    rememberHeading(this.doc);
+  }
+
+  async #poll() {
+    this.#timer = setTimeout(() => this.#poll(), POLL_MS);
+    if (document.hidden) return;
+    const data = await this.doc.http("data").then((response) => (response.ok ? response.json() : {})).catch(() => null);
+    if (data !== null && this.#timer !== null) this.#take(data);
+  }
+
+  #stopPolling() {
+    clearTimeout(this.#timer);
+    this.#timer = null;
+  }
+
+  #take(data) {
+    const { trashed } = this;
+    this.#data = data;
+    this.#show();
+    if (trashed === this.trashed) return;
+    if (this.trashed) speak($("trashed_text").textContent);
+    else unnotice("trashed");
+    this.changed();
+  }
+
+  #show() {
+    // The first frame has a title, which stays until the document is loaded.
+    if ($("early") !== null && !("title" in this.#data) && $("headline").firstElementChild.textContent) return;
+    const { doc, title, trashed } = this, writes = mayWrite(doc.access) && this.#timer === null;
+    const isUntitled = title === UNTITLED && isRandomName(doc.name) && !(this.#typed ?? this.#data.title);
+    for (const field of fields()) {
+      if (field !== document.activeElement || !writes) field.value = isUntitled ? "" : title;
+      field.hidden = !writes || trashed;
+    }
+    Object.assign($("title_field"), { title, placeholder: titleOf(doc.name) });
+    $("headline").firstElementChild.textContent = $("headline_field").value;
+    $("headline").firstElementChild.setAttribute("aria-hidden", writes && !trashed); // the field has it, too
+    $("name").textContent = title;
+    document.title = `${title} · weft`;
+    $("trashed").hidden = !trashed;
+    $("untrash").hidden = !writes;
+    $("trash").hidden = !writes || trashed;
+    $("delete").hidden = !trashed || doc.access !== "manage";
+  }
+
+  #rename(title) {
+    const { doc } = this;
+    this.#typed = doc.richLoaded ? null : title;
+    if (doc.richLoaded && mayWrite(doc.access))
+      doc.undo.ignore(() => doc.data.set("title", title.trim() === doc.name ? undefined : title.trim() || undefined));
+    this.#show();
+  }
+
+  #onKey(event) {
+    const { key, target: { selectionStart, value } } = event;
+    const goesDown = key === "ArrowDown" && selectionStart === value.length;
+    if (event.isComposing || !(goesDown || key === "Enter" || key === "Escape")) return;
+    event.preventDefault();
+    if (key === "Escape") this.#rename(event.target.value = this.#before);
+    this.done();
+  }
+
+  async #trash() {
+    hide($("menu_card"), { elsewhere: true });
+    await this.doc.loadRich();
+    setTrashed(this.doc, true);
+    announceTrashed(this.title, () => this.#restore());
+    $("untrash").focus();
+  }
+
+  #restore() {
+    setTrashed(this.doc, false);
+    speak("Restored.");
+    if (matchMedia("(pointer: fine)").matches) this.done(); // a phone would show its keyboard
+  }
+}

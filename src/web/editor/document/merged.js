@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: MIT
+// Marks what others wrote while the user was away, and shows a notice about it.
+import { notice } from "../shell/notices.js";
+import { mergedWords } from "../shell/words.js";
+
+/** merged: the client's event. */
+export function showMerged(editor, merged) {
+  let next = 0;
+  editor.highlight(merged.ranges);
+  notice("merged", mergedWords(merged), {
+    actions: merged.ranges.length > 0 ? { "Show next": () => editor.goToHighlight(next++) } : {},
+    done: () => editor.highlight([]),
+  });
+}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: MIT
+// Who is here: a disc with an initial for each person, which jumps to their cursor. Tabs of one browser count as one
+// person as long as they use the same name; two people who share a name count as two. Narrow pages have one button for
+// everyone.
+import { hide, show } from "../shell/dialogs.js";
+import { $, element } from "../shell/dom.js";
+
+const SHOWN = 4; // in the bar
+const SHOWN_TOGETHER = 2; // on the button of phones
+
+/** Other clients can send anything, so this returns a safe name and colour. */
+export const personOf = ({ name, color }) => ({
+  name: typeof name === "string" && name.trim() !== "" ? name.trim().slice(0, 40) : "Guest",
+  color: typeof color === "string" && CSS.supports("color", color) ? color : "gray",
+});
+
+const keyOf = ({ id, device, name }) => (typeof device === "string" ? JSON.stringify([device, name]) : id);
+
+/** Groups the others by person, leaving out the user. Each person is a list with one entry per tab. */
+export function peopleOf(me, others) {
+  const people = new Map();
+  for (const other of others) {
+    const key = keyOf(other);
+    if (people.has(key)) people.get(key).push(other);
+    else people.set(key, [other]);
+  }
+  people.delete(keyOf(me));
+  return [...people.values()];
+}
+
+const lettersOf = (name, count = 1) => {
+  if (name === "Guest") return "?";
+  const letters = [...name.trim()].slice(0, count).join("");
+  return letters.charAt(0).toUpperCase() + letters.slice(1);
+};
+
+// Purely visual letters. They are not text content, so a button's label need not repeat them.
+const shown = (letters, properties = {}) => element("span", { "data-shown": letters, ...properties });
+
+/** A disc with a person's initial, or with two letters if someone else has the same initial. */
+export function disc({ name, color }, all) {
+  const isShared = all.some((other) => other.name !== name && lettersOf(other.name) === lettersOf(name));
+  return shown(lettersOf(name, isShared ? 2 : 1), { className: "disc", style: `--color: ${color}` });
+}
+
+const button = (properties, ...inside) => element("button", { type: "button", ...properties }, ...inside);
+
+/** Shows the user and the others. go(ids, name) jumps to the cursor of the person with these presence ids. */
+export function showPeople(me, others, go) {
+  const people = peopleOf(me, others).map((tabs) =>
+    ({ ...personOf(tabs[0]), go: (name) => go(tabs.map(({ id }) => id), name) }));
+  const all = [...people, me], description = people.length === 0 ? "Only you" : `${all.length} people here`;
+  const more = people.length - SHOWN, few = people.slice(0, SHOWN_TOGETHER), rest = people.length - few.length;
+  $("people").replaceChildren(...[
+    ...people.slice(0, SHOWN).map((person) => {
+      const title = `${person.name}: go to their cursor`;
+      return button({ title, "aria-label": title, onclick: () => person.go(person.name) }, disc(person, all));
+    }),
+    ...(more > 0 ? [button({ "aria-label": `${more} more`, "aria-haspopup": "dialog",
+      onclick: ({ currentTarget }) => show($("people_card"), currentTarget) }, shown(`+${more}`))] : []),
+    button({ className: "you", "aria-label": `You: ${me.name}`, "aria-haspopup": "dialog" }, disc(me, all), "You"),
+  ].map((each) => element("li", {}, each)));
+  $("people").setAttribute("aria-label", description);
+  $("crowd").replaceChildren(...(few.length > 0 ? few : [me]).map((person) => disc(person, all)),
+    shown(rest > 0 ? `+${rest}` : ""));
+  $("crowd").setAttribute("aria-label", description);
+  $("people_card").replaceChildren(...people.map((person) => button({ onclick: () => {
+    hide($("people_card"), { elsewhere: true });
+    person.go(person.name);
+  } }, disc(person, all), element("span", {}, person.name))),
+  button({ className: "you" }, disc(me, all), element("span", {}, me.name), element("small", {}, "You")));
+}

@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: MIT
+// The editor for plain documents: CodeMirror with line wrapping, right-to-left lines, search, and marked ranges that
+// move with the text. It is loaded only for those. rich/editor.js has the same two classes for rich documents.
+import { defaultKeymap, indentLess, insertTab } from "@codemirror/commands";
+import { indentUnit } from "@codemirror/language";
+import { getSearchQuery, openSearchPanel, search, searchKeymap, searchPanelOpen, setSearchQuery }
+  from "@codemirror/search";
+import { Compartment, EditorState, Prec, StateEffect, StateField } from "@codemirror/state";
+import { Decoration, EditorView, dropCursor, keymap, placeholder, ViewPlugin } from "@codemirror/view";
+import { catchUp, shownAt, weft } from "../../bindings/codemirror.js";
+import { LineEnds, shown } from "../../bindings/line_ends.js";
+import { difference } from "../../client/difference.js";
+import { returnFocusWith } from "../shell/dialogs.js";
+import { $, element, LEAVING } from "../shell/dom.js";
+
+const PAUSE_MS = 200; // wait for a pause in typing: searching a long text takes a moment
+const READ_ONLY = [EditorState.readOnly.of(true), EditorView.editable.of(false)];
+
+const setMarks = StateEffect.define();
+const marks = StateField.define({
+  create: () => Decoration.none,
+  update: (value, { changes, effects }) =>
+    effects.reduce((now, effect) => (effect.is(setMarks) ? effect.value : now), value.map(changes)),
+  provide: (field) => EditorView.decorations.from(field),
+});
+
+// ranges: [{ index, length, attributes }], in order.
+function markRanges(view, ranges) {
+  const made = ranges.filter(({ length }) => length > 0).map(({ index, length, attributes }) =>
+    Decoration.mark({ attributes }).range(index, index + length));
+  view.dispatch({ effects: setMarks.of(Decoration.set(made)) });
+}
+
+// CodeMirror's search lacks this message.
+function showNoResults(view) {
+  const panel = view.dom.querySelector(".cm-search"), query = getSearchQuery(view.state);
+  if (panel === null) return;
+  let status = panel.querySelector("[role=status]");
+  if (status === null) panel.querySelector("[name=search]").after(status = element("span", { role: "status" }));
+  const text = query.valid && query.getCursor(view.state).next().done ? "No results" : "";
+  if (status.textContent !== text) status.textContent = text;
+}
+
+const noResults = ViewPlugin.define((view) => {
+  let timer;
+  return {
+    update({ docChanged, state, transactions }) {
+      const queryChanged = transactions.some(({ effects }) => effects.some((effect) => effect.is(setSearchQuery)));
+      if (!searchPanelOpen(state) || !queryChanged && !docChanged) return;
+      clearTimeout(timer);
+      timer = setTimeout(showNoResults, PAUSE_MS, view);
+    },
+    destroy: () => clearTimeout(timer),
+  };
+});
+
+const phrases = EditorState.phrases.of({
+  next: "Next", previous: "Previous", replace: "Replace", "replace all": "Replace all", "match case": "Match case",
+});
+
+const common = [
+  phrases, marks, EditorView.lineWrapping, EditorView.perLineTextDirection.of(true), search({ top: true }), noResults,
+  keymap.of(searchKeymap), EditorState.lineSeparator.of("\n"),
+];
+
+// Without this, the browser puts the caret at the start of the text, and the view follows it if it has not yet noticed
+// that the selection had left.
+function refocus(view) {
+  const { anchor, head } = view.state.selection.main;
+  const [from, to] = [anchor, head].map((position) => view.domAtPos(position));
+  getSelection().setBaseAndExtent(from.node, from.offset, to.node, to.offset);
+  view.focus();
+}
+
+class Text {
+  kind = "plain";
+
+  constructor(label, text, extensions) {
+    const view = new EditorView({ parent: $("paper"), doc: shown(text), extensions: [extensions, common,
+      EditorView.contentAttributes.of({ "aria-label": label, lang: "", tabindex: "0" })] });
+    Object.assign(this, { view, dom: view.dom });
+    returnFocusWith(view.contentDOM, () => refocus(view));
+  }
+
+  /** Scrolls to where the reader was in the first frame: { line, below }, see early_text.js. */
+  scrollTo({ line, below }) {
+    const { view } = this, { doc } = view.state, { from } = doc.line(Math.min(line + 1, doc.lines));
+    view.dispatch({ effects: EditorView.scrollIntoView(from, { y: "start" }) });
+    view.coordsAtPos(from); // makes the view measure the lines that it scrolled to
+    const now = view.lineBlockAt(from).top + view.documentTop - view.scrollDOM.getBoundingClientRect().top;
+    view.scrollDOM.scrollTop += now - below;
+  }
+
+  /** Opens Find, and goes to the first match of `text` if there is one. */
+  search(text = null) {
+    const anchor = text === null ? -1 : this.view.state.doc.toString().indexOf(text);
+    if (anchor >= 0) this.view.dispatch({ selection: { anchor, head: anchor + text.length }, scrollIntoView: true });
+    openSearchPanel(this.view);
+  }
+
+  destroy() {
+    this.view.destroy();
+  }
+}
+
+/** Edits the document of a Sheet. */
+export class Editor extends Text {
+  #lock;
+
+  constructor(sheet) {
+    const { doc } = sheet, lock = new Compartment();
+    super("Text", doc.text.toString(), [
+      weft(doc, { names: "beside", failed: () => sheet.onEditFailed() }), Prec.highest(lock.of([])),
+      dropCursor(), placeholder("Start writing."), indentUnit.of("\t"),
+      keymap.of([{ key: "Tab", run: insertTab, shift: indentLess }, ...defaultKeymap]),
+      EditorView.contentAttributes.of({ spellcheck: "true", autocorrect: "on", autocapitalize: "sentences",
+        "aria-description": LEAVING }),
+    ]);
+    this.#lock = lock;
+  }
+
+  set locked(locked) {
+    if (locked !== (this.#lock.get(this.view.state) === READ_ONLY))
+      this.view.dispatch({ effects: this.#lock.reconfigure(locked ? READ_ONLY : []) });
+  }
+
+  set hidden(hidden) {
+    this.dom.hidden = hidden;
+    this.view.requestMeasure();
+  }
+
+  /** The caret's index in the text as it is shown. */
+  get caret() {
+    return this.view.state.selection.main.head;
+  }
+
+  get selectedText() {
+    const { state } = this.view;
+    return state.sliceDoc(state.selection.main.from, state.selection.main.to);
+  }
+
+  focus() {
+    this.view.focus();
+  }
+
+  /** Moves the caret to an index of the document's text. */
+  goTo(index) {
+    catchUp(this.view);
+    this.#select(shownAt(this.view, index));
+  }
+
+  /** Highlights ranges of the document's text, each { index, length }, instead of those so far. */
+  highlight(ranges) {
+    catchUp(this.view);
+    markRanges(this.view, ranges.map(({ index, length }) => {
+      const [from, to] = [index, index + length].map((position) => shownAt(this.view, position));
+      return { index: from, length: to - from, attributes: { class: "merged" } };
+    }));
+  }
+
+  /** Moves the caret to a highlight. After the last one, numbers start over. */
+  goToHighlight(number) {
+    const { state } = this.view, starts = [];
+    state.field(marks).between(0, state.doc.length, (from) => void starts.push(from));
+    if (starts.length > 0) this.#select(starts[number % starts.length]);
+  }
+
+  #select(anchor) {
+    this.view.dispatch({ selection: { anchor }, scrollIntoView: true });
+    this.view.focus();
+  }
+}
+
+/** Shows a text that cannot be changed: a version, or the latest text for a view link. */
+export class Reader extends Text {
+  #ends = null;
+
+  constructor(label) {
+    super(label, "", READ_ONLY);
+  }
+
+  /** content: { text }. A rich reader also takes `json`. */
+  show({ text }) {
+    this.#ends = new LineEnds(text);
+    this.view.dispatch({ changes: difference(this.view.state.doc.toString(), shown(text)).map((change) =>
+      ({ from: change.index, to: change.index + change.deleted, insert: change.text })) });
+  }
+
+  /** Marks pieces of the text, each { index, length, attributes }. */
+  mark(pieces) {
+    markRanges(this.view, pieces.map((piece) => ({ ...piece, ...this.#ends.rangeToShown(piece) })));
+  }
+
+  /** Scrolls to the first of the marks. */
+  reveal() {
+    const { view } = this, { value, from } = view.state.field(marks).iter(), yMargin = view.scrollDOM.clientHeight / 4;
+    if (value !== null) view.dispatch({ effects: EditorView.scrollIntoView(from, { yMargin }) });
+  }
+}

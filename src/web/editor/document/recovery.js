@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: MIT
+// Handles a document that was deleted or replaced, or that the user may no longer edit. This device has a copy of the
+// text, which the user can restore or download.
+import { readVersion } from "../../client/versions.js";
+import { hide } from "../shell/dialogs.js";
+import { $, button, element } from "../shell/dom.js";
+import { download } from "../shell/download.js";
+import { hideGone, showGone, showRestorable, showDeleter } from "./gone.js";
+import { notice, unnotice } from "../shell/notices.js";
+import { personOf } from "./people.js";
+import { moment, plural } from "../shell/words.js";
+
+const ANNOUNCED_MS = 10000; // how long someone's announcement that they are deleting stays valid
+
+export class Recovery {
+  // doc: the client's document. begin() and end() create and remove the editor. restore(copy, caret): restores a copy.
+  // replaced(): called when the document has been replaced.
+  constructor(doc, { begin, end, restore, replaced }) {
+    Object.assign(this, { doc, begin, end, restore, replaced, gone: null, asked: false, endOffer: () => {},
+      deleter: { name: "", at: -Infinity } });
+    this.listening = [
+      doc.on("change", () => this.gone !== null && doc.text.length > 0 && queueMicrotask(() => this.comeBack())),
+      doc.on("status", (status) => showRestorable(status === "connected")),
+      doc.on("synced", () => this.lookBack()),
+      doc.on("presence", (others) => this.noteDeleter(others)),
+      doc.on("epoch", ({ recovery, erased }) => (erased ? this.onErased() : this.onEpoch(recovery))),
+    ];
+  }
+
+  close() {
+    for (const stop of this.listening) stop();
+    hideGone();
+  }
+
+  // A renewed document still has its text, so restoring the copy would duplicate it.
+  onEpoch(recovery) {
+    this.replaced();
+    this.showCopies();
+    if (recovery === null) return;
+    if (recovery.reason === "refused") {
+      this.showRefused(recovery);
+      return;
+    }
+    this.endOffer();
+    let notified = false;
+    const look = (synced) => {
+      if (!synced || this.gone !== null) return;
+      if (this.doc.text.toString().includes(recovery.text)) this.endOffer();
+      else if (!notified) this.offer(recovery, stop);
+      notified = true;
+    };
+    const stop = this.doc.on("synced", look);
+    this.listening.push(stop);
+    this.endOffer = () => {
+      stop();
+      unnotice("epoch");
+    };
+    const { text, presence, synced } = this.doc;
+    if (recovery.reason === "cluster") { // nobody deleted it
+      this.asked = true;
+      look(synced);
+      return;
+    }
+    if (text.length === 0 && recovery.text !== "" && !presence.state?.deletes) this.goAway(recovery);
+  }
+
+  // The client has deleted its copies, so there is nothing to offer any more.
+  onErased() {
+    this.endOffer();
+    unnotice("refused");
+    this.comeBack();
+    this.onEpoch(null);
+    notice("epoch", "This document was erased for everyone. It can't be restored.", { tone: "bad" });
+  }
+
+  // The user wrote offline, and has since lost the right to write.
+  showRefused({ text }) {
+    notice("refused", "You can't edit this document any more. What you wrote offline is saved on this device.",
+      { tone: "bad", actions: { Download: () => download(this.doc.name, text) } });
+  }
+
+  /** Also offers to restore a document that was deleted while it was closed here, if nobody has written in it since. */
+  async lookBack() {
+    const { doc } = this;
+    const isNew = () => !doc.destroyed && doc.synced && !this.asked && readVersion(doc.version()).size === 0;
+    if (!isNew()) return;
+    const copies = doc.persisted ? await doc.copies().catch(() => []) : [];
+    const copy = copies.filter(({ reason }) => reason !== "refused").at(-1);
+    if (copy?.text && isNew()) this.onEpoch(copy);
+  }
+
+  // The document was deleted, and nobody has written in it since.
+  goAway(recovery) {
+    const caret = this.end();
+    this.gone = recovery;
+    this.asked = true;
+    showRestorable(this.doc.status === "connected");
+    showGone(Date.now() - this.deleter.at < ANNOUNCED_MS ? this.deleter.name : "", {
+      restoreCopy: () => {
+        this.endOffer();
+        return this.restore(recovery, caret);
+      },
+      startOver: () => {
+        this.endOffer();
+        this.comeBack(true); // the user chose to write, so open a phone's keyboard too
+      },
+    });
+  }
+
+  // The user chose to start over, or someone restored the document or wrote in it.
+  comeBack(writes = false) {
+    if (this.gone === null || this.doc.destroyed) return;
+    this.gone = null;
+    hideGone();
+    this.begin(writes);
+  }
+
+  noteDeleter(others) {
+    const found = others.find(({ deletes }) => deletes);
+    if (found === undefined) return;
+    this.deleter = { name: personOf(found).name, at: Date.now() };
+    if (this.gone !== null) showDeleter(this.deleter.name);
+  }
+
+  // A copy from another cluster may be from another project at this address, or from a server that lost its data.
+  offer(recovery, done) {
+    const { name, text } = this.doc;
+    const what = recovery.reason !== "cluster" ? "This document was deleted or replaced."
+      : text.length === 0 ? `This server doesn't have “${name}”.`
+        : `This server has a different document named “${name}”.`;
+    notice("epoch", `${what} Your copy is saved on this device.`, {
+      tone: "bad", done, actions: {
+        Download: () => download(name, recovery.text),
+        "Restore my copy": (close) => {
+          close();
+          this.restore(recovery);
+        },
+      } });
+  }
+
+  /** Lists the copies in the menu. */
+  async showCopies() {
+    const { doc } = this, copies = await doc.copies().catch(() => []);
+    $("copies").hidden = copies.length === 0;
+    if (copies.length === 0) $("copies_card").close();
+    $("copies_card").querySelector("ul").replaceChildren(...copies.reverse().map((copy) =>
+      element("li", {}, element("span", {}, `${moment(copy.at)}, ${plural(copy.text.length, "character")}`),
+        button("Download", () => download(doc.name, copy.text)),
+        button("Restore", () => {
+          hide($("copies_card"), { elsewhere: true });
+          if (doc.text.toString().includes(copy.text)) notice("there", "This text is already in the document.");
+          this.restore(copy);
+        }),
+        button("Delete copy", () => doc.forgetCopy(copy.key).then(() => this.showCopies())))));
+  }
+}

@@ -1,0 +1,379 @@
+// SPDX-License-Identifier: MIT
+// The document that is open in the page: its text, who is here, and everything else that lives as long as it is open.
+import { LineEnds, shown } from "../../bindings/line_ends.js";
+import { connect } from "../../client/index.js";
+import { readVersion } from "../../client/versions.js";
+import { mayWrite, showAccess } from "../account/access.js";
+import { takeMatch } from "../shell/address.js";
+import { watchSockets } from "../shell/blocked.js";
+import { $, element } from "../shell/dom.js";
+import { download } from "../shell/download.js";
+import { caughtUp, endEarly } from "../shell/early_text.js";
+import { Heading } from "./heading.js";
+import { kindOf, loaded, loadKind } from "./kinds.js";
+import { promptForName, me, postponeQuestion, takeFreeColor } from "../account/me.js";
+import { showMerged } from "./merged.js";
+import { clearNotices, notice, unnotice } from "../shell/notices.js";
+import { Past } from "../history/past.js";
+import { credentialsFor, dropInvalidPasses, onlyViews } from "../account/passes.js";
+import { personOf, showPeople } from "./people.js";
+import { restoreCopy } from "./restore_copy.js";
+import { Recovery } from "./recovery.js";
+import { Restored } from "../history/restored.js";
+import { Saving } from "./saving.js";
+import { isRandomName } from "../shell/titles.js";
+import { setTrashed } from "../shell/trash.js";
+import { isUnsafe, letGo } from "../shell/unsent.js";
+import { Viewer } from "./viewer.js";
+import { adviceOn, BLOCKED, isDangerous, remedyFor } from "../shell/words.js";
+
+const ARRIVAL_MS = 3000; // after syncing; people who appear within this time were here first, and keep their colour
+
+const YJS = "This document belongs to an app that uses Yjs. Open it there to read or edit it.";
+
+/** The state of a browser history entry that shows the document's history. */
+export const PAST = "past";
+
+export class Sheet {
+  // urls: the nodes' URLs. count: the number of nodes. offline: start without connecting.
+  constructor(name, { urls, count, offline }) {
+    const doc = connect(urls, name,
+      { replicas: count, author: me.author, connect: !offline, ...credentialsFor(name) });
+    Object.assign(this, { name, doc, editor: null, begun: null, turn: 0, past: null, who: "", arrived: Infinity,
+      looked: false, stranger: false, shut: false, viewer: null, views: null, expectsView: onlyViews(),
+      caret: Infinity, blocked: false, match: takeMatch() });
+    if ($("early") === null) $("sheet").dataset.kind = isRandomName(name) ? "rich" : ""; // a guess, for now
+    this.saving = new Saving(doc, count);
+    this.heading = new Heading(doc, { changed: () => this.updateAccess(), done: () => this.focus() });
+    this.foreign = name.endsWith(".yjs"); // typing would damage it
+    this.restored = new Restored(doc, () => this.past === null && this.switchPast());
+    this.recovery = new Recovery(doc, {
+      begin: (writes) => this.begin(writes),
+      end: () => this.end(),
+      restore: (copy, caret) => this.restoreCopy(copy, caret),
+      replaced: () => {
+        for (const kind of ["restored", "gone_back", "merged", "there"]) unnotice(kind); // they refer to the old text
+        this.showPast(false); // it shows the old document's history
+      },
+    });
+    this.listening = [
+      doc.on("change", () => { // runs before the editor updates, so the caret is still where it was before a deletion
+        if (doc.text.length === 0 && this.editor !== null) this.caret = this.editor.caret;
+      }),
+      doc.on("rich", () => queueMicrotask(() => this.followKind())), // after the editor's own listener
+      doc.on("change", ({ origin }) => origin === "local" && this.promptForName()),
+      doc.on("access", () => this.updateAccess()),
+      doc.on("loading", () => this.updateKnown()),
+      doc.on("status", () => {
+        this.arrived = Infinity;
+        this.updateKnown();
+      }),
+      doc.on("synced", (synced) => synced && (this.arrived = Math.min(this.arrived, Date.now()))),
+      doc.on("synced", (synced) => {
+        if (!synced || !this.expectsView) return;
+        this.expectsView = false; // the node lets this user do more than their links say
+        this.updateAccess();
+      }),
+      watchSockets(doc, (blocked) => this.onBlocked(blocked)),
+      doc.on("presence", (others) => this.onPresence(others)),
+      doc.on("error", (error) => this.onError(error)),
+      doc.on("merged", async (merged) => {
+        await this.opened;
+        await this.begun;
+        if (this.editor !== null) showMerged(this.editor, merged);
+      }),
+    ];
+    this.opened = this.open();
+  }
+
+  async open() {
+    const { doc } = this;
+    this.updatePeople();
+    this.updateAccess();
+    await doc.ready;
+    await caughtUp(doc);
+    await this.recovery.lookBack();
+    if (doc.destroyed) return;
+    if (this.recovery.gone === null) await this.begin();
+    if (doc.destroyed || this.listening === null) return;
+    endEarly();
+    if (this.foreign) notice("foreign", YJS);
+    this.publishMe();
+    this.updateAccess();
+    this.recovery.showCopies();
+    this.updateKnown();
+    this.showPast(history.state === PAST); // after a reload
+    if (this.match && !doc.synced) await new Promise((done) => doc.on("synced", done)); // the copy here may be older
+    if (this.listening !== null) this.showMatch();
+  }
+
+  // Goes to a word that the list's search has found, once, and marks it until the user does something.
+  showMatch() {
+    const { match: word, viewer } = this, editor = viewer?.reader ?? this.editor;
+    this.match = null;
+    const index = word ? this.text.indexOf(word) : -1;
+    if (index < 0 || editor === null) return;
+    if (viewer !== null) return editor.search(word);
+    editor.highlight([{ index, length: word.length }]);
+    editor.goToHighlight(0);
+    for (const event of ["click", "keydown"])
+      editor.dom.addEventListener(event, () => editor.highlight([]), { once: true });
+  }
+
+  followKind() {
+    const { doc, editor, listening } = this;
+    if (listening !== null && !doc.destroyed && editor !== null && editor.kind !== kindOf(doc)) this.begin();
+  }
+
+  // Creates the editor for the document's kind, which replaces one for the other kind. If its code is loaded, that
+  // happens at once, because a phone opens its keyboard only during a tap. writes: focus it, even on a phone.
+  begin(writes = false) {
+    return this.begun = this.createEditor(++this.turn, writes);
+  }
+
+  async createEditor(turn, writes) {
+    const kind = kindOf(this.doc), { Editor } = loaded[kind] ?? await loadKind(kind);
+    if (turn !== this.turn || this.doc.destroyed) return;
+    if (kind !== kindOf(this.doc)) return this.begin(writes);
+    const place = endEarly(), hadFocus = this.editor?.dom.contains(document.activeElement);
+    this.showPast(false);
+    this.editor?.destroy();
+    const editor = this.editor = new Editor(this);
+    editor.dom.addEventListener("click", () => this.promptForName());
+    $("sheet").dataset.kind = kind;
+    this.updateAccess();
+    if (writes) editor.focus();
+    await null; // the rich editor fills itself in a microtask
+    if (place !== null) editor.scrollTo(place);
+    if (writes || hadFocus || (matchMedia("(pointer: fine)").matches && !this.heading.hasFocus)) editor.focus();
+  }
+
+  // Removes the editor. Returns where the caret was.
+  end() {
+    const { editor, caret } = this;
+    this.turn++;
+    this.editor = null;
+    queueMicrotask(() => editor?.destroy()); // other listeners still update it
+    return caret;
+  }
+
+  async close() {
+    for (const part of [this.saving, this.heading, this.restored, this.recovery]) part.close();
+    for (const stop of this.listening) stop();
+    this.listening = null;
+    this.turn++;
+    endEarly();
+    this.viewer?.close();
+    const { past } = this;
+    this.past = null; // the user did not close it, so keep its browser history entry
+    past?.close();
+    this.editor?.destroy();
+    clearNotices();
+    await letGo(this.doc);
+  }
+
+  /** Whether the text cannot be changed here. */
+  get locked() {
+    return !mayWrite(this.doc.access) || this.foreign || this.heading.trashed;
+  }
+
+  /** Whether closing the page now would lose something. Queued edits are written to the device as it closes. */
+  get unsafe() {
+    return isUnsafe(this.doc);
+  }
+
+  // --------------------------------------------------------------------------------------------------------- telling
+
+  publishMe() {
+    const { author, ...shared } = me;
+    this.doc.author = author;
+    this.doc.presence.set(shared);
+    this.updatePeople();
+  }
+
+  // Readers are never asked. While the history or a comment is shown, there is no room for the question.
+  promptForName() {
+    if (!this.locked && this.past === null && !this.editor?.review?.openId) promptForName();
+  }
+
+  // Cursors move many times a second, so redraw only when the people change.
+  updatePeople(others = this.doc.presence.others) {
+    const who = JSON.stringify([me, others.map(({ id, name, color, device }) => [id, name, color, device])]);
+    if (who === this.who) return;
+    this.who = who;
+    showPeople(me, others, (ids, name) => {
+      const there = this.doc.presence.others.find(({ id, cursor }) => cursor && ids.includes(id))?.cursor;
+      if (there) this.goTo(there.head);
+      else notice("nowhere", `${name} has no cursor in the text right now.`);
+    });
+  }
+
+  // Without a valid pass, the user can still work on what this device has saved.
+  updateAccess() {
+    const { doc, editor, stranger, views } = this, { access } = doc;
+    const isEmpty = editor === null || doc.text.length === 0;
+    const shut = access === "none" || (stranger && isEmpty) || (this.blocked && doc.pending.count === 0);
+    if (shut !== this.shut) this.look(shut);
+    this.shut = shut;
+    if (shut) {
+      unnotice("unseen");
+      postponeQuestion();
+      this.showPast(false);
+    }
+    if (editor !== null) Object.assign(editor, { hidden: shut || this.past !== null, locked: this.locked });
+    const isViewer = shut || (this.expectsView && isEmpty); // even before the node says so
+    showAccess(isViewer ? "view" : access, shut && views === false, this.foreign || this.heading.trashed);
+    this.heading.update(shut);
+    this.saving.refresh();
+  }
+
+  // Someone who may not open the document may still be allowed to view its text.
+  look(way) {
+    this.viewer?.close();
+    this.views = null; // not known yet
+    this.viewer = way ? new Viewer(this.doc, (views) => {
+      this.views = views;
+      this.updateAccess();
+      if (views) this.showMatch();
+    }) : null;
+  }
+
+  // Without a node, a text that is empty here may have content that others wrote.
+  updateKnown() {
+    const { doc, editor } = this, { status } = doc;
+    $("paper").classList.toggle("known", status !== "connecting" && !doc.loading); // an empty text is really empty
+    if (status === "connected") unnotice("unseen");
+    if (doc.loading) this.looked = true; // being connected is not enough: the node may redirect the document
+    if (status === "connecting" || status === "connected" || this.looked || editor === null || this.shut) return;
+    this.looked = true;
+    if (readVersion(doc.version()).size === 0)
+      notice("unseen", "This document's text isn't on this device yet. You'll see it once you're online.");
+  }
+
+  onPresence(others) {
+    if (Date.now() - this.arrived < ARRIVAL_MS && takeFreeColor(others)) this.publishMe();
+    else this.updatePeople(others);
+  }
+
+  // Without WebSockets, the text is read over HTTP. Somebody with unsent edits keeps their own text instead.
+  onBlocked(blocked) {
+    this.blocked = this.saving.blocked = blocked;
+    unnotice("unseen");
+    if (blocked) notice("blocked", BLOCKED, { tone: "bad" });
+    else unnotice("blocked");
+    this.updateAccess();
+  }
+
+  onEditFailed(error) {
+    notice("edit", error?.tooComplex ? "This document's formatting or comments are too large to be shown."
+      : "Something went wrong. Your change was undone.");
+  }
+
+  onError(error) {
+    const { reason } = error;
+    if (error.file && reason !== "epoch_mismatch")
+      import("./images.js").then(({ removeRefused }) => removeRefused(this.doc, error.file));
+    if (error.file) return;
+    if (reason === "not_saved") this.saving.refused(error);
+    if (reason === "unauthorized") {
+      dropInvalidPasses();
+      this.stranger = true;
+      this.updateAccess();
+    }
+    if (this.shut) return;
+    const advice = adviceOn(error), remedy = remedyFor(error);
+    const act = { Reload: () => location.reload(), Download: () => this.download() }[remedy];
+    if (advice !== null)
+      notice(reason, advice, { tone: isDangerous(error) ? "bad" : "", actions: act ? { [remedy]: act } : {} });
+    this.saving.refresh();
+  }
+
+  // ------------------------------------------------------------------------------------------------------------ doing
+
+  /** Moves the caret to an index of the document's text. */
+  goTo(index) {
+    this.editor?.goTo(index);
+  }
+
+  /** Moves the focus to the text, as soon as there is an editor. */
+  async focus() {
+    if (this.editor === null) await this.opened;
+    this.editor?.focus();
+  }
+
+  // caret: its position when that text was last shown. Default: the end of the text.
+  async restoreCopy(copy, caret = Infinity) {
+    const place = Math.min(new LineEnds(copy.text).toDocument(caret), copy.text.length);
+    const start = await restoreCopy(this.doc, copy);
+    if (this.heading.trashed) setTrashed(this.doc, false); // it was deleted from the trash
+    await this.begun;
+    this.goTo(start + place);
+  }
+
+  /** The text on screen. In the history, that is the selected version. */
+  get text() {
+    return this.past?.shown?.text ?? this.recovery.gone?.text ?? this.viewer?.text ?? this.doc.text.toString();
+  }
+
+  async download() {
+    const { shown } = this.past ?? {};
+    const { title } = this.heading;
+    const name = shown ? `${title}, ${shown.when}` : title, { visible } = this;
+    // If the formats cannot be loaded, the words can still be saved.
+    const formats = visible?.kind === "rich" && await import("../rich/export.js").catch(() => null);
+    if (formats) formats.openDownloadDialog(this.doc, name, visible.editor);
+    else download(name, this.text);
+  }
+
+  /** What shows the text right now, or null. */
+  get visible() {
+    return this.past?.reader ?? this.viewer?.reader ?? (this.shut ? null : this.editor);
+  }
+
+  search() {
+    this.visible?.search();
+  }
+
+  /** Renders the text for printing, if its editor cannot. That of a plain text has only the lines near the screen. */
+  layOut() {
+    const { visible } = this, lineOf = (line) => element("div", {}, line || element("br"));
+    const content = visible?.kind === "plain" ? shown(this.text).split("\n").map(lineOf) : visible?.printed;
+    $("printed")?.remove();
+    if (content) $("paper").append(element("div", { id: "printed" }, ...[content].flat()));
+  }
+
+  setOffline(offline) {
+    if (offline) this.doc.goOffline();
+    else this.doc.goOnline();
+  }
+
+  switchPast() {
+    if (this.editor === null) return;
+    if (this.past === null) history.pushState(PAST, ""); // so that Back closes it
+    this.showPast(this.past === null);
+  }
+
+  showPast(wanted) {
+    if (this.editor === null || wanted === (this.past !== null)) return;
+    if (!wanted) {
+      this.past.close();
+      return;
+    }
+    this.editor.hidden = true;
+    postponeQuestion();
+    this.past = new Past(this.doc, {
+      kind: this.editor.kind,
+      here: [me, ...this.doc.presence.others].map(personOf),
+      closed: () => {
+        if (this.past === null) return;
+        this.past = null;
+        this.editor.hidden = this.shut;
+        if (matchMedia("(pointer: fine)").matches) this.focus(); // a phone would show its keyboard
+        if (history.state === PAST) history.back();
+      },
+      restored: (when, changed) => this.restored.announce(when, changed),
+    });
+    this.past.open();
+    for (const kind of ["restored", "gone_back"]) unnotice(kind); // they offer the history, which is open now
+  }
+}

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: MIT
+// For people who may view a document but not read its history: shows the latest text from the node's HTTP API. A
+// replica would contain everything that was ever deleted.
+import { $ } from "../shell/dom.js";
+import { endEarly } from "../shell/early_text.js";
+import { loadKind } from "./kinds.js";
+
+const LOOK_MS = 2000; // poll interval; without changes, the node answers "not modified"
+const RICH_JSON = "application/vnd.weft.rich+json";
+
+export class Viewer {
+  // doc: the client's document. seen(may): reports whether the user may view it, once known and on each change.
+  constructor(doc, seen) {
+    Object.assign(this, { doc, seen, reader: null, text: null, json: null, tag: null, timer: 0, ended: false });
+    this.look();
+  }
+
+  async look() {
+    if (!document.hidden) await this.request().catch(() => this.reader === null && this.seen(false)); // offline
+    if (!this.ended) this.timer = setTimeout(() => this.look(), LOOK_MS);
+  }
+
+  async request() {
+    const response = await this.doc.http("", { headers: this.tag ? { "If-None-Match": this.tag } : {} });
+    const text = response.ok ? await response.text() : "", { status } = response;
+    if (this.ended || status === 304) return;
+    if (response.ok || status === 404) await this.show(text, response.headers.get("ETag")); // 404: it is empty
+    else if (status === 401 || status === 403) {
+      this.close();
+      this.seen(false);
+    }
+  }
+
+  // A rich text begins with a line end. A plain one that does so, too, is shown as paragraphs.
+  async show(text, tag) {
+    const rich = text.startsWith("\n") ? await this.doc.http("", { headers: { Accept: RICH_JSON } }) : null;
+    const json = rich?.ok ? await rich.json() : null, kind = json === null ? "plain" : "rich";
+    const { Reader } = await loadKind(kind);
+    if (this.ended) return;
+    const isFirst = this.reader === null, place = endEarly();
+    if (this.reader?.kind !== kind) {
+      this.reader?.destroy();
+      this.reader = new Reader("Text", this.doc);
+    }
+    $("sheet").dataset.kind = text === "" ? "" : kind; // an empty or trashed document may be of either kind
+    Object.assign(this, { text, json, tag });
+    this.reader.show({ text, json });
+    if (place !== null) this.reader.scrollTo(place);
+    if (isFirst) this.seen(true);
+  }
+
+  close() {
+    this.ended = true;
+    clearTimeout(this.timer);
+    this.reader?.destroy();
+    this.reader = null;
+  }
+}

@@ -1,0 +1,292 @@
+// SPDX-License-Identifier: MIT
+// The list of documents, most recently changed first, with its search and its trash.
+import ellipsis from "lucide-static/icons/ellipsis.svg";
+import fileText from "lucide-static/icons/file-text.svg";
+import messageSquare from "lucide-static/icons/message-square.svg";
+import { wordsOf } from "../../client/search_words.js";
+import { explainAccount, showAccount } from "../account/account.js";
+import { addressOf } from "../shell/address.js";
+import { findDocuments, followDocuments, isManager, isStranger } from "./documents.js";
+import { $, element, icon, remembered } from "../shell/dom.js";
+import { firstMatch, withMarks } from "./matches.js";
+import { mayCreate, newDocument } from "./new_document.js";
+import { notice } from "../shell/notices.js";
+import { disc, personOf } from "../document/people.js";
+import { titleOf } from "../shell/titles.js";
+import { ago, plural } from "../shell/words.js";
+
+const SHOWN = 50; // rows at first, and with each "Show more"
+const DISCS = 3;
+const RENEW_MS = 5000; // people come and go even when no document changes
+const PATIENCE_MS = 300; // before the loading state is shown
+const INDEXING_MS = 1000; // before a search is repeated that the node could not complete yet
+const UNSENT = "Not sent yet";
+const GAPS = {
+  indexing: "The server is still reading some documents, so there may be more results.",
+  failed: "The server can't search whole texts right now. Only titles and first lines are searched.",
+  off: "This server only searches titles and first lines.",
+  moving: "Some documents are moving to other servers, and may be missing here for a moment.",
+  unfinished: "There are too many documents to check at once, so some may be missing. Choose “Show more” to continue.",
+};
+
+let limit = SHOWN;
+let inTrash = false;
+let found = null; // what is shown: `search`, and the result of findDocuments(); null: nothing was loaded yet
+let requests = 0; // counts requests, so that only the latest answer is shown
+let loading = Promise.resolve(); // the latest request
+let underWay = 0;
+let unfollow = null;
+let creates = true; // the user may create documents
+
+// -------------------------------------------------------------------------------------------------------------- rows
+
+function putHere(here) {
+  const all = here.map(personOf);
+  const people = all.filter((one, at) => all.findIndex(({ name, color }) =>
+    name === one.name && color === one.color) === at); // once per person, not per tab
+  if (people.length === 0) return [];
+  return [...people.slice(0, DISCS).map((one) => disc(one, people)),
+    element("span", { className: "spoken" }, `${people.map(({ name }) => name).join(", ")} here now`)];
+}
+
+// Programs that give no name are named after their node, which is no help here. Neither are guests' numbers.
+function whenOf({ name, damaged, changed_ms: changed = 0, changed_by: by = "" }) {
+  if (remembered("unsent", []).includes(name)) return UNSENT;
+  if (damaged) return "Damaged on this server";
+  if (changed === 0) return "";
+  const time = ago(changed);
+  if (by === "" || by.startsWith("HTTP via ")) return time[0].toUpperCase() + time.slice(1);
+  return `${by.replace(/^Guest \d+$/, "Guest")}, ${time}`;
+}
+
+// Strips Markdown marks, which are only noise here.
+const plain = (line) => line.replace(/^(#{1,6}|>|[-*+]( \[[ xX]\])?|\d+[.)]) +/, "")
+  .replace(/(\*\*|~~|`)(.+?)\1/g, "$2");
+
+// Imports a module that is loaded on first use.
+const loadPart = (module, use) =>
+  module.then(use, () => notice("part", "That didn't load. Try again when you're online."));
+
+function createItem(name) {
+  const part = (className, tag = "span") => element(tag, { className });
+  const menu = element("button", { type: "button", className: "icon", "aria-haspopup": "dialog", onclick: () =>
+    loadPart(import("./list_menu.js"), ({ openRowMenu }) => openRowMenu(menu, item.row, found.offline, reload)) },
+  icon(ellipsis));
+  const item = element("li", { "data-name": name }, element("a", {}, icon(fileText), part("name", "bdi"),
+    part("line", "bdi"), element("span", { className: "facts" }, part("here"), part("comments"), part("when"))), menu);
+  return item;
+}
+
+// Updates only what has changed, so that selections and screen readers are not disturbed.
+function fill(item, row) {
+  const { name, here = [], comments = 0, excerpt, first_line: line = "" } = item.row = row, { search } = found;
+  const title = titleOf(name, row.title), text = excerpt ?? (row.kind === "rich" ? line : plain(line));
+  const when = whenOf(row), match = firstMatch(excerpt ?? "", search);
+  const put = (selector, values, create) => {
+    const part = item.querySelector(selector), key = JSON.stringify(values);
+    if (part.key !== key) part.replaceChildren(...create());
+    part.key = key;
+  };
+  put(".name", [title, search], () => withMarks(title, search));
+  put(".line", [text, search], () => withMarks(text.replaceAll("\ufffc", ""), search));
+  put(".here", here, () => putHere(here));
+  put(".comments", comments, () => (comments === 0 ? [] : [icon(messageSquare), String(comments),
+    element("span", { className: "spoken" }, comments === 1 ? " open comment" : " open comments")]));
+  put(".when", when, () => [when]);
+  item.querySelector(".when").classList.toggle("unsent", when === UNSENT);
+  item.firstChild.href = addressOf(name) + (match === null ? "" : `&find=${encodeURIComponent(match)}`);
+  item.lastChild.setAttribute("aria-label", `Menu for ${title}`);
+}
+
+// Reuses the elements of documents that stay in the list, which preserves focus and selection.
+function putRows(rows) {
+  const before = new Map([...$("documents").children].map((item) => [item.dataset.name, item]));
+  const items = rows.map((row) => {
+    const item = before.get(row.name) ?? createItem(row.name);
+    fill(item, row);
+    return item;
+  });
+  for (const item of [...$("documents").children]) if (!items.includes(item)) item.remove();
+  items.forEach((item, at) => {
+    const there = $("documents").children[at];
+    if (there !== item) $("documents").insertBefore(item, there ?? null);
+  });
+}
+
+// Updates rows without reordering them, so that nothing moves under the pointer.
+function renewRows(rows) {
+  const fresh = new Map(rows.map((row) => [row.name, row]));
+  for (const item of $("documents").children)
+    if (fresh.has(item.dataset.name)) fill(item, fresh.get(item.dataset.name));
+}
+
+// ---------------------------------------------------------------------------------------------------------- the list
+
+// A live region would read its text out again if it were set to the same value.
+const say = (id, text) => $(id).textContent !== text && ($(id).textContent = text);
+
+function explainGap({ gap, missing }) {
+  if (gap !== "unreachable") return GAPS[gap] ?? "";
+  const groups = new Intl.ListFormat("en").format(missing.map((name) => `“${name}”`));
+  return `Some documents are missing here, because the servers in group ${groups} aren't responding.`;
+}
+
+function showNote({ search, offline, gap, missing, rows }) {
+  const isChosen = remembered("offline", false);
+  const here = search !== "" ? " Only titles on this device are searched."
+    : rows.length > 0 ? " These documents are saved on this device." : "";
+  const state = isChosen && search === "" ? "You're working offline." : "You're offline.";
+  say("list_note", offline ? state + here : explainGap({ gap, missing }));
+  $("list_online").hidden = !isChosen;
+}
+
+// The title and the text that replace an empty list.
+function explainNone({ search, offline, gap, stranger }) {
+  if (stranger) {
+    return ["Nothing has been shared with you yet",
+      explainAccount() ?? "You need a link to open a document. Ask someone to send you one."];
+  }
+  if (gap === "unfinished") return ["Nothing found yet", "Only the most recent documents were checked."];
+  if (gap === "unreachable" || gap === "moving") return ["Nothing found yet", "This page will keep trying."];
+  const nothing = gap === "indexing" ? "Nothing found yet" : "Nothing found";
+  const advice = wordsOf(search).length > 0 ? "Check the spelling, or try fewer words."
+    : "Search finds words and numbers, but no symbols or emoji.";
+  if (search !== "") return [`${nothing} for “${search}”`, advice];
+  if (inTrash) return ["The trash is empty", "Documents stay in the trash until a manager deletes them forever."];
+  return offline ? ["No documents on this device", "You can start one now. It will be sent when you're back online."]
+    : ["No documents yet", "Write notes and plans with other people. Your documents will appear here."];
+}
+
+/** Shows what was found. `still`: the rows keep their places. */
+function show(still) {
+  const { search, rows, more, gap, stranger } = found;
+  if (still) renewRows(rows);
+  else putRows(rows);
+  const count = $("documents").childElementCount;
+  $("documents").hidden = count === 0;
+  $("documents").removeAttribute("aria-busy");
+  $("none").hidden = count > 0;
+  $("more").hidden = !more;
+  $("create").hidden = $("import").hidden = stranger || !creates;
+  $("find").hidden = $("list_tabs").hidden = stranger;
+  $("list_count").setAttribute("aria-live", search === "" ? "off" : "polite");
+  say("list_count", more && gap !== "unfinished" ? `More than ${count} documents`
+    : count > 0 || search !== "" ? plural(count, "document") : "");
+  showNote(found);
+  [$("none_title").textContent, $("none_text").textContent] = explainNone(found);
+}
+
+function showLoading() {
+  $("documents").replaceChildren(...[0, 1, 2].map(() => element("li", { className: "gray", "aria-hidden": "true" })));
+  $("documents").setAttribute("aria-busy", "true");
+  $("documents").hidden = false;
+}
+
+const isPointedAt = () => $("documents").matches(":hover, :focus-within") ||
+  document.querySelector("dialog:modal") !== null;
+
+/** `byUser`: the user asked for different rows, as opposed to a background refresh. */
+async function load(byUser) {
+  const mine = ++requests, search = $("wanted").value.trim();
+  const patience = found === null ? setTimeout(showLoading, PATIENCE_MS) : 0;
+  underWay++;
+  const now = await findDocuments(search, limit, inTrash);
+  underWay--;
+  clearTimeout(patience);
+  const stranger = now.rows.length === 0 && search === "" && !now.offline && await isStranger();
+  if (mine !== requests) return;
+  found = { search, stranger, ...now };
+  show(!byUser && isPointedAt());
+  if (now.gap === "indexing") setTimeout(() => mine === requests && renew(), INDEXING_MS);
+}
+
+const reload = () => (loading = load(true));
+
+function renew() {
+  if (!$("list").hidden && !document.hidden && underWay === 0) load(false);
+}
+
+// Follow changes only while the list is visible, because a browser allows few connections to one host.
+function follow() {
+  const isSeen = !$("list").hidden && !document.hidden;
+  if (isSeen === (unfollow !== null)) return;
+  unfollow?.();
+  unfollow = isSeen ? followDocuments(renew) : null;
+  if (isSeen) renew();
+}
+
+// Enter opens the first match.
+async function open(event) {
+  event.preventDefault();
+  await loading;
+  if (found?.search) $("documents").querySelector("a")?.click();
+}
+
+function chooseTab(isTrash) {
+  inTrash = isTrash;
+  limit = SHOWN;
+  for (const tab of [$("tab_all"), $("tab_trash")]) {
+    const isChosen = (tab === $("tab_trash")) === isTrash;
+    tab.setAttribute("aria-selected", isChosen);
+    tab.tabIndex = isChosen ? 0 : -1;
+    if (isChosen) $("list_panel").setAttribute("aria-labelledby", tab.id);
+  }
+  reload();
+}
+
+function offerTabs() {
+  for (const [tab, other] of [[$("tab_all"), $("tab_trash")], [$("tab_trash"), $("tab_all")]]) {
+    tab.addEventListener("click", () => chooseTab(tab === $("tab_trash")));
+    tab.addEventListener("keydown", ({ key }) => {
+      if (key !== "ArrowLeft" && key !== "ArrowRight") return;
+      other.focus();
+      other.click();
+    });
+  }
+}
+
+/** `wrong`: why the requested document cannot be opened, or "". */
+export function showList(wrong) {
+  showAccount();
+  found = null;
+  isManager().then((manages) => ($("invite").hidden = !manages));
+  mayCreate().then((may) => {
+    creates = may;
+    $("create").hidden = $("import").hidden = !may || found?.stranger === true;
+  });
+  document.title = "Documents";
+  $("list_wrong").textContent = wrong;
+  $("documents").replaceChildren();
+  $("documents").hidden = $("none").hidden = true;
+  $("wanted").value = "";
+  if (matchMedia("(pointer: fine)").matches) $("wanted").focus(); // a phone would show its keyboard
+  chooseTab(false);
+  follow();
+}
+
+export function hideList() {
+  $("list").hidden = true;
+  follow();
+}
+
+export function beginList() {
+  $("wanted").addEventListener("input", () => {
+    limit = SHOWN;
+    $("list_wrong").textContent = "";
+    reload();
+  });
+  $("find").addEventListener("submit", open);
+  $("create").addEventListener("click", newDocument);
+  $("invite").addEventListener("click", () => loadPart(import("../account/invitations.js"), ({ showPeople }) => showPeople()));
+  offerTabs();
+  $("list_online").addEventListener("click", () => $("offline").click());
+  $("offline").addEventListener("change", () => renew());
+  $("more").addEventListener("click", () => {
+    limit += SHOWN;
+    reload();
+  });
+  for (const leaving of ["mouseleave", "focusout"])
+    $("documents").addEventListener(leaving, () => setTimeout(() => found && !isPointedAt() && show(false)));
+  document.addEventListener("visibilitychange", follow);
+  setInterval(renew, RENEW_MS);
+}

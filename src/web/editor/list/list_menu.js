@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: MIT
+// The menu of a row in the list of documents. It is loaded on first use. Its actions edit a replica of the document, as
+// the editor does, so they also work offline.
+import copyIcon from "lucide-static/icons/copy.svg";
+import pencil from "lucide-static/icons/pencil.svg";
+import trashIcon from "lucide-static/icons/trash-2.svg";
+import undoIcon from "lucide-static/icons/undo-2.svg";
+import { connect } from "../../client/index.js";
+import { mayWrite } from "../account/access.js";
+import { go } from "../shell/address.js";
+import { showQuestion } from "../shell/dialogs.js";
+import { element, remembered } from "../shell/dom.js";
+import { copyFiles } from "../document/images.js";
+import { me } from "../account/me.js";
+import { newName } from "./new_document.js";
+import { nodes } from "../shell/nodes.js";
+import { notice, unnotice } from "../shell/notices.js";
+import { credentialsFor } from "../account/passes.js";
+import { openMenu } from "../rich/popup.js";
+import { titleOf } from "../shell/titles.js";
+import { announceTrashed, setTrashed } from "../shell/trash.js";
+import { letGo } from "../shell/unsent.js";
+import { plural } from "../shell/words.js";
+
+const OPEN_MS = 20000;
+const SEND_MS = 2000; // after this, the list shows the edit as not sent yet
+
+const wait = (ms) => new Promise((done) => setTimeout(done, ms));
+
+// Resolves to whether the replica has what its node has.
+const isSynced = (doc) => new Promise((done) => {
+  const check = () => (doc.synced || doc.access === "none") && done(doc.synced);
+  for (const event of ["synced", "access"]) doc.on(event, check);
+  setTimeout(done, OPEN_MS, false);
+  check();
+});
+
+// Calls work(doc) with a replica that is up to date, or with what this device has if the list is offline.
+async function withDocument(name, isOffline, work) {
+  const doc = connect((await nodes()).urls, name,
+    { rich: true, author: me.author, connect: !remembered("offline", false), ...credentialsFor(name) });
+  try {
+    await doc.ready;
+    if (!isOffline && !await isSynced(doc)) {
+      notice("row", doc.access === "none" ? "You can only view this document." : "Couldn't open the document.");
+      return;
+    }
+    await work(doc);
+    await (isOffline ? doc.flush({ level: "kept" }) : Promise.race([doc.flush(), wait(SEND_MS)])).catch(() => {});
+  } finally {
+    letGo(doc);
+  }
+}
+
+async function rename(doc) {
+  const before = doc.data.get("title");
+  const field = element("input", { id: "new_title", value: titleOf(doc.name, before), dir: "auto",
+    autocomplete: "off" });
+  const answer = showQuestion("Rename", [element("label", { htmlFor: field.id }, "Title"), field], "Rename");
+  field.select();
+  const title = await answer && field.value.trim();
+  if (title !== false) doc.data.set("title", title === doc.name ? undefined : title || undefined);
+}
+
+async function copy(from, isOffline) {
+  const name = await newName(), title = `Copy of ${titleOf(from.name, from.data.get("title"))}`;
+  let lost = 0;
+  if (name === null) return;
+  notice("row", "Making a copy…");
+  await withDocument(name, isOffline, async (doc) => {
+    if (from.rich.isRich) {
+      lost = await copyFiles(from, doc);
+      doc.rich.replace({ ...from.rich.toJSON(), attrs: { title } });
+    } else {
+      doc.text.insert(0, from.text.toString());
+      doc.data.set("title", title);
+    }
+    const Open = () => {
+      unnotice("row");
+      go(name);
+    };
+    const gaps = (from.comments.list().length > 0 ? " Comments stay with the original." : "") +
+      (lost > 0 ? ` ${plural(lost, "image")} couldn't be copied.` : "");
+    notice("row", `“${title}” was created.${gaps}`, { actions: { Open } });
+  });
+}
+
+/** Opens the menu of a row below its button. changed() is called after each action. */
+export function openRowMenu(button, { name, title, trashed }, isOffline, changed) {
+  const use = (work) => () => withDocument(name, isOffline, work).then(changed);
+  const edit = (work) =>
+    use((doc) => (mayWrite(doc.access) ? work(doc) : notice("row", "You can't edit this document.")));
+  const restore = edit((doc) => setTrashed(doc, false));
+  const trash = edit((doc) => {
+    setTrashed(doc, true);
+    announceTrashed(titleOf(name, title), restore);
+  });
+  openMenu(button, trashed ? [{ label: "Restore", icon: undoIcon, run: restore }] : [
+    { label: "Rename", icon: pencil, run: edit(rename) },
+    { label: "Make a copy", icon: copyIcon, run: use((doc) => copy(doc, isOffline)), disabled: name.endsWith(".yjs") },
+    { label: "Move to trash", icon: trashIcon, run: trash }]);
+}

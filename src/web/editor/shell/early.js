@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: MIT
+// The page's first script. It shows the beginning of the document, which the node put into the page, so that people can
+// read until the editor takes over. Everything else starts only once that text is on screen, because it is slow to
+// start, and any earlier request to the browser would delay the text.
+import { nameOf } from "./address.js";
+import { isRightToLeft } from "../document/direction.js";
+import { $, element } from "./dom.js";
+import { takeKey } from "../account/keys.js";
+import { isRandomName } from "./titles.js";
+
+// bundle.mjs fills in CORE_URL, and MODULES: the URLs of what the page and each kind of editor import.
+const FOLLOWS = ["v1/cluster/members", CORE_URL]; // the editor fetches these when it opens a document
+const CELL_PX = 96; // as in rich/schema.js
+const WAIT_MS = 400; // then the editor starts anyway: a background tab never paints
+
+// Resolves after the first frame, or after a timeout if there is none.
+const framed = () => new Promise((done) => {
+  requestAnimationFrame(() => setTimeout(done));
+  setTimeout(done, WAIT_MS);
+});
+
+const painted = () => new Promise((done) => {
+  new PerformanceObserver(done).observe({ type: "paint", buffered: true });
+  setTimeout(done, WAIT_MS);
+});
+
+// The node sends a plain text as it is. It sends a rich one as HTML, which begins with the title.
+function draw(name) {
+  const early = $("early"), content = early.firstChild, title = content.firstElementChild;
+  if (title === null) {
+    early.source = content.textContent.replace(/\r\n?/g, "\n"); // for early_text.js
+    content.replaceChildren(...early.source.split("\n").map((line) =>
+      element("div", { className: "cm-line" }, line || element("br"))));
+    return;
+  }
+  $("sheet").dataset.kind = "rich";
+  $("headline").firstElementChild.textContent = title.textContent.trim() || (isRandomName(name) ? "" : name);
+  title.remove();
+  early.className = "page";
+  content.className = "text";
+  for (const table of content.querySelectorAll("table"))
+    table.style.minWidth = `${CELL_PX * table.rows[0]?.cells.length}px`;
+  for (const block of content.children)
+    if (block.localName !== "pre" && isRightToLeft(block.textContent)) block.dir = "rtl";
+}
+
+async function begin() {
+  const { pathname, search, hash } = location;
+  if (!pathname.endsWith("/")) history.replaceState(history.state, "", `${pathname}/${search}${hash}`); // /weft
+  takeKey();
+  const name = nameOf(location), isEmpty = !$("early").firstChild.hasChildNodes();
+  draw(name);
+  // After Back, the browser shows its cached copy of the page, even if the node is up, so newer edits would be missing.
+  // Requests made before the page has loaded are served from that cache too.
+  const isOld = /back|restore/.test(performance.getEntriesByType("navigation")[0]?.type);
+  if (!isOld) await framed();
+  const early = $("early");
+  if (isOld || isEmpty) {
+    $("sheet").hidden = true;
+    early.remove();
+  } else {
+    early.dataset.name = name;
+    if (!document.hidden) await painted();
+  }
+  for (const part of document.querySelectorAll("[type='text/html']")) part.outerHTML = part.textContent;
+  $("name").textContent = $("headline").firstElementChild.textContent || (isRandomName(name) ? "" : name);
+  const isRich = $("sheet").dataset.kind === "rich" || (isEmpty && isRandomName(name));
+  for (const href of [...MODULES.main, ...(isRich ? MODULES.rich : isEmpty ? [] : MODULES.plain)])
+    document.head.append(element("link", { rel: "modulepreload", href }));
+  import(MODULES.main[0]);
+  for (const href of name === "" ? [] : FOLLOWS)
+    document.head.append(element("link", { rel: "preload", as: "fetch", crossOrigin: "anonymous", href }));
+}
+
+begin();

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: MIT
+// The page: `/` lists documents, `/?doc=NAME` is one of them, whatever its name.
+import { offerAccount } from "../account/account.js";
+import { followLinks, nameOf } from "./address.js";
+import { beginBar } from "../document/bar.js";
+import { offerDeletion } from "../document/deletion.js";
+import { closeDialogs } from "./dialogs.js";
+import { $, remembered } from "./dom.js";
+import { takeKey } from "../account/keys.js";
+import { offerKeys } from "./keys_help.js";
+import { saveEarly } from "./early_text.js";
+import { offerImport } from "../list/import_button.js";
+import { beginList, hideList, showList } from "../list/list.js";
+import { returned } from "../account/login.js";
+import { offerMe, takeOwnName } from "../account/me.js";
+import { nodes } from "./nodes.js";
+import { notice } from "./notices.js";
+import { entered } from "../account/passes.js";
+import { fitAboveKeyboard } from "./screen_keyboard.js";
+import { offerShare } from "../account/share.js";
+import { PAST, Sheet } from "../document/sheet.js";
+import { isLeftUnsafe, noteOffline, sendUnsent, switchLeft, shareNodes } from "./unsent.js";
+import { wrongWithName } from "./words.js";
+
+const UNSENT_MS = 2000; // wait until the page has loaded its own content
+const WORKER_MS = 1000; // the service worker caches for the next visit, and must not slow down this one
+
+let sheet = null;
+let offline = remembered("offline", false); // the switch applies to all documents and tabs of this browser
+let turn = 0; // the address can change faster than documents open
+
+async function route() {
+  const mine = ++turn, name = nameOf(location), wrong = name === "" ? "" : wrongWithName(name);
+  const open = name !== "" && wrong === "";
+  sheet?.close();
+  sheet = null;
+  saveEarly(name);
+  closeDialogs();
+  $("list").hidden = open;
+  $("sheet").hidden = !open;
+  if (!open) {
+    showList(wrong);
+    return;
+  }
+  hideList();
+  await entered;
+  takeOwnName();
+  const known = await nodes();
+  if (mine !== turn) return;
+  sheet = new Sheet(name, { ...known, offline });
+}
+
+// From the history view, Back returns to the document first, and only then leaves it.
+function travel() {
+  if (sheet?.name === nameOf(location)) sheet.showPast(history.state === PAST);
+  else route();
+}
+
+function setOffline(way) {
+  offline = $("offline").checked = way;
+  sheet?.setOffline(way);
+  switchLeft(way);
+}
+
+// All tabs follow the switch, or another tab would send the edits that this one holds back.
+const followSwitch = () => setOffline(remembered("offline", offline));
+
+function beginTools() {
+  beginBar(() => sheet);
+  $("offline").addEventListener("change", () => {
+    noteOffline($("offline").checked);
+    setOffline($("offline").checked);
+  });
+  addEventListener("beforeprint", () => sheet?.layOut());
+  addEventListener("afterprint", () => $("printed")?.remove());
+}
+
+// The service worker lets the page open without a node. It never serves older files than a reachable node has. It is
+// unavailable over plain http except on localhost, and some browsers throw on the check itself.
+async function beginWorker() {
+  try {
+    await navigator.serviceWorker?.register("sw.js");
+  } catch {
+    // then the page needs its node
+  }
+}
+
+addEventListener("popstate", travel);
+addEventListener("hashchange", () => takeKey() && location.reload()); // a link to the document that is open
+addEventListener("storage", followSwitch);
+addEventListener("pageshow", followSwitch); // it may have been frozen
+addEventListener("beforeunload", (event) => (sheet?.unsafe || isLeftUnsafe()) && event.preventDefault());
+for (const leaving of ["visibilitychange", "beforeunload"]) // the second fires before the next page is requested
+  addEventListener(leaving, () => sheet?.saving.noteUnsent());
+addEventListener("unhandledrejection", ({ reason }) => {
+  const isSaved = !sheet?.unsafe, detail = reason?.message ?? reason;
+  const [what, actions] = isSaved ? ["Reload the page; your changes are saved.", { Reload: () => location.reload() }]
+    : ["Download the text before you reload the page.", { Download: () => sheet.download() }];
+  notice("fault", `Something went wrong. ${what} (${detail})`, { tone: isSaved ? "" : "bad", actions });
+});
+$("offline").checked = offline;
+offerMe(() => sheet?.doc.presence.others ?? [], () => sheet?.publishMe());
+offerDeletion(() => sheet?.doc);
+offerShare(() => sheet?.doc);
+offerAccount();
+beginList();
+offerImport();
+followLinks();
+beginTools();
+offerKeys();
+fitAboveKeyboard($("sheet"));
+returned.then(route);
+entered.then(shareNodes);
+setTimeout(beginWorker, WORKER_MS);
+setTimeout(async () => sendUnsent((await nodes()).urls, sheet?.name), UNSENT_MS);

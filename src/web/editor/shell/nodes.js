@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: MIT
+// The cluster's nodes, starting with the one that served this page. They are remembered, so that a cached page knows
+// where to connect when its own node is down.
+import { checked } from "../../client/list.js";
+import { ownNode } from "./address.js";
+import { remember, remembered } from "./dom.js";
+import { signIn } from "../account/login.js";
+import { authorization, entered } from "../account/passes.js";
+
+const REQUEST_MS = 5000;
+const PATIENCE_MS = 300; // if nodes are remembered
+const SLOW_MS = 100; // with a longer round trip, they are used at once
+
+let known = remembered("nodes", null); // { urls of others, count of all }
+
+async function request() {
+  await entered;
+  const get = () => fetch("v1/cluster/members", { signal: AbortSignal.timeout?.(REQUEST_MS) });
+  let response = await get();
+  if (response.status === 401) response = await get(); // the first was preloaded, perhaps before there was a cookie
+  if (response.status === 401) await signIn();
+  const members = (await response.json()).members.filter(({ state }) => ["self", "up", "down"].includes(state));
+  const urls = members.filter(({ state, client }) => state !== "self" && /^https?:/.test(client))
+    .map(({ client }) => client);
+  known = { urls, count: members.length };
+  remember("nodes", known);
+}
+
+const requested = request().catch(() => {}); // on page load; the node may be down
+
+/** Whether an error of requestAny() means that the user has no access. */
+export const isRefusal = ({ status }) => status === 401 || status === 403;
+
+/**
+ * GETs a relative path below the URL of a shard. For null, it asks this page's node or, if that fails, whichever other
+ * node answers first. Resolves to the response if it is a success.
+ */
+export async function fetchAny(path, shard = null) {
+  const headers = await authorization();
+  const get = async (url) =>
+    checked(await fetch(url + path, { headers, redirect: "manual", signal: AbortSignal.timeout?.(REQUEST_MS) }));
+  if (shard !== null) return get(shard);
+  return get(`${ownNode()}/`).catch(async (error) => {
+    if (isRefusal(error) || [307, 409].includes(error.status)) throw error; // other nodes would answer the same
+    return Promise.any((await nodes()).urls.slice(1).map((url) => get(`${url}/`)));
+  });
+}
+
+/** Like fetchAny(), but resolves to the JSON. */
+export const requestAny = async (path) => (await fetchAny(path)).json();
+
+/** Returns { urls, count } of the nodes. If some are remembered, it waits only briefly for an answer. */
+export async function nodes() {
+  const [page] = performance.getEntriesByType("navigation"), isSlow = page?.responseStart - page?.fetchStart > SLOW_MS;
+  const patience = isSlow ? null : new Promise((done) => setTimeout(done, PATIENCE_MS));
+  await (known === null ? requested : Promise.race([requested, patience]));
+  const { urls, count } = known ?? { urls: [], count: 1 };
+  return { urls: [ownNode(), ...urls.filter((url) => url !== ownNode())], count };
+}

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: MIT
+// The page's wording for save status, times and errors. These are pure functions, so each can be tested.
+import { savedWord } from "../../client/saved.js";
+
+const MINUTE_MS = 60000;
+const DAY_MS = 86400000;
+
+export const plural = (count, one, many = `${one}s`) => `${count.toLocaleString()} ${count === 1 ? one : many}`;
+
+const clocks = new Intl.DateTimeFormat([], { hour: "2-digit", minute: "2-digit", hourCycle: "h23" }); // slow to make
+
+/** The time of day: 09:14. */
+export const clock = (ms) => clocks.format(ms);
+
+/** Formats a time relative to `now`: 09:14, yesterday 09:14, 3 May 09:14. */
+export function moment(ms, now = Date.now()) {
+  const time = clock(ms);
+  const midnight = new Date(now).setHours(0, 0, 0, 0);
+  if (ms >= midnight) return time;
+  if (ms >= midnight - DAY_MS) return `yesterday ${time}`;
+  const year = new Date(ms).getFullYear() === new Date(now).getFullYear() ? {} : { year: "numeric" };
+  return `${new Date(ms).toLocaleDateString([], { day: "numeric", month: "short", ...year })} ${time}`;
+}
+
+/** Formats a day relative to `now`: Today, Yesterday, 12 December. */
+export function day(ms, now = Date.now()) {
+  const midnight = new Date(now).setHours(0, 0, 0, 0);
+  if (ms >= midnight) return "Today";
+  if (ms >= midnight - DAY_MS) return "Yesterday";
+  const year = new Date(ms).getFullYear() === new Date(now).getFullYear() ? {} : { year: "numeric" };
+  return new Date(ms).toLocaleDateString([], { day: "numeric", month: "long", ...year });
+}
+
+/** How long ago something was: just now, 12 min ago, 09:40, yesterday, Monday, 12 December. */
+export function ago(ms, now = Date.now()) {
+  const midnight = new Date(now).setHours(0, 0, 0, 0);
+  if (now - ms < MINUTE_MS) return "just now";
+  if (now - ms < 60 * MINUTE_MS) return `${Math.floor((now - ms) / MINUTE_MS)} min ago`;
+  if (ms >= midnight) return moment(ms, now);
+  if (ms >= midnight - DAY_MS) return "yesterday";
+  if (ms >= midnight - 6 * DAY_MS) return new Date(ms).toLocaleDateString([], { weekday: "long" });
+  return day(ms, now);
+}
+
+const LOST = "Keep this page open until you're back online, or download the text.";
+const SAVED = "Everything is saved", OFFLINE = "You're offline";
+
+/** What is wrong if a node answers requests, but no WebSocket reaches it. */
+export const BLOCKED = "A proxy or firewall blocks WebSockets, so changes can't be sent from here. " +
+  "Tell your administrator, or try another network.";
+
+// Without a server, only this device can save edits.
+function whereOfflineEdits({ status, offline, persisted, full, cutOff, blocked, pending }, now) {
+  const { count, oldestMs, kept } = pending;
+  const changes = plural(count, "change"), made = `You've made ${changes} since ${moment(oldestMs, now)}.`;
+  const they = count === 1 ? "It" : "They";
+  const are = `${count === 1 ? "is" : "are"} ${kept ? "" : "being "}saved on this device`;
+  if (blocked)
+    return { text: count > 0 ? "Not sent" : "Can't edit", tone: "bad", title: "WebSockets are blocked",
+      action: "download", detail: `${BLOCKED}${count > 0 && persisted ? ` ${changes} ${are}.` : ""}` };
+  if (persisted === false && count > 0) {
+    const why = full ? "this browser's storage is full" : "this browser doesn't allow storage";
+    return { text: "Not saved", tone: "bad", title: `${changes} ${count === 1 ? "isn't" : "aren't"} saved`,
+      detail: `You're offline and ${why}. ${LOST}`, action: "download" };
+  }
+  if (persisted === false)
+    return { text: "Offline, not saving", tone: "bad", title: "Changes can't be saved", detail: "You're offline and " +
+      "this browser doesn't allow storage. Anything you write now is lost when you close this page, unless you " +
+      "download the text." };
+  if (offline)
+    return { text: "Working offline", tone: "away", title: "Working offline", action: "connect",
+      detail: count > 0 ? `${changes} ${are}.` : "Changes stay on this device until you go online." };
+  if (status === "disconnected" && count === 0)
+    return { text: "Offline", tone: "bad", title: OFFLINE,
+      detail: "This page has stopped trying to connect. Reload it to try again." };
+  if (count === 0)
+    return { text: "Offline", tone: "away", title: OFFLINE,
+      detail: "Keep writing. Changes are saved on this device and sent when you're back online." };
+  if (status === "connected" && !cutOff) // the server is full, or the connection is lost and nobody knows it yet
+    return { text: "Not sent yet", tone: "away", title: "Waiting for the server",
+      detail: `Keep writing. ${made} ${they} ${are} and will be sent as soon as possible.` };
+  return { text: "Offline", tone: "away", title: OFFLINE,
+    detail: `Keep writing. ${made} ${they} ${are} and will be sent when you're back online.` };
+}
+
+/**
+ * Describes the save status as { text, tone, title, detail, action }. `text` is a word or two; title and detail explain
+ * it. tone: good, busy, away or bad. action: "download", "connect" or none.
+ *
+ * @param {object} state the document's status, offline, synced, loading, pending and persisted;
+ *   `nodes`: the number of nodes;
+ *   `full`: the browser's storage is full; `cutOff`: there is no network; `patienceMs`: how long an edit may be in
+ *   flight before it counts as waiting; `changedMs`: when the last edit was made here; `blocked`: see BLOCKED
+ */
+export function whereEdits(state, now = Date.now()) {
+  const { synced, persisted, pending: { replicated }, nodes, changedMs = 0 } = state, word = savedWord(state, now);
+  if (word === "saving")
+    return { text: "Saving…", tone: "busy", title: "Saving",
+      detail: "Your latest changes are on their way to the server." };
+  if (word === "connecting")
+    return { text: "Connecting…", tone: "busy", title: "Connecting",
+      detail: `You can start writing.${persisted ? " Your changes are saved on this device first." : ""}` };
+  if (word === "saved" && state.loading)
+    return { text: "Loading…", tone: "busy", title: "Loading", detail: "Loading the latest version of this document." };
+  if (word !== "saved") return whereOfflineEdits(state, now);
+  if (replicated === 0)
+    return { text: "Saved", tone: "good", title: SAVED,
+      detail: synced ? "You have the latest version." : "Loading the latest changes from others." };
+  const where = nodes > 1 ? `${replicated} of ${nodes} servers` : "the server";
+  const when = changedMs > 0 ? ` Last change: ${moment(changedMs, now)}.` : "";
+  return { text: "Saved", tone: "good", title: SAVED, detail: `Your changes are on ${where}.${when}` };
+}
+
+const ADVICE = {
+  bad_request: "Something went wrong. Reload the page to continue.",
+  upgrade_required: "A new version is available. Reload the page.",
+  unauthorized: "You don't have access to this document. Ask for a new link, or sign in again.",
+  forbidden: null, // the page shows this in place of the text
+  too_large: "This document has reached its size limit. Delete some text, or continue in a new document.",
+  upgrading: "The server is being upgraded. Your changes are saved on this device and will be sent afterwards.",
+  storage_full: "The server is full. Your changes are saved on this device and will be sent when there's room.",
+  not_saved: "This browser can't store your changes. Stay online until they reach the server, or download the text " +
+    "before you close this page.",
+  copy_skipped: "This version can't read the copy on this device, so the document is loaded from the server.",
+  not_loaded: "The copy on this device can't be read. Reload the page.",
+  quarantined: "The server can't open this document. Trying another server…",
+  too_many: "The server is busy. Trying again…",
+  not_applied: "A change from the server can't be shown. Reload the page.",
+  name: "Choose a shorter name without line breaks.",
+};
+
+/** Turns a client error into advice for the user; null if it is temporary and not worth mentioning. */
+export function adviceOn({ reason, detail, permanent }) {
+  if (ADVICE[reason] !== undefined) return ADVICE[reason];
+  return permanent
+    ? `Something is wrong with this document. Download the text, then reload the page. (${detail || reason})` : null;
+}
+
+const RELOADS = new Set(["bad_request", "upgrade_required", "unauthorized", "not_loaded", "not_applied"]);
+const PASSES = new Set(["quarantined", "too_many", "name"]);
+
+/** The button on this error's notice: "Reload", "Download", or "" if no action is needed. */
+export const remedyFor = ({ reason }) => (RELOADS.has(reason) ? "Reload" : PASSES.has(reason) ? "" : "Download");
+
+/** Whether something may be lost. */
+export const isDangerous = ({ reason, permanent }) =>
+  reason === "not_saved" || reason === "not_loaded" || (permanent && ADVICE[reason] === undefined);
+
+/** Returns why a name is invalid, or "". Works for documents, and for anything else with a limit in bytes. */
+export function wrongWithName(name, bytesMax = 256) {
+  if (name === "") return "Enter a name.";
+  // eslint-disable-next-line no-control-regex
+  if (/[\u0000-\u001f\u007f]/.test(name) || !name.isWellFormed?.() && /\p{Surrogate}/u.test(name))
+    return "Names can't contain line breaks or control characters.";
+  const size = new TextEncoder().encode(name).length;
+  return size > bytesMax ? "That name is too long. Choose a shorter one." : "";
+}
+
+/** What was merged after an absence, as a sentence. */
+export function mergedWords({ ranges, deleted }) {
+  const wrote = ranges.length > 0 ? `edited the text in ${plural(ranges.length, "place")}` : "";
+  const took = deleted > 0 ? `deleted ${plural(deleted, "character")}` : "";
+  return `While you were away, others ${[wrote, took].filter(Boolean).join(" and ")}.`;
+}
