@@ -136,7 +136,7 @@ struct endpoint {
 
 /// All rows in the order of the table, followed by NULL.
 extern const struct endpoint *const endpoints[];
-/// Their description in OpenAPI, which node/openapi.py generates.
+/// Their description in OpenAPI, which tools/openapi.py generates.
 extern const struct span endpoints_openapi;
 
 #endif

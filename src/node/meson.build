@@ -16,7 +16,7 @@ node_sources += files(
   'node.c',
   'turn.c',
 )
-node_sources += custom_target('openapi', input: ['openapi.py', 'endpoints.def'], output: 'openapi.c',
+node_sources += custom_target('openapi', input: ['../tools/openapi.py', 'endpoints.def'], output: 'openapi.c',
   command: [import('python').find_installation('python3'), '@INPUT@', meson.project_version(), '@OUTPUT@'])
 node_lib = static_library('weft_node', node_sources,
   include_directories: root_inc,

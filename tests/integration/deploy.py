@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""The files of docs/deploy with real proxies in front of three nodes, and with the metrics of a real node."""
+"""The files of src/packages with real proxies in front of three nodes, and with the metrics of a real node."""
 import json
 import re
 import time
@@ -70,7 +70,7 @@ def metrics():
     with Cluster(1) as cluster:
         page = cluster.start()[0].get("/metrics", port=9340).body.decode()
     served = set(re.findall(r"^# TYPE (\w+)", page, re.MULTILINE))
-    alerts, dashboard = read("alerts.yml"), read("grafana.json")
+    alerts, dashboard = read("../monitoring/alerts.yml"), read("../monitoring/grafana.json")
     queries = re.findall(r"^    expr: (.*)$", alerts, re.MULTILINE)
     queries += [target["expr"] for panel in json.loads(dashboard)["panels"] for target in panel.get("targets", ())]
     named = set(re.findall(r"\b(?:weft|process)_\w+", " ".join(queries)))

@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""The Helm chart in docs/deploy/helm, and the plain file that is rendered from it. Needs helm, but no Kubernetes."""
+"""The Helm chart in src/packages/helm, and the plain file that is rendered from it. Needs helm, but no Kubernetes."""
 import os
 import re
 import subprocess
 
 from support import tap
 
-DEPLOY = os.path.join(os.environ["WEFT_SOURCE"], "docs/deploy")
+DEPLOY = os.path.join(os.environ["WEFT_SOURCE"], "src/packages")
 
 
 def render(*settings):
@@ -24,7 +24,7 @@ def plain_file():
     subprocess.run(["helm", "lint", "--strict", "--quiet", f"{DEPLOY}/helm"], check=True)
     with open(f"{DEPLOY}/kubernetes.yaml", encoding="utf-8") as file:
         assert file.read() == subprocess.check_output([f"{DEPLOY}/helm/render"], text=True), \
-            "run docs/deploy/helm/render >docs/deploy/kubernetes.yaml"
+            "run src/packages/helm/render >src/packages/kubernetes.yaml"
 
 
 def one_node():

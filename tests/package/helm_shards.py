@@ -26,7 +26,7 @@ PATIENCE = 60
 def render(*settings):
     """Returns the chart's objects: for each kind, a dictionary from names to texts."""
     settings = ["replicas=2", f"publicUrl={URL}", *settings]
-    text = subprocess.check_output(["helm", "template", "wiki", f"{FOLDER}/helm", *(f"--set={s}" for s in settings)],
+    text = subprocess.check_output(["helm", "template", "wiki", f"{FOLDER}/../helm", *(f"--set={s}" for s in settings)],
                                    text=True)
     objects = {}
     for part in text.split("---\n")[1:]:

@@ -190,7 +190,7 @@ def compose():
 
 def kubernetes():
     """three containers with the variables of kubernetes.yaml form a cluster too, and its backup job works"""
-    text = read("docs/deploy/kubernetes.yaml")
+    text = read("src/packages/kubernetes.yaml")
     shared = dict(re.findall(r'- {name: (WEFT_\w+), value: "(.*)"}', text))
     assert len(shared) == 6, shared
     names = ("weft-0", "weft-1", "weft-2")

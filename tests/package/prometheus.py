@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""docs/deploy/ with a real Prometheus, which scrapes three nodes and evaluates the alerts and dashboard queries."""
+"""src/packages/monitoring with a real Prometheus, which scrapes three nodes and evaluates the alerts and dashboard queries."""
 import json
 import os
 import re
@@ -11,7 +11,7 @@ import urllib.request
 from support.cluster import Cluster, Failed, wait_until, weft
 from support.tap import run
 
-FOLDER = os.path.join(os.environ["WEFT_SOURCE"], "docs/deploy")
+FOLDER = os.path.join(os.environ["WEFT_SOURCE"], "src/packages/monitoring")
 
 
 def read(name):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Real proxies that run with the files of docs/deploy. Only addresses, paths and the user are changed."""
+"""Real proxies that run with the files of src/packages/proxies. Only addresses, paths and the user are changed."""
 import os
 import re
 import shutil
@@ -10,7 +10,7 @@ import subprocess
 from .cluster import Failed, wait_until
 from .tap import Skip
 
-FOLDER = os.path.join(os.environ["WEFT_SOURCE"], "docs/deploy")
+FOLDER = os.path.join(os.environ["WEFT_SOURCE"], "src/packages/proxies")
 PORT = 8443
 
 
@@ -89,7 +89,7 @@ def _replace_servers(text, servers):
 
 
 def haproxy(folder, address, name, servers):
-    """HAProxy with a file of docs/deploy, in front of `servers` (HOST:PORT)."""
+    """HAProxy with a file of src/packages/proxies, in front of `servers` (HOST:PORT)."""
     text = changed(_replace_servers(read(name), servers), (r"  (user|group) .*\n", ""),
                    ("maxconn 20000", "maxconn 300"), ("bind :80", f"bind {address}:8080"),
                    ("bind :443", f"bind {address}:{PORT}"), ("/etc/haproxy", folder))
@@ -97,7 +97,7 @@ def haproxy(folder, address, name, servers):
 
 
 def nginx(folder, address, name, servers):
-    """nginx with a file of docs/deploy, in front of `servers` (HOST:PORT)."""
+    """nginx with a file of src/packages/proxies, in front of `servers` (HOST:PORT)."""
     site = changed(_replace_servers(read(name), servers), ("listen 80;", f"listen {address}:8080;"),
                    ("listen 443 ssl", f"listen {address}:{PORT} ssl"), ("/etc/nginx", folder))
     paths = "".join(f"{kind}_temp_path {folder}/{kind}; "
