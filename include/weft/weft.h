@@ -14,8 +14,8 @@
 #include <weft/undo.h>
 #include <weft/version.h>
 
-#define WEFT_VERSION_MAJOR 0
-#define WEFT_VERSION_MINOR 10
+#define WEFT_VERSION_MAJOR 1
+#define WEFT_VERSION_MINOR 0
 #define WEFT_VERSION_PATCH 0
 
 #endif

@@ -222,13 +222,13 @@ for (const [path, bytes] of assets) {
   if (!path.endsWith(".wasm")) continue;
   writeFileSync(join(packageFolder, path.replace(".wasm", ".js")), `export default "${bytes.toString("base64")}";\n`);
 }
-for (const name of ["prosemirror", "react", "tiptap", "yjs"]) { // no node serves these
+for (const name of ["prosemirror", "react", "tiptap"]) { // no node serves these
   const path = `/bindings/${name}.js`;
   writeFileSync(join(packageFolder, path), await bundle(path, path.slice(1), { minify: false, plugins: [oneBinding] }));
 }
 for (const [source, name] of [
   ...["package.json", "index.d.ts", "list.d.ts", "README.md"].map((name) => [join("client", name), name]),
-  ...["codemirror", "monaco", "textarea", "prosemirror", "tiptap", "react", "yjs"]
+  ...["codemirror", "monaco", "textarea", "prosemirror", "tiptap", "react"]
     .map((name) => Array(2).fill(`bindings/${name}.d.ts`)),
 ]) {
   inputs.add(join(web, source));

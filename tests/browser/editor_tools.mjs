@@ -143,12 +143,7 @@ async function visit(name, options = {}) {
 
 async function eachDocumentGetsTheEditorForItsKind() {
   const page = await come(0), [node] = cluster.nodes;
-  await node.put("log.yjs", "AAAA");
   await node.put("blank-first-line", "\nplain");
-  await page.goto(`${node.origin}/?doc=log.yjs`);
-  await page.waitForSelector(".notice:has-text('Yjs')");
-  expect(await page.getAttribute(CONTENT, "contenteditable") === "false", "a Yjs document can be edited");
-  expect(await page.getAttribute("#reading", "hidden") === null, "the bar does not say that it is read-only");
   await open(page, node, "blank-first-line");
   await page.keyboard.press("Control+End");
   await page.keyboard.type(" text");

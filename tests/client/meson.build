@@ -4,17 +4,14 @@
 if web_found
   client_env = {'WEFT_BINARY': weft_binary.full_path(), 'WEFT_CORE': core_modules['weft_core'].full_path()}
   foreach name : ['parts', 'types', 'client', 'offline', 'listeners', 'storage', 'access', 'authors', 'clusters',
-      'apps', 'backend', 'random', 'files', 'yjs', 'rich_document', 'rich_editors', 'rich_random', 'suggestions',
+      'apps', 'backend', 'random', 'files', 'rich_document', 'rich_editors', 'rich_random', 'suggestions',
       'programs', 'shards']
     foreach suffix, part : name in ['client', 'offline'] ? {'_1': '0/2', '_2': '1/2'} : {'': '0/1'}
       test('client_' + name + suffix, web_node, args: [files(name + '.mjs'), meson.current_source_dir() / '../golden'],
         env: client_env + size_tolerance + {'WEFT_PART': part},
         depends: [weft_binary, core_modules['weft_core']],
-        suite: name in ['programs', 'backend', 'rich_random', 'yjs', 'shards'] ? ['client', 'full'] : ['client'],
+        suite: name in ['programs', 'backend', 'rich_random', 'shards'] ? ['client', 'full'] : ['client'],
         timeout: 600, protocol: 'tap', priority: 10)
     endforeach
   endforeach
-  test('torture_yjs', web_node, args: files('yjs.mjs'), depends: [weft_binary, core_modules['weft_core']],
-    env: client_env + {'WEFT_ROUNDS': '50'},
-    suite: 'torture', timeout: 3600, protocol: 'tap')
 endif

@@ -9,11 +9,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-import { WeftProvider } from "../../src/web/bindings/yjs.js";
 import { slotOf } from "../../src/web/client/http.js";
 import { followChanges, listDocuments } from "../../src/web/client/list.js";
 import { decode } from "../../src/web/client/msgpack.js";
-import * as Y from "../../src/web/node_modules/yjs/dist/yjs.mjs"; // the copy that the provider uses
 import { Cluster, nameIn, until } from "../browser/support/cluster.mjs";
 import { ORPHANS } from "../browser/support/gate.mjs";
 import { run } from "../browser/support/tap.mjs";
@@ -88,18 +86,14 @@ async function documentsOfAShardShareOneSocketAndTheUnusedOneCloses() {
   assert.deepEqual(ada.connected(), []);
 }
 
-async function typingPresenceAndYjsContinueThroughAMoveAndBack() {
+async function typingAndPresenceContinueThroughAMoveAndBack() {
   const name = nameIn("0-9", "moving"), people = [deviceOf("ada"), deviceOf("ben")];
-  const docs = await Promise.all(people.map(({ open }) => open(name))), ydocs = [new Y.Doc(), new Y.Doc()];
-  let log = 0;
-  while (slotOf(`${log}.yjs`) > 9) log++;
-  const providers = await Promise.all(people.map(async ({ open }, index) =>
-    new WeftProvider(ydocs[index], await open(`${log}.yjs`))));
+  const docs = await Promise.all(people.map(({ open }) => open(name)));
   docs.forEach((doc, index) => doc.presence.set({ name: `person ${index}` }));
   let count = 0;
   const typing = setInterval(() => {
     docs[count % 2].text.insert(0, `<${count}>`);
-    ydocs[count % 2].getArray("typed").push([count++]);
+    count++;
   }, 20);
   try {
     for (const node of [b, a]) {
@@ -114,9 +108,7 @@ async function typingPresenceAndYjsContinueThroughAMoveAndBack() {
   const text = await request(a, name);
   assert.deepEqual(text.match(/\d+/g).map(Number).sort((x, y) => x - y), [...Array(count).keys()]);
   await sameText(docs, text);
-  await until("Yjs has all", () => ydocs.every((ydoc) => ydoc.getArray("typed").length === count));
   assert.deepEqual(people.flatMap(({ device }) => device.errors), []);
-  for (const provider of providers) provider.destroy();
   await closeAll();
 }
 
@@ -305,7 +297,7 @@ try {
   await cluster.move(AT_B, "b");
   await run([
     documentsOfAShardShareOneSocketAndTheUnusedOneCloses,
-    typingPresenceAndYjsContinueThroughAMoveAndBack,
+    typingAndPresenceContinueThroughAMoveAndBack,
     editsOfAClosedDocumentReachItsShard,
     editsForARecoveryCopyFollowAMove,
     aRedirectDoesNotHideWhatOthersWroteDuringAnAbsence,

@@ -47,8 +47,8 @@ function missing(type, value, at) {
 }
 
 async function theBindingTypesCompileAndMatchTheirExports() {
-  const names = ["codemirror", "monaco", "textarea", "prosemirror", "tiptap", "react",
-    "yjs"].map((name) => path(`../../src/web/bindings/${name}.d.ts`));
+  const names = ["codemirror", "monaco", "textarea", "prosemirror", "tiptap", "react"]
+    .map((name) => path(`../../src/web/bindings/${name}.d.ts`));
   const bindings = ts.createProgram(names, { noEmit: true, strict: true, types: [], target: ts.ScriptTarget.ES2022,
     module: ts.ModuleKind.ESNext, moduleResolution: ts.ModuleResolutionKind.Bundler, skipDefaultLibCheck: true,
     lib: ["lib.es2022.d.ts", "lib.dom.d.ts"], paths: { "weft-client": [types] } });

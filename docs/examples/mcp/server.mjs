@@ -36,7 +36,6 @@ async function read(name, base) {
 
 // With a version, the node changes only what the model changed, and keeps what people have typed since.
 async function write(name, text, version) {
-  if (name.endsWith(".yjs")) throw new Error("This document belongs to another app.");
   const headers = { "Content-Type": MARKDOWN, "X-Weft-Author": "Assistant", ...(!version && { "If-None-Match": "*" }) };
   const response = await request(pathOf(name), { base: version }, { method: "PUT", headers, body: text });
   return result({ version: response.headers.get("X-Weft-Version") });

@@ -11,7 +11,6 @@ import { LATER, runsOf, UNDELETE } from "./phrases.js";
 import { readVersion, writeVersion } from "./versions.js";
 import { whoWrote } from "./who.js";
 import { hex } from "./wire.js";
-import { isYjsLog } from "./yjs_log.js";
 
 // Parses a node's version string. Returns null if it is not one, in which case it may be a label.
 function parseVersion(text) {
@@ -92,7 +91,6 @@ export class Past {
 
   /** Restores the text of a version. This counts as the user's own edit, and can be undone. */
   async restore(at) {
-    if (isYjsLog(this.document.name)) throw new Error("weft: a .yjs document has no history, so it can't be restored");
     const version = await this.#find(at);
     this.document.editElsewhere((agent) => {
       this.#follow();

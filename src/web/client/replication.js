@@ -21,7 +21,6 @@ import { Room } from "./room.js";
 import { Tabs } from "./tabs.js";
 import { readVersion, writeVersion } from "./versions.js";
 import { DURABLE, MANAGE, mayWrite, NONE } from "./wire.js";
-import { isSameLog, isYjsLog, lateLines } from "./yjs_log.js";
 
 const ABSENCE_MS = 30000; // after a longer one, the "merged" event says what others wrote meanwhile
 const LOADING_MS = 4000; // how long the storage may take
@@ -184,13 +183,6 @@ export class Replication {
     return { changes, late: changes !== null && late?.prepare() ? late : null };
   }
 
-  // The same for a Yjs log, where the edits of earlier pages can be reapplied too.
-  #lateInLog(begun, unsent) {
-    const agents = [...new Set(unsent.map(({ agent }) => agent))];
-    return { changes: agents.length > 0 ? lateLines(this.replica.doc.text(), this.#next.doc.text(), begun.text()) : [],
-      late: agents.map((agent) => this.#lateNotes(begun, agent)).find((late) => late?.prepare()) };
-  }
-
   #lateNotes(begun, agent) {
     const { doc } = this.replica, { left, version } = this.#next.given;
     const known = left.get(agent) ?? version.get(agent) ?? 0n;
@@ -207,18 +199,14 @@ export class Replication {
     if (reason === REFUSED && copy !== null) this.#document.refused.push(copy);
     const { name } = this.#document, begun = this.#core.create({ name, epoch: next.epoch });
     applyBeginning(begun, next.doc);
-    // The epochs of a log say whether it was deleted. Its text may be empty only because it has not arrived yet.
-    const isLog = isSameLog(name, epoch, next.epoch), isEmpty = begun.length === 0 && !isLog;
+    const isEmpty = begun.length === 0;
     const isSame = sameEpoch(epoch, next.epoch), deleted = reason === "epoch" && !isSame && isEmpty;
     const renewed = !(elsewhere || erased || reason === REFUSED || isEmpty || isSame);
-    const unsent = replica.waiting([], next.given.version ?? new Map());
-    const goesOn = renewed && isLog && (unsent.length === 0 || mayWrite(this.right));
-    const { changes = null, late = null } = goesOn ? this.#lateInLog(begun, unsent)
-      : renewed && !isYjsLog(name) ? this.#lateInText(begun) : {};
+    const { changes = null, late = null } = renewed ? this.#lateInText(begun) : {};
     const reapplies = changes !== null && (late !== null || changes.length > 0);
     this.#next = null;
     this.#begin(next);
-    this.persistence.setAside(replica, goesOn && !mayWrite(this.right) ? { discard: true } : copy ?? { reason });
+    this.persistence.setAside(replica, copy ?? { reason });
     this.#forgetErased();
     this.persistence.touch();
     if (elsewhere) this.persistence.doubt(true); // this device may have rows of the new cluster's document
@@ -229,8 +217,7 @@ export class Replication {
     begun.destroy();
     if (changes === null) this.on.refuse({ reason });
     this.on.reached(true);
-    if (goesOn) this.#document.emit("renewed");
-    else this.#document.emit("epoch", { reason, deleted, erased, recovery: changes === null ? copy : null });
+    this.#document.emit("epoch", { reason, deleted, erased, recovery: changes === null ? copy : null });
     this.changed();
   }
 
@@ -336,7 +323,7 @@ export class Replication {
 
   copy(rows, lost, copies) {
     const { epoch = rows[0].epoch, text, reason } = lost;
-    if (lost.discard || this.isErased({ epoch, reason })) return null;
+    if (this.isErased({ epoch, reason })) return null;
     if (reason === REFUSED) return text ? lost : null;
     const doc = this.#core.create({ name: this.#document.name, epoch });
     try {

@@ -6,12 +6,6 @@ import { RichDocument, ROOT } from "../core/rich.js";
 import { Unwrapped } from "./emitter.js";
 import { Notes } from "./notes.js";
 import { LateNotes } from "./rich_renewal.js";
-import { isYjsLog } from "./yjs_log.js";
-
-// Nodes renew a Yjs log often, and keep only the lines of an edit that comes too late for that.
-function refuseInYjsLog({ name }) {
-  if (isYjsLog(name)) throw new Error("weft: a .yjs document takes no comments, and no data but title and trashed");
-}
 
 // Calls use(RichDocument) with an empty document that is thrown away afterwards.
 function withScratch(core, options, use) {
@@ -86,7 +80,6 @@ class Data extends Unwrapped {
   set(key, value) {
     if (typeof key !== "string" || key === "" || key.startsWith("$"))
       throw new TypeError('weft: a key is a string that does not start with "$"');
-    if (key !== "title" && key !== "trashed") refuseInYjsLog(this.#document);
     const text = (each) => (each === undefined ? "" : canonicalJson(each));
     if (text(value) !== text(this.get(key))) this.#notes.edit(() => this.#notes.set(ROOT, { [key]: value }));
   }
@@ -162,7 +155,6 @@ class Comments extends Unwrapped {
 
   #write(call) {
     let result;
-    refuseInYjsLog(this.#document);
     this.#document.undo.ignore(() => this.#host.edit(() => {
       result = call(this.#notes.core);
       return [];

@@ -6,11 +6,11 @@ import { $, speak } from "../shell/dom.js";
 export const mayWrite = (access) => access === "write" || access === "manage";
 
 /**
- * Shows or hides controls. shut: the user may not even view the text, so a message replaces it. foreign: the page
- * cannot edit this kind of document.
+ * Shows or hides controls. shut: the user may not even view the text, so a message replaces it. isTrashed: the
+ * document is in the trash, so nobody edits it.
  */
-export function showAccess(access, shut, foreign) {
-  const writes = mayWrite(access) && !foreign, wasShut = !$("shut").hidden;
+export function showAccess(access, shut, isTrashed) {
+  const writes = mayWrite(access) && !isTrashed, wasShut = !$("shut").hidden;
   $("shut").hidden = !shut;
   if (shut || wasShut) $("paper").hidden = shut;
   $("history").disabled = access === "view" || !$("gone").hidden;

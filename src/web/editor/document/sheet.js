@@ -29,7 +29,6 @@ import { adviceOn, BLOCKED, isDangerous, remedyFor } from "../shell/words.js";
 
 const ARRIVAL_MS = 3000; // after syncing; people who appear within this time were here first, and keep their colour
 
-const YJS = "This document belongs to an app that uses Yjs. Open it there to read or edit it.";
 
 /** The state of a browser history entry that shows the document's history. */
 export const PAST = "past";
@@ -45,7 +44,6 @@ export class Sheet {
     if ($("early") === null) $("sheet").dataset.kind = isRandomName(name) ? "rich" : ""; // a guess, for now
     this.saving = new Saving(doc, count);
     this.heading = new Heading(doc, { changed: () => this.updateAccess(), done: () => this.focus() });
-    this.foreign = name.endsWith(".yjs"); // typing would damage it
     this.restored = new Restored(doc, () => this.past === null && this.switchPast());
     this.recovery = new Recovery(doc, {
       begin: (writes) => this.begin(writes),
@@ -97,7 +95,6 @@ export class Sheet {
     if (this.recovery.gone === null) await this.begin();
     if (doc.destroyed || this.listening === null) return;
     endEarly();
-    if (this.foreign) notice("foreign", YJS);
     this.publishMe();
     this.updateAccess();
     this.recovery.showCopies();
@@ -174,7 +171,7 @@ export class Sheet {
 
   /** Whether the text cannot be changed here. */
   get locked() {
-    return !mayWrite(this.doc.access) || this.foreign || this.heading.trashed;
+    return !mayWrite(this.doc.access) || this.heading.trashed;
   }
 
   /** Whether closing the page now would lose something. Queued edits are written to the device as it closes. */
@@ -222,7 +219,7 @@ export class Sheet {
     }
     if (editor !== null) Object.assign(editor, { hidden: shut || this.past !== null, locked: this.locked });
     const isViewer = shut || (this.expectsView && isEmpty); // even before the node says so
-    showAccess(isViewer ? "view" : access, shut && views === false, this.foreign || this.heading.trashed);
+    showAccess(isViewer ? "view" : access, shut && views === false, this.heading.trashed);
     this.heading.update(shut);
     this.saving.refresh();
   }

@@ -97,6 +97,6 @@ export function openRowMenu(button, { name, title, trashed }, isOffline, changed
   });
   openMenu(button, trashed ? [{ label: "Restore", icon: undoIcon, run: restore }] : [
     { label: "Rename", icon: pencil, run: edit(rename) },
-    { label: "Make a copy", icon: copyIcon, run: use((doc) => copy(doc, isOffline)), disabled: name.endsWith(".yjs") },
+    { label: "Make a copy", icon: copyIcon, run: use((doc) => copy(doc, isOffline)) },
     { label: "Move to trash", icon: trashIcon, run: trash }]);
 }
