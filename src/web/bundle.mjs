@@ -24,12 +24,17 @@ const [cPath, binPath, depfilePath, corePath, coreFullPath] = process.argv.slice
 // No polyfills: browsers that lack these features also lack WebAssembly with bulk memory.
 const TARGET = ["chrome100", "firefox100", "safari15.4"];
 const TYPES = {
-  html: "text/html; charset=utf-8", js: "text/javascript; charset=utf-8", css: "text/css; charset=utf-8",
-  wasm: "application/wasm", svg: "image/svg+xml", webmanifest: "application/manifest+json",
+  html: "text/html; charset=utf-8",
+  js: "text/javascript; charset=utf-8",
+  css: "text/css; charset=utf-8",
+  wasm: "application/wasm",
+  svg: "image/svg+xml",
+  webmanifest: "application/manifest+json",
 };
 // Scripts may come only from this node; inline ones are allowed by hash. CodeMirror writes its styles into the page.
 // The node appends the other cluster members to the end of the policy.
-const policyOf = (scripts, images) => `default-src 'none'; script-src 'self' 'wasm-unsafe-eval'${scripts}; ` +
+const policyOf = (scripts, images) =>
+  `default-src 'none'; script-src 'self' 'wasm-unsafe-eval'${scripts}; ` +
   `style-src 'self' 'unsafe-inline'; img-src 'self' data:${images}; worker-src 'self'; manifest-src 'self'; ` +
   "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; connect-src 'self'";
 
@@ -68,8 +73,11 @@ const files = {
 // All addresses are relative, because a proxy may serve the node below a path.
 const pinned = (path) => `.${path}?v=${hashOf(assets.get(path))}`;
 const urlOf = (path) => JSON.stringify(pinned(path));
-const pinnedCore = { name: "pinned core", setup: ({ onResolve }) =>
-  onResolve({ filter: /core_files\.js$/ }, () => ({ path: join(web, "editor/shell/core_files.js") })) };
+const pinnedCore = {
+  name: "pinned core",
+  setup: ({ onResolve }) =>
+    onResolve({ filter: /core_files\.js$/ }, () => ({ path: join(web, "editor/shell/core_files.js") })),
+};
 const options = {
   "/early.js": () => ({ define: { MODULES: JSON.stringify(editorModules), CORE_URL: urlOf("/weft_core_full.wasm") } }),
 };
@@ -78,26 +86,41 @@ const options = {
 const SMALLER = new Set(["/client.js", "/weft_core.wasm"]);
 
 // The client loads its modules for history, rich text, files, HTTP and closed documents on first use.
-const beside = { name: "modules beside", setup: ({ onResolve }) =>
-  onResolve({ filter: /\/(past|rich|files|http|closed)\.js$/, namespace: "file" }, ({ kind, path }) =>
-    (kind === "dynamic-import" ? { path: path.replace("past", "history"), external: true } : undefined)) };
+const beside = {
+  name: "modules beside",
+  setup: ({ onResolve }) =>
+    onResolve({ filter: /\/(past|rich|files|http|closed)\.js$/, namespace: "file" }, ({ kind, path }) =>
+      kind === "dynamic-import" ? { path: path.replace("past", "history"), external: true } : undefined,
+    ),
+};
 
 // Tiptap's extension uses the ProseMirror binding of the package, so that both have the same plugin key.
-const oneBinding = { name: "one binding", setup: ({ onResolve }) =>
-  onResolve({ filter: /^\.\/prosemirror\.js$/ }, ({ path }) => ({ path, external: true })) };
+const oneBinding = {
+  name: "one binding",
+  setup: ({ onResolve }) => onResolve({ filter: /^\.\/prosemirror\.js$/ }, ({ path }) => ({ path, external: true })),
+};
 
 const inputs = new Set([fileURLToPath(import.meta.url), join(web, "package-lock.json")]);
 const assets = new Map();
 
 async function bundle(path, source, { minify = true, define = {}, plugins = [] } = {}) {
   const result = await build({
-    entryPoints: [join(web, source)], bundle: true, minify, format: scripts.has(path) ? "iife" : "esm",
-    target: TARGET, charset: "utf8", legalComments: "none", write: false, metafile: true, absWorkingDir: web,
-    logLevel: "warning", define, plugins: path === "/client.js" ? [...plugins, beside] : plugins,
+    entryPoints: [join(web, source)],
+    bundle: true,
+    minify,
+    format: scripts.has(path) ? "iife" : "esm",
+    target: TARGET,
+    charset: "utf8",
+    legalComments: "none",
+    write: false,
+    metafile: true,
+    absWorkingDir: web,
+    logLevel: "warning",
+    define,
+    plugins: path === "/client.js" ? [...plugins, beside] : plugins,
     packages: path.startsWith("/bindings/") ? "external" : "bundle",
   });
-  for (const input of Object.keys(result.metafile.inputs))
-    if (!input.startsWith("<")) inputs.add(join(web, input));
+  for (const input of Object.keys(result.metafile.inputs)) if (!input.startsWith("<")) inputs.add(join(web, input));
   const [{ contents, text }] = result.outputFiles;
   if (!minify || !SMALLER.has(path)) return Buffer.from(contents);
   const compress = { passes: 2, lhs_constants: false, sequences: false }; // these two would make the gzip larger
@@ -108,19 +131,41 @@ async function bundle(path, source, { minify = true, define = {}, plugins = [] }
 // Returns the URLs of what the page needs to start, and of what each kind of editor adds to that.
 async function bundleEditor() {
   const { outputFiles, metafile } = await build({
-    entryPoints: ["editor/shell/main.js"], bundle: true, splitting: true, minify: true, format: "esm", target: TARGET,
-    outdir: "editor", entryNames: "[name]-[hash]", charset: "utf8", legalComments: "none", write: false, metafile: true,
-    absWorkingDir: web, logLevel: "warning", loader: { ".svg": "text" }, plugins: [pinnedCore],
+    entryPoints: ["editor/shell/main.js"],
+    bundle: true,
+    splitting: true,
+    minify: true,
+    format: "esm",
+    target: TARGET,
+    outdir: "editor",
+    entryNames: "[name]-[hash]",
+    charset: "utf8",
+    legalComments: "none",
+    write: false,
+    metafile: true,
+    absWorkingDir: web,
+    logLevel: "warning",
+    loader: { ".svg": "text" },
+    plugins: [pinnedCore],
     external: ["./closed.js"], // the page sends such edits itself
     // CodeMirror creates a segmenter for commands that the editor doesn't use, which costs 20 ms on every page load.
     define: { "Intl.Segmenter": "undefined", CORE_URL: urlOf("/weft_core_full.wasm") },
   });
   for (const input of Object.keys(metafile.inputs)) if (!input.startsWith("<")) inputs.add(join(web, input));
   for (const { path, contents } of outputFiles) assets.set(`/${relative(web, path)}`, Buffer.from(contents));
-  const withImports = (path) => [`./${path}`, ...metafile.outputs[path].imports
-    .filter(({ kind }) => kind === "import-statement").flatMap((each) => withImports(each.path))];
-  const urlsOf = (...sources) => [...new Set(sources.flatMap((source) =>
-    withImports(Object.keys(metafile.outputs).find((path) => metafile.outputs[path].entryPoint === source))))];
+  const withImports = (path) => [
+    `./${path}`,
+    ...metafile.outputs[path].imports
+      .filter(({ kind }) => kind === "import-statement")
+      .flatMap((each) => withImports(each.path)),
+  ];
+  const urlsOf = (...sources) => [
+    ...new Set(
+      sources.flatMap((source) =>
+        withImports(Object.keys(metafile.outputs).find((path) => metafile.outputs[path].entryPoint === source)),
+      ),
+    ),
+  ];
   const main = urlsOf("editor/shell/main.js", "client/rich.js");
   const beyondMain = (source) => urlsOf(source).filter((url) => !main.includes(url));
   return { main, rich: beyondMain("editor/rich/editor.js"), plain: beyondMain("editor/document/plain.js") };
@@ -128,14 +173,15 @@ async function bundleEditor() {
 
 // Tries zlib with several block sizes, since each block has its own codes, and keeps the smallest result.
 const smallest = (compress, bytes, options = {}) =>
-  [7, 8, 9].map((memLevel) => compress(bytes, { ...options, level: 9, memLevel }))
+  [7, 8, 9]
+    .map((memLevel) => compress(bytes, { ...options, level: 9, memLevel }))
     .reduce((least, each) => (each.length < least.length ? each : least));
 const gzipOf = (bytes) => smallest(gzipSync, bytes);
 
 // The editor's modules and its core are large, and a sixth smaller this way. Browsers accept it only over https, or
 // from their own machine.
 const brotliOf = (path, bytes) =>
-  (path.startsWith("/editor/") || path === "/weft_core_full.wasm" ? brotliCompressSync(bytes) : Buffer.alloc(0));
+  path.startsWith("/editor/") || path === "/weft_core_full.wasm" ? brotliCompressSync(bytes) : Buffer.alloc(0);
 
 // The same in two separately compressed parts. The node inserts its own blocks at the byte boundary between them.
 const GZIP_TRAILER_BYTES = 8;
@@ -162,17 +208,35 @@ const taken = (path) => {
   return text;
 };
 const begin = taken("/early.js");
-assets.set("/", Buffer.from(assets.get("/").toString()
-  .replace('<script src="/early.js"></script>', () => `<script>${begin}</script>`)
-  .replace(/<link rel="stylesheet" href="(.*)">/g, (_, path) => `<style>${taken(path)}</style>`)));
-const page = assets.get("/"), textAt = page.indexOf(TEXT);
+assets.set(
+  "/",
+  Buffer.from(
+    assets
+      .get("/")
+      .toString()
+      .replace('<script src="/early.js"></script>', () => `<script>${begin}</script>`)
+      .replace(/<link rel="stylesheet" href="(.*)">/g, (_, path) => `<style>${taken(path)}</style>`),
+  ),
+);
+const page = assets.get("/");
+const textAt = page.indexOf(TEXT);
 assets.set("/", Buffer.concat([page.subarray(0, textAt), page.subarray(textAt + TEXT.length)]));
-const policies = { "/cluster": policyOf("", ""), // pictures can come from anywhere
-  "/": policyOf(` 'sha256-${createHash("sha256").update(begin).digest("base64")}'`, " blob: https:") };
+const policies = {
+  "/cluster": policyOf("", ""), // pictures can come from anywhere
+  "/": policyOf(` 'sha256-${createHash("sha256").update(begin).digest("base64")}'`, " blob: https:"),
+};
 
 // The files that the pages need offline. A change to any of them changes the service worker.
-const offline = ["/", "/cluster", "/cluster.js", "/cluster.css", "/icon.svg", "/weft.webmanifest",
-  "/weft_core_full.wasm", ...[...assets.keys()].filter((path) => path.startsWith("/editor/"))];
+const offline = [
+  "/",
+  "/cluster",
+  "/cluster.js",
+  "/cluster.css",
+  "/icon.svg",
+  "/weft.webmanifest",
+  "/weft_core_full.wasm",
+  ...[...assets.keys()].filter((path) => path.startsWith("/editor/")),
+];
 const define = {
   FILES: JSON.stringify(offline.map((path) => (path.endsWith(".wasm") ? pinned(path) : `.${path}`))),
   BUILD: JSON.stringify(hashOf(offline.map((path) => hashOf(assets.get(path))).join(""))),
@@ -189,8 +253,7 @@ const smaller = new Map();
 for (const path of SMALLER) smaller.set(path, Buffer.from(await gzipSlowly(assets.get(path), {})));
 const rows = [...assets].map(([path, bytes]) => {
   const name = path === "/" ? "index.html" : path === "/cluster" ? "cluster.html" : path.slice(1);
-  const [start, end] = path === "/" ? gzipAround(bytes, textAt)
-    : [smaller.get(path) ?? gzipOf(bytes), Buffer.alloc(0)];
+  const [start, end] = path === "/" ? gzipAround(bytes, textAt) : [smaller.get(path) ?? gzipOf(bytes), Buffer.alloc(0)];
   const compressed = Buffer.concat([start, end]);
   const gzip = compressed.length < bytes.length ? compressed : Buffer.alloc(0);
   const type = TYPES[name.split(".").pop()];
@@ -202,44 +265,66 @@ const rows = [...assets].map(([path, bytes]) => {
   const brotli = brotliOf(path, bytes);
   pieces.push(bytes, gzip, brotli);
   size += bytes.length + gzip.length + brotli.length;
-  return `    {"${path}", "${type}", "${hash}", ${policy},\n     {web_bytes + ${at}, ${bytes.length}}, ` +
+  return (
+    `    {"${path}", "${type}", "${hash}", ${policy},\n     {web_bytes + ${at}, ${bytes.length}}, ` +
     `{web_bytes + ${at + bytes.length}, ${gzip.length}}, ${path === "/" ? `${textAt}, ${start.length}` : "0, 0"}, ` +
-    `{web_bytes + ${size - brotli.length}, ${brotli.length}}},\n`;
+    `{web_bytes + ${size - brotli.length}, ${brotli.length}}},\n`
+  );
 });
 
 // The npm package. Its modules are not minified, so that stack traces are readable. Its client embeds the core.
-const coreInside = { name: "core inside", setup: ({ onResolve }) => {
-  onResolve({ filter: /core_files\.js$/ }, () => ({ path: join(web, "client/core_inside.js") }));
-  onResolve({ filter: /weft_core/ }, ({ path }) => ({ path, external: true }));
-} };
+const coreInside = {
+  name: "core inside",
+  setup: ({ onResolve }) => {
+    onResolve({ filter: /core_files\.js$/ }, () => ({ path: join(web, "client/core_inside.js") }));
+    onResolve({ filter: /weft_core/ }, ({ path }) => ({ path, external: true }));
+  },
+};
 const packageFolder = join(dirname(folder), "weft-client");
 rmSync(packageFolder, { recursive: true, force: true });
 mkdirSync(join(packageFolder, "bindings"), { recursive: true });
 for (const [path, bytes] of assets) {
   if (!/^\/((client|closed|history|rich|files|http|list)\.js|weft_core\w*\.wasm|bindings\/.*)$/.test(path)) continue;
-  writeFileSync(join(packageFolder, path),
-    path in modules ? await bundle(path, modules[path], { minify: false, plugins: [coreInside] }) : bytes);
+  writeFileSync(
+    join(packageFolder, path),
+    path in modules ? await bundle(path, modules[path], { minify: false, plugins: [coreInside] }) : bytes,
+  );
   if (!path.endsWith(".wasm")) continue;
   writeFileSync(join(packageFolder, path.replace(".wasm", ".js")), `export default "${bytes.toString("base64")}";\n`);
 }
-for (const name of ["prosemirror", "react", "tiptap"]) { // no node serves these
+for (const name of ["prosemirror", "react", "tiptap"]) {
+  // no node serves these
   const path = `/bindings/${name}.js`;
   writeFileSync(join(packageFolder, path), await bundle(path, path.slice(1), { minify: false, plugins: [oneBinding] }));
 }
 for (const [source, name] of [
   ...["package.json", "index.d.ts", "list.d.ts", "README.md"].map((name) => [join("client", name), name]),
-  ...["codemirror", "monaco", "textarea", "prosemirror", "tiptap", "react"]
-    .map((name) => Array(2).fill(`bindings/${name}.d.ts`)),
+  ...["codemirror", "monaco", "textarea", "prosemirror", "tiptap", "react"].map((name) =>
+    Array(2).fill(`bindings/${name}.d.ts`),
+  ),
 ]) {
   inputs.add(join(web, source));
   copyFileSync(join(web, source), join(packageFolder, name));
 }
-execFileSync("tar", ["--sort=name", "--mtime=1985-10-26", "--owner=0", "--group=0", "--numeric-owner",
-  "--mode=u=rwX,go=rX", "--transform=s,^weft-client,package,", "-C", dirname(packageFolder),
-  "-czf", `${packageFolder}.tgz`, "weft-client"]);
+execFileSync("tar", [
+  "--sort=name",
+  "--mtime=1985-10-26",
+  "--owner=0",
+  "--group=0",
+  "--numeric-owner",
+  "--mode=u=rwX,go=rX",
+  "--transform=s,^weft-client,package,",
+  "-C",
+  dirname(packageFolder),
+  "-czf",
+  `${packageFolder}.tgz`,
+  "weft-client",
+]);
 
 writeFileSync(binPath, Buffer.concat(pieces));
-writeFileSync(cPath, `#include "web/web.h"
+writeFileSync(
+  cPath,
+  `#include "web/web.h"
 
 __asm__(".section .rodata\\n"
         ".globl web_bytes\\n.hidden web_bytes\\n"
@@ -254,6 +339,11 @@ struct http_assets web_assets(void)
 {
     return (struct http_assets){items, sizeof(items) / sizeof(items[0])};
 }
-`);
-writeFileSync(depfilePath, `${relative(process.cwd(), resolve(cPath))}: ` +
-  [...inputs].map((path) => path.replaceAll(" ", "\\ ")).join(" ") + "\n");
+`,
+);
+writeFileSync(
+  depfilePath,
+  `${relative(process.cwd(), resolve(cPath))}: ` +
+    [...inputs].map((path) => path.replaceAll(" ", "\\ ")).join(" ") +
+    "\n",
+);

@@ -241,7 +241,7 @@ async function aYjsDocumentMovesToWeft() {
   await assert.rejects(moveFromYjs(ydoc, people[1].doc, CURRENT), /not empty/);
 }
 
-async function aYjsLogIsReadWithItsRecoveryCopies() {
+async function aYjsLogIsReadWithoutWhatWasDeleted() {
   const { readYjsLog } = await importExample("tiptap/from_yjs.js");
   const Y = await import("../../src/web/node_modules/yjs/dist/yjs.mjs");
   const lineOf = (key, encode = Y.encodeStateAsUpdate, [open, close] = "()") => {
@@ -367,7 +367,7 @@ await run([
   anOlderSchemaDestroysNothing, readingNeverWrites, peopleWhoStartFromTheSameContentGetItOnce, commentsStayOnTheirText,
   caretsFollowTheirTextAndOthersSeeThem, remoteChangesKeepDecorations, editsOnALineThatIsBeingComposedWait,
   aTopNodeMayHoldTextDirectly, aValueThatIsTooLargeIsReportedAndTheRestIsKept, aYjsDocumentMovesToWeft,
-  aYjsLogIsReadWithItsRecoveryCopies,
+  aYjsLogIsReadWithoutWhatWasDeleted,
   editsBesideCharactersOfTwoUnitsArrive, aChangeReadsOnlyTheLinesAroundIt, attributesThatCannotBeDrawnAreLeftOut,
   aTableWithAbsurdSpansIsShownAsItsText, onlySoManyCommentsAreDrawnOnOneCharacter,
   commentsThatAreTooLargeLeaveTheTextEditable, aDocumentThatRepeatsLargeValuesIsNotReadUntilItIsReplaced,

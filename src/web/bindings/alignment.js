@@ -31,8 +31,10 @@ export class Alignment {
   /** The text here was edited. Returns the equivalent edits there, to be applied in order. */
   editedHere({ index, deleted, text }) {
     const edits = [];
-    for (const { here, there, length } of this.#runs) { // last first, so that positions stay valid
-      const from = Math.max(index, here), to = Math.min(index + deleted, here + length);
+    for (const { here, there, length } of this.#runs) {
+      // last first, so that positions stay valid
+      const from = Math.max(index, here);
+      const to = Math.min(index + deleted, here + length);
       if (from < to) edits.unshift({ index: there + from - here, deleted: to - from, text: "" });
     }
     if (edits.length === 0) edits.push({ index: this.after(index), deleted: 0, text: "" });
@@ -47,9 +49,12 @@ export class Alignment {
 
   // On one side, `inserted` characters replace `deleted` ones.
   #cut(side, index, deleted, inserted) {
-    const runs = this.#runs, grown = inserted - deleted;
+    const runs = this.#runs;
+    const grown = inserted - deleted;
     for (let at = runs.length - 1; at >= 0; at--) {
-      const run = runs[at], from = index - run[side], to = from + deleted; // positions in the run
+      const run = runs[at];
+      const from = index - run[side];
+      const to = from + deleted; // positions in the run
       if (from >= run.length) break;
       if (to <= 0) {
         run[side] += grown;

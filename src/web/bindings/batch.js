@@ -10,7 +10,8 @@ const growth = ({ deleted, text }) => text.length - deleted;
 
 /** Converts changes in order to a batch. Needs only one pass if they move through the text in one direction. */
 export function batchOf(changes) {
-  const before = [], behind = []; // the changes on both sides of the last one, the nearest one last
+  const before = [];
+  const behind = []; // the changes on both sides of the last one, the nearest one last
   let shift = 0; // how far the changes in `before` have moved the text after them
   const step = () => {
     const change = behind.pop();
@@ -25,9 +26,13 @@ export function batchOf(changes) {
     }
     while (behind.length > 0 && behind.at(-1).index + shift + behind.at(-1).text.length < index) step();
     // Merge it with the changes that it touches.
-    let from = index - shift, to = null, all = text, grown = 0;
+    let from = index - shift;
+    let to = null;
+    let all = text;
+    let grown = 0;
     while (behind.length > 0 && behind.at(-1).index + shift + grown <= end) {
-      const other = behind.pop(), start = other.index + shift + grown;
+      const other = behind.pop();
+      const start = other.index + shift + grown;
       if (start < index) [from, all] = [other.index, other.text.slice(0, index - start) + all];
       if (start + other.text.length > end)
         [to, all] = [other.index + other.deleted, all + other.text.slice(end - start)];
@@ -54,7 +59,8 @@ export function applyBatch(text, batch) {
 export function positionAfter(batch, position, behind = false) {
   let shift = 0;
   for (const change of batch) {
-    const { index, deleted, text } = change, end = index + deleted;
+    const { index, deleted, text } = change;
+    const end = index + deleted;
     if (position < index || (position === index && !behind)) break;
     if (position < end) return index + shift + (behind ? text.length : 0);
     shift += growth(change);

@@ -18,11 +18,22 @@ export const paint = ({ style }, color) =>
 /** The styles, as style-mod rules for CodeMirror. */
 export const styles = {
   ".weft-caret": {
-    position: "absolute", width: "2px", marginLeft: "-1px", backgroundColor: "var(--weft-color)", pointerEvents: "none",
+    position: "absolute",
+    width: "2px",
+    marginLeft: "-1px",
+    backgroundColor: "var(--weft-color)",
+    pointerEvents: "none",
   },
   ".weft-caret > span": {
-    position: "absolute", bottom: "100%", left: "0", padding: "0 .3em", font: "600 .6875rem/1.4 system-ui, sans-serif",
-    whiteSpace: "nowrap", color: "#fff", backgroundColor: "var(--weft-color)", borderRadius: ".2em .2em .2em 0",
+    position: "absolute",
+    bottom: "100%",
+    left: "0",
+    padding: "0 .3em",
+    font: "600 .6875rem/1.4 system-ui, sans-serif",
+    whiteSpace: "nowrap",
+    color: "#fff",
+    backgroundColor: "var(--weft-color)",
+    borderRadius: ".2em .2em .2em 0",
     opacity: "0",
   },
   ".weft-caret.weft-named > span": { opacity: "1" },
@@ -48,13 +59,14 @@ export class Caret {
 
   /** Shows the person's current position. If edits don't account for it, the person moved the caret. */
   show({ name, color, head }) {
-    const now = performance.now(), went = head !== this.head;
-    if (went || this.wrote && now - this.active > REST_MS) this.introduce();
+    const now = performance.now();
+    const went = head !== this.head;
+    if (went || (this.wrote && now - this.active > REST_MS)) this.introduce();
     if (went || this.wrote) this.active = now;
     this.head = head;
     this.wrote = false;
     if (this.name !== name) this.label.textContent = this.name = name;
-    if (this.color !== color) paint(this.element, this.color = color);
+    if (this.color !== color) paint(this.element, (this.color = color));
   }
 
   introduce() {

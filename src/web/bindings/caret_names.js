@@ -14,25 +14,44 @@ const SHOWN = 4; // per line; if there are more, the last label shows how many
 export const nameStyles = {
   ".weft-names": { width: "var(--weft-margin, 1.25rem)", pointerEvents: "none" },
   ".weft-names > div": {
-    right: "0", maxWidth: "100%", display: "flex", justifyContent: "flex-end", gap: ".25rem", paddingRight: "1.25rem",
+    right: "0",
+    maxWidth: "100%",
+    display: "flex",
+    justifyContent: "flex-end",
+    gap: ".25rem",
+    paddingRight: "1.25rem",
     transform: "translateY(-50%)",
   },
   ".weft-names span": {
-    flex: "0 1 auto", minWidth: "1.25rem", padding: "0 .5rem", overflow: "hidden", textOverflow: "ellipsis",
-    whiteSpace: "nowrap", font: "600 .75rem/1.25rem system-ui, sans-serif", color: "#fff", borderRadius: "1rem",
+    flex: "0 1 auto",
+    minWidth: "1.25rem",
+    padding: "0 .5rem",
+    overflow: "hidden",
+    textOverflow: "ellipsis",
+    whiteSpace: "nowrap",
+    font: "600 .75rem/1.25rem system-ui, sans-serif",
+    color: "#fff",
+    borderRadius: "1rem",
     backgroundColor: "var(--weft-color)",
   },
   ".weft-names.weft-narrow > div": { paddingRight: "1px" },
   ".weft-names.weft-narrow span": {
-    minWidth: "1.125rem", padding: "0", font: "600 .625rem/1.125rem system-ui, sans-serif", textAlign: "center",
+    minWidth: "1.125rem",
+    padding: "0",
+    font: "600 .625rem/1.125rem system-ui, sans-serif",
+    textAlign: "center",
   },
 };
 
 // Groups carets by line: { middle, people }. With mixed font sizes, carets on one line differ slightly in height.
 function linesOf(carets) {
   const lines = [];
-  for (const { who, caret: { top, height } } of [...carets].sort((a, b) => a.caret.top - b.caret.top)) {
-    const line = lines.at(-1), middle = top + height / 2;
+  for (const {
+    who,
+    caret: { top, height },
+  } of [...carets].sort((a, b) => a.caret.top - b.caret.top)) {
+    const line = lines.at(-1);
+    const middle = top + height / 2;
     if (line !== undefined && middle - line.middle < height / 2) line.people.push(who);
     else lines.push({ middle, people: [who] });
   }
@@ -64,16 +83,20 @@ export class Names {
     if (now === this.shown) return;
     this.shown = now;
     this.element.classList.toggle("weft-narrow", narrow);
-    this.element.replaceChildren(...lines.map(([middle, labels]) => {
-      const line = document.createElement("div");
-      line.style.top = `${middle}px`;
-      line.append(...labels.map(([text, color = "dimgray"]) => {
-        const label = document.createElement("span");
-        label.textContent = text;
-        paint(label, color);
-        return label;
-      }));
-      return line;
-    }));
+    this.element.replaceChildren(
+      ...lines.map(([middle, labels]) => {
+        const line = document.createElement("div");
+        line.style.top = `${middle}px`;
+        line.append(
+          ...labels.map(([text, color = "dimgray"]) => {
+            const label = document.createElement("span");
+            label.textContent = text;
+            paint(label, color);
+            return label;
+          }),
+        );
+        return line;
+      }),
+    );
   }
 }

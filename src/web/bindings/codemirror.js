@@ -13,9 +13,7 @@
 //     view  -- held: edits not shown yet -->  the document as editors show it  -- ends: "\r\n" -->  the document
 //
 // Positions are UTF-16 units on both sides. An app's filters apply to typing only; the document's changes bypass them.
-import {
-  Annotation, ChangeSet, Compartment, EditorSelection, EditorState, Prec, Transaction,
-} from "@codemirror/state";
+import { Annotation, ChangeSet, Compartment, EditorSelection, EditorState, Prec, Transaction } from "@codemirror/state";
 import { EditorView, ViewPlugin, keymap } from "@codemirror/view";
 import { mayWrite } from "./access.js";
 import { batchOf } from "./batch.js";
@@ -28,8 +26,11 @@ const COMPOSED_MS = 80; // CodeMirror reads a composition up to 50 ms after it e
 const ANDROID_IDLE_MS = 1000; // Android keyboards compose whenever they are open, so hold only until typing pauses
 const PATCHES_MAX = 4096; // above this, compare the texts instead
 const NAME_MAX = 40; // characters of a name that are shown
-const READ_ONLY = [ // still within reach of keys and screen readers
-  EditorState.readOnly.of(true), EditorView.editable.of(false), EditorView.contentAttributes.of({ tabindex: "0" }),
+const READ_ONLY = [
+  // still within reach of keys and screen readers
+  EditorState.readOnly.of(true),
+  EditorView.editable.of(false),
+  EditorView.contentAttributes.of({ tabindex: "0" }),
 ];
 const LONE_SURROGATE = /[\ud800-\udfff]/gu; // with the u flag, a whole pair does not match
 
@@ -52,7 +53,8 @@ const toText = (text) => lines.toText(text);
 
 // The smallest change that turns one text into another, keeping their common prefix and suffix.
 function difference(before, after) {
-  let from = 0, to = 0;
+  let from = 0;
+  let to = 0;
   const shorter = Math.min(before.length, after.length);
   const same = (a, b) => before.charCodeAt(a) === after.charCodeAt(b);
   while (from < shorter && same(from, from)) from++;
@@ -73,16 +75,23 @@ class Binding {
     this.carets = options.cursors ? new Carets(view, () => this.others(), options.names === "beside") : null;
     if (options.cursors) {
       const look = () => this.held === null && this.receive({ changes: [] });
-      this.listening.push(doc.on("presence", look), doc.on("epoch", () => {
-        this.sendCursor(); // the text may be the same, but its ids are new
-        look();
-      }));
+      this.listening.push(
+        doc.on("presence", look),
+        doc.on("epoch", () => {
+          this.sendCursor(); // the text may be the same, but its ids are new
+          look();
+        }),
+      );
     }
     this.deaf = true; // ignore events: the whole text is about to be compared
-    Promise.resolve(doc.ready).then(() => { // the view may have been given another text
-      this.resync();
-      if (this.view !== null && view.state.readOnly === mayWrite(doc)) followAccess();
-    }, () => {});
+    Promise.resolve(doc.ready).then(
+      () => {
+        // the view may have been given another text
+        this.resync();
+        if (this.view !== null && view.state.readOnly === mayWrite(doc)) followAccess();
+      },
+      () => {},
+    );
   }
 
   destroy() {
@@ -121,9 +130,12 @@ class Binding {
         changes = changes.map(held, true);
       }
       const edits = this.editsOf(changes);
-      this.doc.transact(() => edits.forEach(({ index, deleted, text }) => this.doc.text.replace(index, deleted, text)),
-        this);
-    } catch (error) { // the document is right, the view is not
+      this.doc.transact(
+        () => edits.forEach(({ index, deleted, text }) => this.doc.text.replace(index, deleted, text)),
+        this,
+      );
+    } catch (error) {
+      // the document is right, the view is not
       this.options.failed(error);
       this.compare();
     }
@@ -133,7 +145,8 @@ class Binding {
   editsOf(changes) {
     const batch = [];
     changes.iterChanges((from, to, fromB, toB, inserted) => {
-      const typed = inserted.toString(), text = shown(typed);
+      const typed = inserted.toString();
+      const text = shown(typed);
       if (typed !== text) this.compare(); // the app splits lines its own way
       batch.push({ index: from, deleted: to - from, text });
     });
@@ -149,7 +162,9 @@ class Binding {
   // missed.
   lookAhead(seen) {
     if (this.fits(seen)) return;
-    const { text } = this.doc, before = (this.held?.apply(seen) ?? seen).toString(), after = text.toString();
+    const { text } = this.doc;
+    const before = (this.held?.apply(seen) ?? seen).toString();
+    const after = text.toString();
     const missed = ChangeSet.of(difference(before, shown(after)), before.length);
     this.held = this.held?.compose(missed) ?? missed;
     this.ends = new LineEnds(after);
@@ -208,9 +223,12 @@ class Binding {
     if (ends.text === null && patches.some(({ text }) => text.includes("\r")))
       ends.begin((held?.apply(seen) ?? seen).toString());
     try {
-      const batch = batchOf(patches), changes = ends.text === null ? batch : ends.receivedBatch(batch);
-      return ChangeSet.of(changes.map(({ index, deleted, text }) =>
-        ({ from: index, to: index + deleted, insert: toText(text) })), held?.newLength ?? seen.length);
+      const batch = batchOf(patches);
+      const changes = ends.text === null ? batch : ends.receivedBatch(batch);
+      return ChangeSet.of(
+        changes.map(({ index, deleted, text }) => ({ from: index, to: index + deleted, insert: toText(text) })),
+        held?.newLength ?? seen.length,
+      );
     } catch {
       return null;
     }
@@ -221,10 +239,14 @@ class Binding {
   releaseInTime() {
     const wait = this.due - performance.now();
     if (wait <= 0) this.release(false);
-    else this.timer ??= setTimeout(() => {
-      this.timer = null;
-      if (this.held !== null) this.releaseInTime();
-    }, Math.min(wait, HELD_MS));
+    else
+      this.timer ??= setTimeout(
+        () => {
+          this.timer = null;
+          if (this.held !== null) this.releaseInTime();
+        },
+        Math.min(wait, HELD_MS),
+      );
   }
 
   // When the held edits may be shown.
@@ -245,7 +267,9 @@ class Binding {
   // case, retry right afterwards.
   release(follow, again = false) {
     if (this.refused) return;
-    const changes = this.held, { state } = this.view, { seen } = this;
+    const changes = this.held;
+    const { state } = this.view;
+    const { seen } = this;
     this.held = null;
     this.changed = performance.now();
     if (changes.empty) {
@@ -270,7 +294,8 @@ class Binding {
     let last = 0;
     changes.iterChanges((fromA, toA, fromB, toB) => (last = toB));
     const transaction = this.view.state.update({
-      changes, filter: false,
+      changes,
+      filter: false,
       annotations: [fromDocument.of(true), Transaction.remote.of(true), Transaction.addToHistory.of(false)],
       ...(follow ? { selection: EditorSelection.cursor(last), scrollIntoView: true } : {}),
     });
@@ -282,7 +307,9 @@ class Binding {
   resync() {
     this.deaf = false;
     if (this.view === null || this.doc.destroyed) return;
-    const text = this.doc.text.toString(), before = this.seen.toString(), after = shown(text);
+    const text = this.doc.text.toString();
+    const before = this.seen.toString();
+    const after = shown(text);
     this.ends = new LineEnds(text);
     this.held = null;
     if (before === after) return;
@@ -298,7 +325,8 @@ class Binding {
 
   // Returns a function that maps positions in the document to positions in the view.
   places() {
-    const { length } = this.view.state.doc, back = this.held?.invertedDesc;
+    const { length } = this.view.state.doc;
+    const back = this.held?.invertedDesc;
     return (position) => {
       const at = this.ends.toShown(position);
       return Math.min(back ? back.mapPos(at) : at, length);
@@ -308,9 +336,15 @@ class Binding {
   // The other people who have a cursor, with positions in the view.
   others() {
     const here = this.places();
-    return this.doc.presence.others.filter(({ cursor }) => cursor).map(({ id, name, color, cursor }) => ({
-      id, color, name: String(name ?? "").slice(0, NAME_MAX), anchor: here(cursor.anchor), head: here(cursor.head),
-    }));
+    return this.doc.presence.others
+      .filter(({ cursor }) => cursor)
+      .map(({ id, name, color, cursor }) => ({
+        id,
+        color,
+        name: String(name ?? "").slice(0, NAME_MAX),
+        anchor: here(cursor.anchor),
+        head: here(cursor.head),
+      }));
   }
 }
 
@@ -320,9 +354,14 @@ class Binding {
 // document rejected an edit, which was reverted. apart: ms to delay remote edits after a key and between batches (40).
 export function weft(doc, options = {}) {
   const settings = {
-    cursors: true, names: "above", undo: true, failed: (error) => console.error(error),
+    cursors: true,
+    names: "above",
+    undo: true,
+    failed: (error) => console.error(error),
     tell: (target, cursor) => target.presence.set({ cursor }),
-    apart: APART_MS, android: /Android/.test(globalThis.navigator?.userAgent ?? ""), ...options,
+    apart: APART_MS,
+    android: /Android/.test(globalThis.navigator?.userAgent ?? ""),
+    ...options,
     access: new Compartment(), // read-only, while the user may not write
   };
   const plugin = ViewPlugin.define((view) => new Binding(view, doc, settings), {
@@ -337,25 +376,31 @@ export function weft(doc, options = {}) {
     return true;
   };
   const extensions = [
-    plugin, Prec.highest(settings.access.of(mayWrite(doc) ? [] : READ_ONLY)),
+    plugin,
+    Prec.highest(settings.access.of(mayWrite(doc) ? [] : READ_ONLY)),
     // Pasted text has the line ends of its source, and may contain half a surrogate pair.
     EditorView.clipboardInputFilter.of((text) => text.replace(/\r\n?/g, "\n").replace(LONE_SURROGATE, "\ufffd")),
   ];
   if (settings.undo) {
     extensions.push(
-      Prec.high(keymap.of([
-        { key: "Mod-z", run: command("undo"), preventDefault: true },
-        { key: "Mod-Shift-z", run: command("redo"), preventDefault: true },
-        { key: "Mod-y", run: command("redo"), preventDefault: true },
-      ])),
-      Prec.high(EditorView.domEventHandlers({
-        beforeinput(event, view) {
-          const name = { historyUndo: "undo", historyRedo: "redo" }[event.inputType];
-          if (!name) return false;
-          event.preventDefault();
-          return command(name)(view);
-        },
-      })));
+      Prec.high(
+        keymap.of([
+          { key: "Mod-z", run: command("undo"), preventDefault: true },
+          { key: "Mod-Shift-z", run: command("redo"), preventDefault: true },
+          { key: "Mod-y", run: command("redo"), preventDefault: true },
+        ]),
+      ),
+      Prec.high(
+        EditorView.domEventHandlers({
+          beforeinput(event, view) {
+            const name = { historyUndo: "undo", historyRedo: "redo" }[event.inputType];
+            if (!name) return false;
+            event.preventDefault();
+            return command(name)(view);
+          },
+        }),
+      ),
+    );
   }
   if (settings.cursors) extensions.push(theme);
   return extensions;

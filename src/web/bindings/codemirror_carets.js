@@ -82,10 +82,14 @@ export class Carets {
   point({ type, clientX, clientY }) {
     if (this.carets.size === 0) return;
     const read = () => this.over.getBoundingClientRect();
-    this.view.requestMeasure({ key: this.over, read, write: ({ left, top }) => {
-      const x = type === "mouseleave" ? -Infinity : clientX - left;
-      for (const caret of this.carets.values()) caret.point(x, clientY - top);
-    } });
+    this.view.requestMeasure({
+      key: this.over,
+      read,
+      write: ({ left, top }) => {
+        const x = type === "mouseleave" ? -Infinity : clientX - left;
+        for (const caret of this.carets.values()) caret.point(x, clientY - top);
+      },
+    });
   }
 
   /** Maps the carets through a change to the text. Call touch() afterwards. */
@@ -99,13 +103,17 @@ export class Carets {
   }
 
   measure() {
-    const all = this.others().map((who) => ({ who, caret: rectangles(this.view, who.head, who.head)[0],
-      selected: who.anchor === who.head ? [] : rectangles(this.view, who.anchor, who.head) }));
+    const all = this.others().map((who) => ({
+      who,
+      caret: rectangles(this.view, who.head, who.head)[0],
+      selected: who.anchor === who.head ? [] : rectangles(this.view, who.anchor, who.head),
+    }));
     return { all, room: this.names?.room };
   }
 
   draw({ all, room }) {
-    const seen = all.filter(({ caret }) => caret !== undefined), ids = new Set(seen.map(({ who }) => who.id));
+    const seen = all.filter(({ caret }) => caret !== undefined);
+    const ids = new Set(seen.map(({ who }) => who.id));
     for (const [id, caret] of this.carets) {
       if (ids.has(id)) continue;
       caret.remove();

@@ -15,7 +15,8 @@ export const shown = (text) => text.replace(/\r\n?/g, "\n");
 
 // Counts the ascending numbers that are below a limit, after adding to each its index times `step`.
 function countBelow(numbers, limit, step = 0) {
-  let low = 0, high = numbers.length;
+  let low = 0;
+  let high = numbers.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (numbers[middle] + middle * step < limit) low = middle + 1;
@@ -117,8 +118,12 @@ export class LineEnds {
 
   // Applies a change that splits no line end. Returns the change to the shown text.
   #change({ index, deleted, text }) {
-    const from = this.toShown(index), to = this.toShown(index + deleted), inserted = shown(text);
-    const first = countBelow(this.wide, from), last = countBelow(this.wide, to), found = this.#find(text);
+    const from = this.toShown(index);
+    const to = this.toShown(index + deleted);
+    const inserted = shown(text);
+    const first = countBelow(this.wide, from);
+    const last = countBelow(this.wide, to);
+    const found = this.#find(text);
     const shift = inserted.length - (to - from);
     if (first < last || found.length > 0)
       this.wide = [...this.wide.slice(0, first), ...found.map((at) => at + from), ...this.wide.slice(last)];

@@ -13,7 +13,8 @@ const NAME_MAX = 40; // characters of a name that are shown
 class Binding {
   constructor(monaco, editor, doc, tell) {
     Object.assign(this, { monaco, editor, doc, tell, text: null, hadFocus: false, due: false, composing: false });
-    const later = () => this.later(), { Explicit } = monaco.editor.CursorChangeReason;
+    const later = () => this.later();
+    const { Explicit } = monaco.editor.CursorChangeReason;
     const listening = [
       editor.onDidChangeModel(() => this.attach()),
       editor.onDidDispose(() => this.stop()),
@@ -26,12 +27,16 @@ class Binding {
         later();
       }),
     ];
-    this.stops = [doc.on("presence", later), doc.on("epoch", later), // new ids, even if the text is the same
-      ...listening.map((listener) => () => listener.dispose()), lockWhileForbidden(doc, () => {
+    this.stops = [
+      doc.on("presence", later),
+      doc.on("epoch", later), // new ids, even if the text is the same
+      ...listening.map((listener) => () => listener.dispose()),
+      lockWhileForbidden(doc, () => {
         const readOnly = editor.getOption(monaco.editor.EditorOption.readOnly);
         editor.updateOptions({ readOnly: true });
         return () => editor.updateOptions({ readOnly });
-      })];
+      }),
+    ];
     this.attach();
   }
 
@@ -46,13 +51,16 @@ class Binding {
   // The editor shows the document, whichever model it is given.
   attach() {
     this.detach();
-    const { monaco, editor, doc } = this, model = editor.getModel();
+    const { monaco, editor, doc } = this;
+    const model = editor.getModel();
     if (model === null || doc.destroyed) return;
     this.text = ModelText.join(monaco, model, doc, this);
     this.carets = new Carets(monaco, editor);
     // For buttons, menus and the command palette. Monaco's own commands go to the editor that has the focus.
-    this.actions = [["undo", "Undo"], ["redo", "Redo"]].map(([id, label]) =>
-      editor.addAction({ id, label, run: () => this.text?.undo(id, editor) }));
+    this.actions = [
+      ["undo", "Undo"],
+      ["redo", "Redo"],
+    ].map(([id, label]) => editor.addAction({ id, label, run: () => this.text?.undo(id, editor) }));
     this.later();
   }
 
@@ -90,7 +98,8 @@ class Binding {
   }
 
   sendCursor() {
-    const { editor, text } = this, selection = editor.getSelection();
+    const { editor, text } = this;
+    const selection = editor.getSelection();
     this.hadFocus ||= editor.hasTextFocus(); // no cursor until the first focus
     if (!this.hadFocus || selection === null) return;
     const at = (lineNumber, column) => text.documentPlace({ lineNumber, column });
@@ -101,10 +110,17 @@ class Binding {
   }
 
   draw() {
-    const { text, doc } = this, place = (position) => text.lines.toShown(position);
-    const others = doc.presence.others.filter(({ cursor }) => cursor).map(({ id, name, color, cursor }) => ({
-      id, color, name: String(name ?? "").slice(0, NAME_MAX), anchor: place(cursor.anchor), head: place(cursor.head),
-    }));
+    const { text, doc } = this;
+    const place = (position) => text.lines.toShown(position);
+    const others = doc.presence.others
+      .filter(({ cursor }) => cursor)
+      .map(({ id, name, color, cursor }) => ({
+        id,
+        color,
+        name: String(name ?? "").slice(0, NAME_MAX),
+        anchor: place(cursor.anchor),
+        head: place(cursor.head),
+      }));
     this.carets.draw(others, (offset) => text.position(offset));
   }
 }

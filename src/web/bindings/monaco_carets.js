@@ -9,18 +9,25 @@ const NEAR = 6; // px beside a caret that count as pointing at it
 const TOP_LINE = 1; // has no room above it
 
 const dashed = (name) => name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-const rules = (of) => Object.entries(of).map(([selector, style]) => (selector.startsWith("@")
-  ? `${selector} { ${rules(style).join(" ")} }`
-  : `${selector} { ${Object.entries(style).map(([name, value]) => `${dashed(name)}: ${value}`).join("; ")} }`));
+const rules = (of) =>
+  Object.entries(of).map(([selector, style]) =>
+    selector.startsWith("@")
+      ? `${selector} { ${rules(style).join(" ")} }`
+      : `${selector} { ${Object.entries(style)
+          .map(([name, value]) => `${dashed(name)}: ${value}`)
+          .join("; ")} }`,
+  );
 
 // Creates a style sheet for the document or shadow root that contains an element.
 function sheetFor(element) {
-  const root = element.getRootNode(), there = root.adoptedStyleSheets ? root : document;
+  const root = element.getRootNode();
+  const there = root.adoptedStyleSheets ? root : document;
   try {
     const sheet = new CSSStyleSheet();
     there.adoptedStyleSheets = [...there.adoptedStyleSheets, sheet];
     return [sheet, () => (there.adoptedStyleSheets = there.adoptedStyleSheets.filter((each) => each !== sheet))];
-  } catch { // Safari before 16.4
+  } catch {
+    // Safari before 16.4
     const style = (root.host ? root : document.head).appendChild(document.createElement("style"));
     return [style.sheet, () => style.remove()];
   }
@@ -106,16 +113,22 @@ export class Carets {
     }
     const selected = others.filter(({ anchor, head }) => anchor !== head);
     if (selected.length === 0 && this.selections.length === 0) return;
-    this.selections.set(selected.map(({ color, anchor, head }, number) => {
-      const [from, to] = [Math.min(anchor, head), Math.max(anchor, head)].map(position);
-      return { range: this.monaco.Range.fromPositions(from, to),
-        options: { className: `weft-selection ${this.classOf(number, color)}` } };
-    }));
+    this.selections.set(
+      selected.map(({ color, anchor, head }, number) => {
+        const [from, to] = [Math.min(anchor, head), Math.max(anchor, head)].map(position);
+        return {
+          range: this.monaco.Range.fromPositions(from, to),
+          options: { className: `weft-selection ${this.classOf(number, color)}` },
+        };
+      }),
+    );
   }
 
   // Returns the class for a numbered selection, and sets the color in its rule.
   classOf(number, color) {
-    const name = `${this.name}-${number}`, { sheet } = this, at = this.fixed + number;
+    const name = `${this.name}-${number}`;
+    const { sheet } = this;
+    const at = this.fixed + number;
     if (at === sheet.cssRules.length) sheet.insertRule(`.${name} {}`, at);
     paint(sheet.cssRules[at], color);
     return name;

@@ -42,7 +42,8 @@ export class ModelText {
   constructor(monaco, model, doc) {
     Object.assign(this, { monaco, model, doc, users: new Set(), kind: "", undoing: null, ended: false });
     this.lines = linesOf(doc.text.toString()); // of the text that the model had at `version`
-    const { LF, CRLF } = monaco.editor.EndOfLineSequence, { text } = this.lines;
+    const { LF, CRLF } = monaco.editor.EndOfLineSequence;
+    const { text } = this.lines;
     model.setEOL(text[text.indexOf("\n") - 1] === "\r" ? CRLF : LF);
     this.alignment = null; // between `seen`, the model's earlier text, and the document; null: they are equal
     this.seen = "";
@@ -74,8 +75,13 @@ export class ModelText {
 
   // Every way to undo in Monaco ends in the model's methods, which would undo other people's edits too.
   takeOverUndo() {
-    const { model, doc } = this, own = { undo: () => this.undo("undo"), redo: () => this.undo("redo"),
-      canUndo: () => doc.undo.canUndo, canRedo: () => doc.undo.canRedo };
+    const { model, doc } = this;
+    const own = {
+      undo: () => this.undo("undo"),
+      redo: () => this.undo("redo"),
+      canUndo: () => doc.undo.canUndo,
+      canRedo: () => doc.undo.canRedo,
+    };
     Object.assign(model, own);
     this.stops.push(() => {
       for (const name of Object.keys(own)) delete model[name];
@@ -103,8 +109,9 @@ export class ModelText {
   // Whether people may write in an editor; null: in any that shows the model.
   mayWrite(editor = null) {
     const { readOnly } = this.monaco.editor.EditorOption;
-    return (editor === null ? [...this.users].map((user) => user.editor) : [editor])
-      .some((each) => !each.getOption(readOnly));
+    return (editor === null ? [...this.users].map((user) => user.editor) : [editor]).some(
+      (each) => !each.getOption(readOnly),
+    );
   }
 
   // -------------------------------------------------------------------------------------------------------- positions
@@ -119,7 +126,8 @@ export class ModelText {
   position(place) {
     const { model } = this;
     if (model.getEOL() === "\n") return model.getPositionAt(place);
-    let low = 1, high = model.getLineCount();
+    let low = 1;
+    let high = model.getLineCount();
     while (low < high) {
       const middle = (low + high + 1) >> 1;
       if (this.place({ lineNumber: middle, column: 1 }) <= place) low = middle;
@@ -159,7 +167,8 @@ export class ModelText {
       return;
     }
     this.version = versionId;
-    if (isFlush) { // a file was loaded, with its line ends
+    if (isFlush) {
+      // a file was loaded, with its line ends
       const edits = difference(this.lines.text, changes[0].text);
       this.lines = linesOf(changes[0].text);
       this.follow(edits);
@@ -167,15 +176,24 @@ export class ModelText {
       return;
     }
     const wide = eol.length - 1;
-    const batch = batchOf(changes.map(({ range, rangeOffset, rangeLength, text }) => ({
-      index: rangeOffset - wide * (range.startLineNumber - 1),
-      deleted: rangeLength - wide * (range.endLineNumber - range.startLineNumber), text: shown(text),
-    })));
+    const batch = batchOf(
+      changes.map(({ range, rangeOffset, rangeLength, text }) => ({
+        index: rangeOffset - wide * (range.startLineNumber - 1),
+        deleted: rangeLength - wide * (range.endLineNumber - range.startLineNumber),
+        text: shown(text),
+      })),
+    );
     const { text } = this.lines;
     this.newGroup(batch.every((edit) => edit.text === "") ? "delete" : "input");
     this.follow(batch);
-    this.send(this.lines.typedBatch(batch).reverse().flatMap(({ index, deleted, text: typed }) =>
-      difference(text.slice(index, index + deleted), typed).map((edit) => ({ ...edit, index: index + edit.index }))));
+    this.send(
+      this.lines
+        .typedBatch(batch)
+        .reverse()
+        .flatMap(({ index, deleted, text: typed }) =>
+          difference(text.slice(index, index + deleted), typed).map((edit) => ({ ...edit, index: index + edit.index })),
+        ),
+    );
   }
 
   // Applies edits to the document, in order.
@@ -186,7 +204,8 @@ export class ModelText {
       this.doc.transact(() => {
         for (const { index, deleted, text } of edits) this.doc.text.replace(index, deleted, text);
       }, this);
-    } catch (error) { // the document is right, the model is not
+    } catch (error) {
+      // the document is right, the model is not
       console.error(error);
       this.catchUpSoon(true);
     }
@@ -199,7 +218,8 @@ export class ModelText {
       this.sent = false;
       return;
     }
-    if (this.sent || changes === null) { // our edit was a part of somebody else's transact()
+    if (this.sent || changes === null) {
+      // our edit was a part of somebody else's transact()
       this.catchUpSoon(true);
       return;
     }
@@ -216,13 +236,17 @@ export class ModelText {
 
   // Changes the model. Carets and selections stay between the same characters, and lines stay put on screen.
   show(batch) {
-    const { model } = this, version = model.getVersionId() + 1;
+    const { model } = this;
+    const version = model.getVersionId() + 1;
     const keep = [...this.users].map(({ editor }) => this.keep(editor, batch));
     this.showing = true;
     try {
-      model.applyEdits(batch.map(({ index, deleted, text }) => ({
-        range: this.monaco.Range.fromPositions(this.position(index), this.position(index + deleted)), text,
-      })));
+      model.applyEdits(
+        batch.map(({ index, deleted, text }) => ({
+          range: this.monaco.Range.fromPositions(this.position(index), this.position(index + deleted)),
+          text,
+        })),
+      );
     } finally {
       this.showing = false;
     }
@@ -239,9 +263,12 @@ export class ModelText {
       const start = from === to ? end : Math.min(positionAfter(batch, from, true), end);
       return { start, end, direction: selection.getDirection() };
     });
-    const scrolled = editor.getScrollTop(), first = editor.getVisibleRanges()[0]?.getStartPosition();
-    const top = first && scrolled > 0
-      ? { place: positionAfter(batch, this.place(first)), hidden: scrolled - this.topOf(editor, first) } : null;
+    const scrolled = editor.getScrollTop();
+    const first = editor.getVisibleRanges()[0]?.getStartPosition();
+    const top =
+      first && scrolled > 0
+        ? { place: positionAfter(batch, this.place(first)), hidden: scrolled - this.topOf(editor, first) }
+        : null;
     return () => {
       const now = selections.map(({ start, end, direction }) => {
         const [from, to] = [this.position(start), this.position(end)];
@@ -260,7 +287,8 @@ export class ModelText {
 
   // Moves the cursor to where an undo changed something.
   reveal(batch) {
-    const last = batch.at(-1), end = this.position(positionAfter(batch, last.index + last.deleted, true));
+    const last = batch.at(-1);
+    const end = this.position(positionAfter(batch, last.index + last.deleted, true));
     for (const { editor } of this.users) {
       if (editor !== this.undoing && !editor.hasTextFocus()) continue;
       editor.setPosition(end);
@@ -286,7 +314,8 @@ export class ModelText {
   // lost: discard the model's differences instead of treating them as edits.
   catchUp(lost = this.lost) {
     if (this.ended || this.doc.destroyed) return;
-    const { model } = this, now = model.getValue(this.monaco.editor.EndOfLinePreference.LF);
+    const { model } = this;
+    const now = model.getValue(this.monaco.editor.EndOfLinePreference.LF);
     const whole = now.replace(HALF, "\ufffd");
     let edits = [];
     if (lost) {
@@ -316,8 +345,10 @@ export class ModelText {
     return [...this.users].some(({ composing, editor }) => {
       if (!composing) return false;
       const { startLineNumber, endLineNumber } = editor.getSelection();
-      const [start, end] = [[startLineNumber, 1], [endLineNumber, this.model.getLineMaxColumn(endLineNumber)]]
-        .map(([lineNumber, column]) => this.lines.toDocument(this.place({ lineNumber, column })));
+      const [start, end] = [
+        [startLineNumber, 1],
+        [endLineNumber, this.model.getLineMaxColumn(endLineNumber)],
+      ].map(([lineNumber, column]) => this.lines.toDocument(this.place({ lineNumber, column })));
       return edits.some(({ index, deleted }) => index <= end && index + deleted >= start);
     });
   }

@@ -22,25 +22,44 @@ const bindingOf = (state) => {
 };
 
 // Whether a transaction only moves the selection or the focus, or is one of ours.
-const isPassive = (tr) => tr.getMeta(key) !== undefined ||
+const isPassive = (tr) =>
+  tr.getMeta(key) !== undefined ||
   (!tr.docChanged && (tr.isGeneric || ["focus", "blur", "pointer"].some((name) => tr.getMeta(name))));
 
 // The state is { change, decorations, touched }. `change` is the latest of a list of changes to write. It is not
 // `wanted` if a plugin made it in answer to mere reading. touched: the user has placed the caret.
 function apply(tr, { change, decorations, touched }) {
-  const own = tr.getMeta(key), cause = tr.getMeta("appendedTransaction");
+  const own = tr.getMeta(key);
+  const cause = tr.getMeta("appendedTransaction");
   decorations = own?.decorations ?? decorations.map(tr.mapping, tr.doc);
   touched ||= !own && !cause && (tr.docChanged || tr.selectionSet || Boolean(tr.getMeta("focus")));
   if (tr.docChanged && !own) {
-    change = { steps: tr.steps, before: tr.before, previous: change?.taken ? null : change, taken: false,
-      wanted: !(cause && isPassive(cause)), undoable: (cause ?? tr).getMeta("addToHistory") !== false };
+    change = {
+      steps: tr.steps,
+      before: tr.before,
+      previous: change?.taken ? null : change,
+      taken: false,
+      wanted: !(cause && isPassive(cause)),
+      undoable: (cause ?? tr).getMeta("addToHistory") !== false,
+    };
   }
   return { change, decorations, touched };
 }
 
 // Errors of the binding reach the document's listeners with the fields of a WeftError.
-const reportTo = (doc) => (error) => doc.emit("error", error.reason ? error
-  : Object.assign(error, { code: 0, reason: "editor", detail: error.message, permanent: false, retryAfterMs: null }));
+const reportTo = (doc) => (error) =>
+  doc.emit(
+    "error",
+    error.reason
+      ? error
+      : Object.assign(error, {
+          code: 0,
+          reason: "editor",
+          detail: error.message,
+          permanent: false,
+          retryAfterMs: null,
+        }),
+  );
 
 /**
  * Returns the plugin for one editor. It fills the editor as soon as the document is loaded.
@@ -49,20 +68,26 @@ const reportTo = (doc) => (error) => doc.emit("error", error.reason ? error
  * @param options See prosemirror.d.ts.
  */
 export function weft(doc, { content = null, cursors = true, highlightComments = true, failed = reportTo(doc) } = {}) {
-  const settings = { content, cursors, highlightComments, failed,
-    android: /Android/.test(globalThis.navigator?.userAgent ?? "") };
+  const settings = {
+    content,
+    cursors,
+    highlightComments,
+    failed,
+    android: /Android/.test(globalThis.navigator?.userAgent ?? ""),
+  };
   let binding = null;
   return new Plugin({
     key,
     binding: () => binding,
     state: { init: () => ({ change: null, decorations: DecorationSet.empty, touched: false }), apply },
-    filterTransaction: (tr) => !tr.docChanged || tr.getMeta(key) !== undefined ||
-      (!binding?.showing && mayWrite(doc) && !doc.destroyed),
+    filterTransaction: (tr) =>
+      !tr.docChanged || tr.getMeta(key) !== undefined || (!binding?.showing && mayWrite(doc) && !doc.destroyed),
     props: {
       editable: () => binding?.editable ?? false,
       decorations: (state) => key.getState(state).decorations,
       handleDOMEvents: {
-        beforeinput(view, event) { // the browser's own Undo and Redo, as in its menus
+        beforeinput(view, event) {
+          // the browser's own Undo and Redo, as in its menus
           const command = { historyUndo: undo, historyRedo: redo }[event.inputType];
           if (!command) return false;
           event.preventDefault();
@@ -105,7 +130,8 @@ export const redo = stepCommand("redo", "canRedo");
 
 /** Returns a command that starts a thread of comments about the selection. */
 export const addComment = (body, data) => (state, dispatch) => {
-  const binding = bindingOf(state), { from, to } = state.selection;
+  const binding = bindingOf(state);
+  const { from, to } = state.selection;
   const range = binding && mayComment(binding.doc) && binding.toIndexes(state.doc, from, to);
   if (!range || range.from === range.to) return false;
   if (dispatch) binding.doc.comments.add({ ...range, body, data });
@@ -114,9 +140,12 @@ export const addComment = (body, data) => (state, dispatch) => {
 
 /** The threads of doc.comments.list(), with the editor's positions. A thread whose text is gone has an empty range. */
 export function comments(state) {
-  const binding = bindingOf(state), positionOf = binding?.positionsIn(state.doc);
+  const binding = bindingOf(state);
+  const positionOf = binding?.positionsIn(state.doc);
   return (binding?.threads() ?? []).map((thread) => {
-    const start = positionOf(thread.from), end = positionOf(thread.to), from = start ?? end ?? 0;
+    const start = positionOf(thread.from);
+    const end = positionOf(thread.to);
+    const from = start ?? end ?? 0;
     return { ...thread, from, to: Math.max(from, end ?? 0) };
   });
 }

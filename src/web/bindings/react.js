@@ -11,9 +11,11 @@ const LOADING = { doc: null, text: "", saved: "connecting", others: [], access: 
 /** Calls show(state) now and whenever the state changes. Returns a function that stops this. */
 function follow(doc, show) {
   const patience = new Patience();
-  let saved = "", timer = 0;
+  let saved = "";
+  let timer = 0;
   const look = (steady = false) => {
-    const { pending, status, persisted, access } = doc, before = saved;
+    const { pending, status, persisted, access } = doc;
+    const before = saved;
     patience.note(pending.oldestMs);
     saved = savedWord({ pending, status, persisted, cutOff: isCutOff(), patienceMs: patience.ms });
     clearTimeout(timer);
@@ -41,13 +43,18 @@ function follow(doc, show) {
  * react.d.ts.
  */
 export function useWeft(id, { url = globalThis.location?.origin, onError, ...options } = {}) {
-  const [state, setState] = useState(LOADING), { user, token = null, author = null } = options;
-  const urls = [url].flat().join(" "), shown = state.doc?.name === id ? state : LOADING;
+  const [state, setState] = useState(LOADING);
+  const { user, token = null, author = null } = options;
+  const urls = [url].flat().join(" ");
+  const shown = state.doc?.name === id ? state : LOADING;
   useEffect(() => {
     const doc = connect(urls.split(" "), id, options);
     let stop = () => {};
     doc.on("error", onError ?? ((error) => console.warn(error.message)));
-    doc.ready.then(() => (stop = follow(doc, setState)), () => {}); // an error event reports what went wrong
+    doc.ready.then(
+      () => (stop = follow(doc, setState)),
+      () => {},
+    ); // an error event reports what went wrong
     return () => {
       stop();
       doc.destroy();

@@ -60,11 +60,13 @@ class Binding {
     this.#listen();
     this.#show(null);
     this.#watchScripts();
-    this.#stops.push(lockWhileForbidden(doc, () => {
-      const { readOnly } = area;
-      area.readOnly = true;
-      return () => (area.readOnly = readOnly);
-    }));
+    this.#stops.push(
+      lockWhileForbidden(doc, () => {
+        const { readOnly } = area;
+        area.readOnly = true;
+        return () => (area.readOnly = readOnly);
+      }),
+    );
   }
 
   stop() {
@@ -102,15 +104,19 @@ class Binding {
     on(area, "beforeinput", (event) => undo(event, undoOfInput(event)));
     on(area, "keydown", (event) => undo(event, undoOfKey(event)));
     on(area, "input", (event) => undo(event, undoOfInput(event)) || this.#edited());
-    for (const root of new Set([area.ownerDocument, area.getRootNode()])) // a shadow root keeps the event to itself
+    for (const root of new Set([area.ownerDocument, area.getRootNode()]))
+      // a shadow root keeps the event to itself
       on(root, "reset", ({ target }) => target === area.form && settle()); // the reset happens right after this
     this.#stops.push(this.#doc.on("change", (event) => this.#receive(event)));
   }
 
   // Scripts set the text without an event. React overrides the property on each area for the same reason.
   #watchScripts() {
-    const area = this.#area, { setRangeText } = area, { get, set } = property(area, "value");
-    const find = () => Object.getOwnPropertyDescriptor(area, "value"), before = find();
+    const area = this.#area;
+    const { setRangeText } = area;
+    const { get, set } = property(area, "value");
+    const find = () => Object.getOwnPropertyDescriptor(area, "value");
+    const before = find();
     const watch = (change, place) => {
       const text = area.value;
       change();
@@ -121,13 +127,19 @@ class Binding {
     };
     const setValue = (text) => {
       const { selectionStart } = area;
-      watch(() => set.call(area, text), (growth) => (growth < 0 ? selectionStart : null));
+      watch(
+        () => set.call(area, text),
+        (growth) => (growth < 0 ? selectionStart : null),
+      );
     };
     const value = { get, set: setValue, configurable: true, enumerable: true };
     Object.defineProperty(area, "value", value);
     area.setRangeText = (...range) => {
       const [, start = area.selectionStart] = range;
-      watch(() => setRangeText.apply(area, range), () => start);
+      watch(
+        () => setRangeText.apply(area, range),
+        () => start,
+      );
     };
     this.#stops.push(() => {
       delete area.setRangeText;
@@ -159,7 +171,10 @@ class Binding {
 
   #send() {
     if (this.#ended || !this.#notified) return;
-    const area = this.#area, before = this.#seen, after = area.value, scripted = this.#scripted;
+    const area = this.#area;
+    const before = this.#seen;
+    const after = area.value;
+    const scripted = this.#scripted;
     this.#scripted = null;
     if (after === before || !this.#writable) return;
     const place = scripted ?? area.selectionEnd - Math.max(after.length - before.length, 0);
@@ -182,11 +197,15 @@ class Binding {
   #receive({ changes, origin, source }) {
     if (source === this.#area) return; // #send() has done it
     const { text } = this.#lines;
-    const batch = this.#lines.receivedBatch(batchOf(changes).flatMap((change) => { // trim what is unchanged
-      const [part] = difference(text.slice(change.index, change.index + change.deleted), change.text);
-      return part === undefined ? [] : [{ ...part, index: change.index + part.index }];
-    }));
-    const last = batch.at(-1), undone = origin === "undo" && last !== undefined;
+    const batch = this.#lines.receivedBatch(
+      batchOf(changes).flatMap((change) => {
+        // trim what is unchanged
+        const [part] = difference(text.slice(change.index, change.index + change.deleted), change.text);
+        return part === undefined ? [] : [{ ...part, index: change.index + part.index }];
+      }),
+    );
+    const last = batch.at(-1);
+    const undone = origin === "undo" && last !== undefined;
     for (const change of [...batch].reverse()) this.#alignment.editedThere(change);
     if (this.#notified) this.#synchronize(undone ? positionAfter(batch, last.index + last.deleted, true) : null);
     else this.#later();
@@ -210,13 +229,16 @@ class Binding {
   }
 
   #show(undone) {
-    const area = this.#area, text = this.#visible, changes = area.value !== text;
+    const area = this.#area;
+    const text = this.#visible;
+    const changes = area.value !== text;
     if (changes) {
       const [start, end, direction] = undone === null ? this.#selection() : [undone, undone];
       this.#keepInSight(undone !== null);
       this.#put(text);
       const stays = area.selectionStart === start && area.selectionEnd === end;
-      if (!stays || (start < end && area.selectionDirection !== direction)) // Firefox scrolls to it
+      if (!stays || (start < end && area.selectionDirection !== direction))
+        // Firefox scrolls to it
         area.setSelectionRange(start, end, direction);
     }
     this.#seen = text;
@@ -227,7 +249,8 @@ class Binding {
 
   // The selection, excluding what others wrote at its ends.
   #selection() {
-    const { selectionStart, selectionEnd, selectionDirection } = this.#area, end = this.#alignment.after(selectionEnd);
+    const { selectionStart, selectionEnd, selectionDirection } = this.#area;
+    const end = this.#alignment.after(selectionEnd);
     const start = selectionStart === selectionEnd ? end : Math.min(this.#alignment.before(selectionStart), end);
     return [start, end, selectionDirection];
   }
@@ -255,7 +278,8 @@ class Binding {
       const [lineTop, lineHeight] = this.#measure(value.slice(0, selectionEnd));
       return lineTop >= top && lineTop + lineHeight <= top + clientHeight ? top : lineTop - clientHeight / 2;
     }
-    const grown = top === 0 ? 0 : this.#area.scrollHeight - height, [change] = difference(text, value);
+    const grown = top === 0 ? 0 : this.#area.scrollHeight - height;
+    const [change] = difference(text, value);
     if (grown === 0 || change === undefined) return top;
     const [lineTop] = this.#measure(value.slice(0, change.index + change.text.length));
     return lineTop - grown < top ? top + grown : top;
@@ -264,11 +288,13 @@ class Binding {
   // Measures where a text's last line starts in the area, and roughly how high a line is. This uses a copy of the area,
   // which reports a text's height only if it overflows, so lines are added.
   #measure(text) {
-    const copy = this.#area.cloneNode(), width = `${this.#area.offsetWidth}px`;
+    const copy = this.#area.cloneNode();
+    const width = `${this.#area.offsetWidth}px`;
     copy.autofocus = false;
     Object.assign(copy.style, { position: "absolute", visibility: "hidden", boxSizing: "border-box", width });
     this.#area.after(copy);
-    const lines = "\n".repeat(copy.clientHeight), [high, low] = [text + lines, lines].map((each) => {
+    const lines = "\n".repeat(copy.clientHeight);
+    const [high, low] = [text + lines, lines].map((each) => {
       copy.value = each;
       return copy.scrollHeight;
     });
@@ -296,7 +322,8 @@ class Binding {
 
   // Sets the area's text. The selection stays where it can.
   #put(text) {
-    const area = this.#area, set = property(Object.getPrototypeOf(area), "setRangeText").value;
+    const area = this.#area;
+    const set = property(Object.getPrototypeOf(area), "setRangeText").value;
     this.#putting = true;
     for (const { index, deleted, text: inserted } of difference(area.value, text))
       set.call(area, inserted, index, index + deleted, "preserve");

@@ -6,10 +6,13 @@ import { createDocument, Extension } from "@tiptap/core";
 import { addComment, redo, undo, weft } from "./prosemirror.js";
 
 // Undo dispatches by itself, which makes the transaction of Tiptap's command stale.
-const stepCommand = (command) => () => ({ editor, tr, dispatch }) => {
-  if (dispatch) tr.setMeta("preventDispatch", true);
-  return command(editor.state, dispatch);
-};
+const stepCommand =
+  (command) =>
+  () =>
+  ({ editor, tr, dispatch }) => {
+    if (dispatch) tr.setMeta("preventDispatch", true);
+    return command(editor.state, dispatch);
+  };
 
 export const Weft = Extension.create({
   name: "weft",
@@ -18,7 +21,10 @@ export const Weft = Extension.create({
   addOptions: () => ({ document: null, content: null, cursors: true, highlightComments: true, failed: undefined }),
 
   addProseMirrorPlugins() {
-    const { editor, options: { document, content, ...options } } = this;
+    const {
+      editor,
+      options: { document, content, ...options },
+    } = this;
     if (!document) throw new TypeError("weft: use Weft.configure({ document }) with the result of connect()");
     if (editor.extensionManager.extensions.some(({ name }) => name === "undoRedo" || name === "history"))
       console.warn("weft: Tiptap's history conflicts with Weft's; use StarterKit.configure({ undoRedo: false })");
@@ -29,7 +35,10 @@ export const Weft = Extension.create({
   addCommands: () => ({
     undo: stepCommand(undo),
     redo: stepCommand(redo),
-    addComment: (body) => ({ state, dispatch }) => addComment(body)(state, dispatch),
+    addComment:
+      (body) =>
+      ({ state, dispatch }) =>
+        addComment(body)(state, dispatch),
   }),
 
   addKeyboardShortcuts() {

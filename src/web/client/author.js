@@ -17,7 +17,8 @@ export function authorName(name) {
 
 /** Builds the delta in which a new agent states its name; null if the cleaned-up name is empty. */
 export function authorDelta(agent, name) {
-  const text = encoder.encode(authorName(name)), id = agentBytes(agent);
+  const text = encoder.encode(authorName(name));
+  const id = agentBytes(agent);
   if (text.length === 0) return null;
   // Version, a single row, one agent | an author's operation of length 1, seq 0, Lamport 1 | its payload
   return Uint8Array.of(0, 1, 1, ...id, 0x26, id.length + text.length, ...id, ...text);

@@ -20,8 +20,10 @@ function acknowledge({ meta, rows }, sent, { epoch, cluster }) {
   const acked = readVersion(meta?.acked ?? new Uint8Array());
   for (const { agent, end } of sent.flatMap(({ own }) => own))
     if (end > (acked.get(agent) ?? 0n)) acked.set(agent, end);
-  const saved = { meta: { ...meta, cluster: meta?.cluster ?? cluster, acked: writeVersion(acked) },
-    rows: rows.map((row) => ({ ...row, epoch: row.epoch ?? epoch, cluster: row.cluster ?? cluster })) };
+  const saved = {
+    meta: { ...meta, cluster: meta?.cluster ?? cluster, acked: writeVersion(acked) },
+    rows: rows.map((row) => ({ ...row, epoch: row.epoch ?? epoch, cluster: row.cluster ?? cluster })),
+  };
   saved.meta.unsent = countUnsent(saved) > 0;
   return saved;
 }
@@ -35,24 +37,31 @@ function acknowledge({ meta, rows }, sent, { epoch, cluster }) {
  * @param {(storage: object) => object} open opens the document on another storage
  */
 export async function sendClosed(name, store, session, open) {
-  const { meta, rows: all } = await store.load(name), storage = new MemoryStore(), filesKey = `${name}\x01`;
+  const { meta, rows: all } = await store.load(name);
+  const storage = new MemoryStore();
+  const filesKey = `${name}\x01`;
   const files = (await store.load(filesKey)).rows.filter(({ own }) => own.length > 0);
-  const latest = latestEpoch(all), rows = all.filter(({ epoch }) => sameEpoch(epoch, latest));
+  const latest = latestEpoch(all);
+  const rows = all.filter(({ epoch }) => sameEpoch(epoch, latest));
   const isHere = ({ cluster, at }) => (cluster ? session.clusters.includes(cluster) : session.urls.includes(at));
   if (!session.ready || rows.length === 0 || !all.every(isHere) || countUnsent({ meta, rows }) + files.length === 0)
     return;
   await storage.append(name, rows, meta);
   await storage.append(filesKey, files);
-  const document = open(storage), [cluster] = session.clusters;
+  const document = open(storage);
+  const [cluster] = session.clusters;
   let failed = false;
   for (const event of ["epoch", "error"]) document.on(event, () => (failed = true));
   try {
     await inTime(document.flush(), SEND_MS);
     if (failed || (files.length > 0 && !mayWrite(document))) return;
-    const { epoch } = document, isSent = ({ hash }) => files.some((file) => file.hash === hash);
+    const { epoch } = document;
+    const isSent = ({ hash }) => files.some((file) => file.hash === hash);
     await store.replace(name, (saved) => acknowledge(saved, rows, { epoch, cluster }));
-    if (files.length > 0) await store.replace(filesKey, (saved) =>
-      filesRecord(saved.rows.map((row) => (isSent(row) ? { ...row, epoch: row.epoch ?? epoch, own: [] } : row))));
+    if (files.length > 0)
+      await store.replace(filesKey, (saved) =>
+        filesRecord(saved.rows.map((row) => (isSent(row) ? { ...row, epoch: row.epoch ?? epoch, own: [] } : row))),
+      );
   } finally {
     await document.destroy();
   }

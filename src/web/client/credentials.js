@@ -13,7 +13,8 @@ const RENEWED_AT = 0.8; // fraction of a token's lifetime
 export function renewalMs(token, now = Date.now()) {
   try {
     const { iat, exp } = JSON.parse(atob(token.split(".")[1].replaceAll("-", "+").replaceAll("_", "/")));
-    const left = exp * 1000 - now, lifetime = (exp - iat) * 1000;
+    const left = exp * 1000 - now;
+    const lifetime = (exp - iat) * 1000;
     return RENEWED_AT * (left > 0 && left < lifetime ? left : lifetime) || Infinity;
   } catch {
     return Infinity;
@@ -56,20 +57,23 @@ export class Credentials {
 
   /** Fetches the tokens that are missing or due, or `all` of them. Returns the error if one failed, or null. */
   async renew(all = false) {
-    const before = this.known, wanted = [...new Set(this.wanted())].filter(Boolean);
+    const before = this.known;
+    const wanted = [...new Set(this.wanted())].filter(Boolean);
     let failure = null;
-    const found = await Promise.all(wanted.map(async (token) => {
-      let known = before.get(token);
-      try {
-        if (all || !(known?.due > Date.now())) {
-          const text = typeof token === "function" ? await token() : token;
-          known = { text, due: Date.now() + Math.min(...[text].flat().map((each) => renewalMs(each))) };
+    const found = await Promise.all(
+      wanted.map(async (token) => {
+        let known = before.get(token);
+        try {
+          if (all || !(known?.due > Date.now())) {
+            const text = typeof token === "function" ? await token() : token;
+            known = { text, due: Date.now() + Math.min(...[text].flat().map((each) => renewalMs(each))) };
+          }
+        } catch (error) {
+          failure = error;
         }
-      } catch (error) {
-        failure = error;
-      }
-      return [token, known];
-    }));
+        return [token, known];
+      }),
+    );
     this.known = new Map(found.filter(([, known]) => known));
     return failure;
   }

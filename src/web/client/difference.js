@@ -11,7 +11,8 @@ const splitsPair = (text, index) =>
 export function difference(before, after, near = Infinity) {
   const shorter = Math.min(before.length, after.length);
   const same = (a, b) => before.charCodeAt(a) === after.charCodeAt(b);
-  let start = 0, end = 0;
+  let start = 0;
+  let end = 0;
   const extendStart = (most) => {
     while (start < most && same(start, start)) start++;
     if (splitsPair(before, start) || splitsPair(after, start)) start--;

@@ -54,11 +54,17 @@ export class WeftDocument extends Emitter {
       moved: (url) => this.#move(url),
     });
     /** The one text of the document. */
-    this.text = new Text({ doc: () => this.#replica.doc, edit: (call) => this.#edit(call),
-      on: (listener) => this.on("change", listener) });
+    this.text = new Text({
+      doc: () => this.#replica.doc,
+      edit: (call) => this.#edit(call),
+      on: (listener) => this.on("change", listener),
+    });
     this.undo = new UndoManager({ step: (nameOf) => this.#undo(nameOf), changed: () => this.emit("undo") });
-    this.presence = new Presence({ document: this, send: (state) => this.#replication.room?.sendPresence(state),
-      changed: () => this.emit("presence", this.presence.others) });
+    this.presence = new Presence({
+      document: this,
+      send: (state) => this.#replication.room?.sendPresence(state),
+      changed: () => this.emit("presence", this.presence.others),
+    });
     this.history = new History(this, options.loadFullCore);
     /** The files of the document: add(blob), get(hash) and url(hash). Each returns a promise. */
     this.files = {};
@@ -71,7 +77,8 @@ export class WeftDocument extends Emitter {
      * first, because whatever the caller wanted to do next would fail.
      */
     this.ready = new Promise((resolve, reject) =>
-      (options.rich ? this.loadRich() : this.#loaded).then(() => this.destroyed || resolve(), reject));
+      (options.rich ? this.loadRich() : this.#loaded).then(() => this.destroyed || resolve(), reject),
+    );
     this.ready.catch(() => {}); // the error event reports it, too
   }
 
@@ -79,7 +86,8 @@ export class WeftDocument extends Emitter {
 
   /** After a redirect, the document is not connected until its shard has answered. */
   get status() {
-    const { status, tries } = this.#session, redirects = this.#replication.room?.redirects;
+    const { status, tries } = this.#session;
+    const redirects = this.#replication.room?.redirects;
     if (this.#away || this.destroyed || status === "disconnected") return "disconnected";
     return !redirects ? status : redirects + tries > 1 ? "reconnecting" : "connecting";
   }
@@ -107,7 +115,8 @@ export class WeftDocument extends Emitter {
 
   /** See Ledger.summary(). `kept` says whether all edits are on this device's disk. */
   get pending() {
-    const { replica, persistence, scheduled } = this.#replication, ledger = replica?.ledger ?? new Ledger(DURABLE);
+    const { replica, persistence, scheduled } = this.#replication;
+    const ledger = replica?.ledger ?? new Ledger(DURABLE);
     const pending = { ...ledger.summary(), kept: this.persisted === true && persistence.idle && !scheduled };
     return this.#files?.count(pending) ?? pending;
   }
@@ -181,23 +190,34 @@ export class WeftDocument extends Emitter {
     if (!rows) await this.#loaded;
     const { Files } = await import("./files.js");
     this.#replica; // throws if the document was destroyed
-    return this.#files ??= new Files(this, { ...this.#options, rows, inTime, replication: this.#replication,
-      replicas: this.#session.replicas, error: (details) => new WeftError(details) });
+    return (this.#files ??= new Files(this, {
+      ...this.#options,
+      rows,
+      inTime,
+      replication: this.#replication,
+      replicas: this.#session.replicas,
+      error: (details) => new WeftError(details),
+    }));
   }
 
   // ----------------------------------------------------------------------------------------------------- rich text
 
   /** Loads what `rich`, `data` and `comments` need. The option `rich` makes this part of `ready`. */
   loadRich() {
-    return this.#loadingRich ??= Promise.all([import("./rich.js"), this.#loaded]).then(async ([{ createRich }]) => {
-      await this.#replication.useFullCore();
-      if (this.destroyed) return;
-      this.#rich = createRich(this, { doc: () => this.#replica.doc, edit: (call, kind) => this.#editRich(call, kind),
-        addInitial: (delta) => this.#writable && hold(() => this.#replication.addInitial(delta)) });
-    }).catch((error) => {
-      this.#loadingRich = null; // the next call tries again
-      throw error;
-    });
+    return (this.#loadingRich ??= Promise.all([import("./rich.js"), this.#loaded])
+      .then(async ([{ createRich }]) => {
+        await this.#replication.useFullCore();
+        if (this.destroyed) return;
+        this.#rich = createRich(this, {
+          doc: () => this.#replica.doc,
+          edit: (call, kind) => this.#editRich(call, kind),
+          addInitial: (delta) => this.#writable && hold(() => this.#replication.addInitial(delta)),
+        });
+      })
+      .catch((error) => {
+        this.#loadingRich = null; // the next call tries again
+        throw error;
+      }));
   }
 
   get richLoaded() {
@@ -246,7 +266,10 @@ export class WeftDocument extends Emitter {
     this.#writable;
     hold(() => {
       this.#replication.sign(this.author);
-      const { replica } = this.#replication, { doc } = replica, { length } = doc, delta = make(replica.agent);
+      const { replica } = this.#replication;
+      const { doc } = replica;
+      const { length } = doc;
+      const delta = make(replica.agent);
       if (delta === null) return;
       this.undo.stop();
       const { patches } = doc.apply(delta, { strict: true });
@@ -262,7 +285,8 @@ export class WeftDocument extends Emitter {
   async flush({ level = "durable" } = {}) {
     await this.#loaded;
     this.emit("flush");
-    const { persistence } = this.#replication, { ledger } = this.#replica; // throws if the document was destroyed
+    const { persistence } = this.#replication;
+    const { ledger } = this.#replica; // throws if the document was destroyed
     this.#replication.flush();
     const files = this.#files?.flush(level);
     files?.catch(() => {}); // the edits may fail first
@@ -360,8 +384,7 @@ export class WeftDocument extends Emitter {
   // Like #replica, but also throws if the document is read-only.
   get #writable() {
     const replica = this.#replica;
-    if (!mayWrite(this.#replication.right))
-      throw new WeftError({ reason: "forbidden", detail: "read-only" });
+    if (!mayWrite(this.#replication.right)) throw new WeftError({ reason: "forbidden", detail: "read-only" });
     return replica;
   }
 
@@ -376,10 +399,13 @@ export class WeftDocument extends Emitter {
 
   // Like #edit(), but `call` returns the core's patches, and may write only notes.
   #editRich(call, kind) {
-    const replica = kind === "comment" && this.access === kind ? this.#replica : this.#writable, { doc } = replica;
+    const replica = kind === "comment" && this.access === kind ? this.#replica : this.#writable;
+    const { doc } = replica;
     hold(() => {
       this.#sign();
-      const { length } = doc, seq = doc.nextSeq(replica.agent), patches = call();
+      const { length } = doc;
+      const seq = doc.nextSeq(replica.agent);
+      const patches = call();
       if (doc.nextSeq(replica.agent) > seq) this.#record(replica.changes(patches, length));
     });
   }
@@ -419,7 +445,8 @@ export class WeftDocument extends Emitter {
     const replica = this.#replica;
     if (!mayWrite(this.#replication.right)) return false;
     if (this.#transaction !== null) this.#endStep();
-    const { length } = replica.doc, step = replica.undo[name]();
+    const { length } = replica.doc;
+    const step = replica.undo[name]();
     if (step === null) return false;
     this.#edited(this.#applied(replica.changes(step.patches, length)), "undo");
     return true;
@@ -462,7 +489,7 @@ export class WeftDocument extends Emitter {
 
   // The session calls these two.
   statusChanged() {
-    if (this.status !== this.#status) this.emit("status", this.#status = this.status);
+    if (this.status !== this.#status) this.emit("status", (this.#status = this.status));
   }
 
   sessionFailed(error) {

@@ -66,7 +66,7 @@ export class Emitter extends Unwrapped {
   }
 
   #of(event) {
-    return [...this.#listeners.get(event) ?? []];
+    return [...(this.#listeners.get(event) ?? [])];
   }
 
   #notify({ event, value, listeners }) {

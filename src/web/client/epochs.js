@@ -11,7 +11,13 @@ export function compareEpochs(a, b) {
 
 /** The greatest epoch among the rows; null if none has one. */
 export function latestEpoch(rows) {
-  return rows.map(({ epoch }) => epoch).filter((epoch) => epoch !== null).sort(compareEpochs).at(-1) ?? null;
+  return (
+    rows
+      .map(({ epoch }) => epoch)
+      .filter((epoch) => epoch !== null)
+      .sort(compareEpochs)
+      .at(-1) ?? null
+  );
 }
 
 export function sameEpoch(a, b) {
@@ -23,9 +29,12 @@ const ERASURE_MARK = 0xff6572617365n; // the byte ff, then "erase"
 /** Whether an epoch says that everything of an older one was erased (src/node/basics/erasure.h). */
 export function erases(epoch, older) {
   if (epoch === null || older === null) return false;
-  const view = ({ buffer, byteOffset }) => new DataView(buffer, byteOffset), bytes = view(epoch);
-  return bytes.getBigUint64(8) >> 16n === ERASURE_MARK &&
-    view(older).getBigUint64(0) < bytes.getBigUint64(0) - BigInt(~bytes.getUint32(14) >>> 0);
+  const view = ({ buffer, byteOffset }) => new DataView(buffer, byteOffset);
+  const bytes = view(epoch);
+  return (
+    bytes.getBigUint64(8) >> 16n === ERASURE_MARK &&
+    view(older).getBigUint64(0) < bytes.getBigUint64(0) - BigInt(~bytes.getUint32(14) >>> 0)
+  );
 }
 
 /**

@@ -14,8 +14,12 @@ export const FILE_BYTES_MAX = 10 << 20;
 const UNSENT = [{ agent: 0n, end: 1n, edits: 1 }];
 const RETRY_MS = 1000; // doubles
 const RETRY_MAX_MS = 30000;
-const IMAGES = { "image/png": /^\x89PNG\r\n\x1a\n/, "image/jpeg": /^\xff\xd8\xff/, "image/gif": /^GIF8[79]a/,
-  "image/webp": /^RIFF.{4}WEBP/s };
+const IMAGES = {
+  "image/png": /^\x89PNG\r\n\x1a\n/,
+  "image/jpeg": /^\xff\xd8\xff/,
+  "image/gif": /^GIF8[79]a/,
+  "image/webp": /^RIFF.{4}WEBP/s,
+};
 
 const hex = (bytes) => [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 
@@ -26,8 +30,10 @@ export async function imageType(blob) {
 }
 
 /** What the storage holds for these rows. */
-export const filesRecord = (rows) =>
-  ({ meta: { used: Date.now(), unsent: rows.some(({ own }) => own.length > 0) }, rows });
+export const filesRecord = (rows) => ({
+  meta: { used: Date.now(), unsent: rows.some(({ own }) => own.length > 0) },
+  rows,
+});
 
 export class Files {
   #document;
@@ -58,10 +64,14 @@ export class Files {
     const bytes = new Uint8Array(await new Blob([given]).arrayBuffer());
     if (bytes.length > FILE_BYTES_MAX) throw this.#host.error({ reason: "too_large", detail: "the limit is 10 MB" });
     const core = await this.#host.loadFullCore();
-    check(core.with([bytes], ([at], [size]) => core.exports.hash(at, size)), "hash");
-    const hash = hex(core.part(0)), untyped = new Blob([bytes]);
+    check(
+      core.with([bytes], ([at], [size]) => core.exports.hash(at, size)),
+      "hash",
+    );
+    const hash = hex(core.part(0));
+    const untyped = new Blob([bytes]);
     // An object URL has the page's origin, so its type must never be one that can run scripts.
-    const blob = untyped.slice(0, bytes.length, await imageType(untyped) ?? "application/octet-stream");
+    const blob = untyped.slice(0, bytes.length, (await imageType(untyped)) ?? "application/octet-stream");
     const saved = this.#save({ hash, blob, epoch: this.#epoch, own: UNSENT, at: Date.now() });
     this.#update();
     await saved;
@@ -69,13 +79,16 @@ export class Files {
   }
 
   async get(hash) {
-    const local = this.#rows.get(hash) ?? // another tab may have added it
-      (await this.#host.inTime(this.#host.store.load(this.#key)).catch(() => ({ rows: [] })))
-        .rows.find((row) => row.hash === hash);
+    const local =
+      this.#rows.get(hash) ?? // another tab may have added it
+      (await this.#host.inTime(this.#host.store.load(this.#key)).catch(() => ({ rows: [] }))).rows.find(
+        (row) => row.hash === hash,
+      );
     if (local?.refused) this.#document.emit("error", Object.assign(this.#host.error(local.refused), { file: hash }));
     if (local) return local.blob;
     if (!/^[0-9a-f]{64}$/.test(hash)) throw new TypeError("weft: a file's hash has 64 hex digits");
-    const epoch = this.#epoch, response = await this.#document.http(`files/${hash}`);
+    const epoch = this.#epoch;
+    const response = await this.#document.http(`files/${hash}`);
     if (!response.ok) throw await this.#errorOf(response);
     const blob = await response.blob();
     if (!this.#rows.has(hash) && this.#document.access !== "none") this.#save({ hash, blob, epoch, own: [] });
@@ -84,7 +97,10 @@ export class Files {
 
   url(hash) {
     if (!this.#urls.has(hash)) {
-      this.#urls.set(hash, this.get(hash).then((blob) => URL.createObjectURL(blob)));
+      this.#urls.set(
+        hash,
+        this.get(hash).then((blob) => URL.createObjectURL(blob)),
+      );
       this.#urls.get(hash).catch(() => this.#urls.delete(hash)); // the next call tries again
     }
     return this.#urls.get(hash);
@@ -143,16 +159,22 @@ export class Files {
   }
 
   #revoke(hash) {
-    this.#urls.get(hash)?.then((url) => URL.revokeObjectURL(url), () => {});
+    this.#urls.get(hash)?.then(
+      (url) => URL.revokeObjectURL(url),
+      () => {},
+    );
     this.#urls.delete(hash);
   }
 
   // Replaces the stored row of a hash. Resolves to whether that succeeded.
   #write(hash, ...added) {
     const { store, inTime } = this.#host;
-    return inTime(store.replace(this.#key, ({ rows }) =>
-      filesRecord([...rows.filter((row) => row.hash !== hash), ...added])))
-      .then(() => true, () => false);
+    return inTime(
+      store.replace(this.#key, ({ rows }) => filesRecord([...rows.filter((row) => row.hash !== hash), ...added])),
+    ).then(
+      () => true,
+      () => false,
+    );
   }
 
   async #save(row) {
@@ -187,18 +209,24 @@ export class Files {
     }
     const replicates = this.#waiters.some(({ level }) => level === "replicated");
     const next = this.#unsent[0] ?? (replicates ? this.#rows.get([...this.#unreplicated][0]) : undefined);
-    this.#waiters = this.#waiters.filter(({ level, resolve }) =>
-      (level === "replicated" ? next : this.#unsent[0]) || resolve());
+    this.#waiters = this.#waiters.filter(
+      ({ level, resolve }) => (level === "replicated" ? next : this.#unsent[0]) || resolve(),
+    );
     if (next && !this.#sending && document.status === "connected") this.#send(next);
   }
 
   async #send(row) {
-    const { hash, blob, epoch } = row, { replicas } = this.#host, retry = this.#retry;
+    const { hash, blob, epoch } = row;
+    const { replicas } = this.#host;
+    const retry = this.#retry;
     this.#sending = true;
     clearTimeout(retry.timer);
     try {
-      const response = await this.#document.http(`files/${hash}${epoch ? `?epoch=${hex(epoch)}` : ""}`,
-        { method: "PUT", body: blob, headers: replicas >= 2 ? { Prefer: `wait=replicated:${replicas}` } : {} });
+      const response = await this.#document.http(`files/${hash}${epoch ? `?epoch=${hex(epoch)}` : ""}`, {
+        method: "PUT",
+        body: blob,
+        headers: replicas >= 2 ? { Prefer: `wait=replicated:${replicas}` } : {},
+      });
       if (!response.ok) throw await this.#errorOf(response);
       const disks = Number(response.headers.get("X-Weft-Durability")?.split(":")[1] ?? 1);
       this.#unreplicated[disks < replicas ? "add" : "delete"](hash);
@@ -212,7 +240,8 @@ export class Files {
       }
       this.refuse(error);
       const { code, reason, detail } = error;
-      if (reason === "epoch_mismatch") this.#remove(hash); // the document was erased
+      if (reason === "epoch_mismatch")
+        this.#remove(hash); // the document was erased
       else await this.#save({ ...row, own: [], refused: { code, reason, detail } }); // it may be the only copy
       this.#document.emit("error", Object.assign(error, { permanent: false, file: hash }));
     } finally {

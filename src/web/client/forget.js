@@ -15,7 +15,8 @@ const TABS_MS = 500; // time for other tabs to close their documents
  * @param {() => void} options.tell tells other tabs to close the user's documents
  */
 export async function forgetUser({ open, connect, database, notify, anyway }) {
-  const store = new IndexedDBStore({ database }), opened = [];
+  const store = new IndexedDBStore({ database });
+  const opened = [];
   let left = 0; // edits
   for (const key of await store.names()) {
     const [name] = key.split("\x01"); // the record may hold the document's files
@@ -30,7 +31,9 @@ export async function forgetUser({ open, connect, database, notify, anyway }) {
     await Promise.all(opened.map((document) => document.destroy()));
     return left;
   }
-  await open()[0]?.http("/v1/pass", { method: "DELETE" }).catch(() => {});
+  await open()[0]
+    ?.http("/v1/pass", { method: "DELETE" })
+    .catch(() => {});
   notify();
   await Promise.all(open().map((document) => document.destroy()));
   await new Promise((done) => setTimeout(done, TABS_MS));

@@ -2,8 +2,20 @@
 // A document's history. The methods are in past.js, which is loaded on first use, like the complete core.
 import { Unwrapped } from "./emitter.js";
 
-const CALLS = ["open", "textAt", "jsonAt", "blame", "authors", "diff", "restore", "moments", "versions", "label",
-  "unlabel", "times"];
+const CALLS = [
+  "open",
+  "textAt",
+  "jsonAt",
+  "blame",
+  "authors",
+  "diff",
+  "restore",
+  "moments",
+  "versions",
+  "label",
+  "unlabel",
+  "times",
+];
 
 export class History extends Unwrapped {
   #document;
@@ -16,7 +28,7 @@ export class History extends Unwrapped {
     const load = () => import("./past.js").then(({ Past }) => new Past(document, loadCore));
     for (const name of CALLS) {
       this[name] = async (...rest) => {
-        const loading = this.#past ??= load();
+        const loading = (this.#past ??= load());
         loading.catch(() => (this.#past = null)); // the next call tries again
         return (await loading)[name](...rest);
       };
@@ -29,6 +41,9 @@ export class History extends Unwrapped {
   }
 
   close() {
-    this.#past?.then((past) => past.close(), () => {});
+    this.#past?.then(
+      (past) => past.close(),
+      () => {},
+    );
   }
 }

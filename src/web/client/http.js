@@ -21,10 +21,14 @@ export function slotOf(name) {
 }
 
 /** Turns a set of slots such as "0-99,512" into a list of numbers. */
-export const parseSlots = (text) => text.split(",").filter(Boolean).flatMap((range) => {
-  const [first, last = first] = range.split("-").map((slot) => Math.min(slot, SLOT_COUNT - 1));
-  return Array.from({ length: last - first + 1 }, (_, index) => first + index);
-});
+export const parseSlots = (text) =>
+  text
+    .split(",")
+    .filter(Boolean)
+    .flatMap((range) => {
+      const [first, last = first] = range.split("-").map((slot) => Math.min(slot, SLOT_COUNT - 1));
+      return Array.from({ length: last - first + 1 }, (_, index) => first + index);
+    });
 
 /** Returns the URL of a shard that the node at `from` has named. Throws if going there would give up TLS. */
 export function shardUrl({ url }, from) {
@@ -37,13 +41,17 @@ export const isRedirect = ({ type, status }) => type === "opaqueredirect" || [30
 
 // Like fetch(), for a path below the URL of a node. It goes to the shard of the document that the path names.
 async function fetchAtShard(base, path, options) {
-  const [, name] = /^\/v1\/(?:docs|recovery)\/([^/?]+)/.exec(path) ?? [], { headers, signal } = options;
+  const [, name] = /^\/v1\/(?:docs|recovery)\/([^/?]+)/.exec(path) ?? [];
+  const { headers, signal } = options;
   for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
-    const url = new URL(`.${path}`, base), response = await fetch(url, { ...options, redirect: "manual" });
+    const url = new URL(`.${path}`, base);
+    const response = await fetch(url, { ...options, redirect: "manual" });
     if (!isRedirect(response)) return response;
     if (redirects >= REDIRECTS_AT_ONCE) await new Promise((done) => setTimeout(done, RETRY_MS));
-    const map = await fetch(new URL("v1/shards", base),
-      { headers: headers.Authorization ? { Authorization: headers.Authorization } : {}, signal });
+    const map = await fetch(new URL("v1/shards", base), {
+      headers: headers.Authorization ? { Authorization: headers.Authorization } : {},
+      signal,
+    });
     const { shards = [] } = await map.json().catch(() => ({}));
     const shard = name && shards.find(({ slots }) => parseSlots(slots).includes(slotOf(decodeURIComponent(name))));
     if (!shard) return fetch(url, options); // the redirect is a proxy's own, or the user may view nothing
@@ -55,9 +63,14 @@ async function fetchAtShard(base, path, options) {
 /** Implements doc.http(). In a list of tokens, the last one is the document's, and the first one the user's. */
 export async function requestAs({ name, token }, { address, credentials }, what, options) {
   const path = what.startsWith("/") ? what : `/v1/docs/${encodeURIComponent(name)}${what && `/${what}`}`;
-  const given = await credentials.textsOf(token), all = given.some(fitsHeader) ? given.filter(fitsHeader) : given;
-  const send = (text) => fetchAtShard(address.replace("ws", "http"), path, // wss becomes https
-    { ...options, headers: { ...options.headers, ...(text && { Authorization: `Bearer ${text}` }) } });
+  const given = await credentials.textsOf(token);
+  const all = given.some(fitsHeader) ? given.filter(fitsHeader) : given;
+  const send = (text) =>
+    fetchAtShard(
+      address.replace("ws", "http"),
+      path, // wss becomes https
+      { ...options, headers: { ...options.headers, ...(text && { Authorization: `Bearer ${text}` }) } },
+    );
   const response = await send(all.at(-1));
   return all[0] !== all.at(-1) && [401, 403].includes(response.status) ? send(all[0]) : response; // it may do more
 }

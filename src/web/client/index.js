@@ -51,7 +51,8 @@ async function loadModule(source) {
 // All documents of a page share the memory of one Core. base: the option `modules`.
 async function loadCore(name, own, base) {
   random ??= (await ofNode("node:crypto")).webcrypto;
-  const url = base && new URL(`./${name}.wasm`, base), key = url?.href ?? name;
+  const url = base && new URL(`./${name}.wasm`, base);
+  const key = url?.href ?? name;
   if (!cores.has(key)) {
     const loading = Core.load(loadModule(url ?? own()));
     cores.set(key, loading);
@@ -73,23 +74,29 @@ function hasIndexeddb() {
 // limits allow. Opening the same document twice takes two sockets. open(name) opens another one with the same options.
 // Documents that were redirected share a socket for each shard. from: the connection that redirected this one.
 function sessionFor(name, token, wanted, open, from) {
-  const fits = ({ key, session, documents }) => (!from || session.address === wanted.shard) &&
+  const fits = ({ key, session, documents }) =>
+    (!from || session.address === wanted.shard) &&
     Object.entries(wanted).every(([option, value]) => key[option] === value) &&
-    documents.size < DOCUMENTS_MAX && ![...documents].some((document) => document.name === name) &&
+    documents.size < DOCUMENTS_MAX &&
+    ![...documents].some((document) => document.name === name) &&
     new Set([...documents, { token }].flatMap((each) => each.token)).size <= TOKENS_MAX;
   const shared = [...connections].find(fits);
   if (shared !== undefined) return shared;
   const documents = new Set();
   const [first] = from?.signers() ?? []; // its token says who the user is, at every shard
   const signers = () => [first, ...documents].filter((document) => document && !document.destroyed);
-  const session = new Session({ ...wanted, urls: wanted.urls.split(" "), previous: from?.session,
+  const session = new Session({
+    ...wanted,
+    urls: wanted.urls.split(" "),
+    previous: from?.session,
     tokens: () => signers().map(({ token }) => token),
     firstName: () => [...documents][0]?.name,
     changed: () => {
       connection.searched.clear();
       documents.forEach((document) => document.statusChanged());
     },
-    failed: (error) => documents.forEach((document) => document.sessionFailed(error)) });
+    failed: (error) => documents.forEach((document) => document.sessionFailed(error)),
+  });
   const connection = { key: wanted, session, documents, signers, open, searched: new Set() };
   connections.add(connection);
   return connection;
@@ -105,16 +112,22 @@ function leave(connection, document, forGood = document.destroyed) {
 
 // Sends the edits that closed documents have left in a storage, once each time that the connection is made.
 async function searchStorage({ session, searched }, url, options, store) {
-  const key = options.storage ?? databaseOf(options), { user } = options;
+  const key = options.storage ?? databaseOf(options);
+  const { user } = options;
   if (!session.ready || searched.has(key)) return;
   searched.add(key);
   const names = await (store.unsentNames?.() ?? store.names());
-  for (const name of new Set(names.map((each) => each.split("\x01")[0]))) { // a record may hold a document's files
+  for (const name of new Set(names.map((each) => each.split("\x01")[0]))) {
+    // a record may hold a document's files
     if (!session.ready || documentsOf(user).some((document) => document.name === name)) continue;
-    const token = closedTokens.get(`${user} ${name}`) ?? options.token, { sendClosed } = await import("./closed.js");
+    const token = closedTokens.get(`${user} ${name}`) ?? options.token;
+    const { sendClosed } = await import("./closed.js");
     await sendClosed(name, store, session, (storage) =>
-      connect(url, name, { ...options, token, storage, tabs: false, connect: true, sendClosed: false }))
-      .then(() => closedTokens.delete(`${user} ${name}`), () => {}); // they stay on this device
+      connect(url, name, { ...options, token, storage, tabs: false, connect: true, sendClosed: false }),
+    ).then(
+      () => closedTokens.delete(`${user} ${name}`),
+      () => {},
+    ); // they stay on this device
   }
 }
 
@@ -147,7 +160,8 @@ const hurryDocuments = () => connections.forEach(({ documents }) => documents.fo
 globalThis.addEventListener?.("online", hurrySessions);
 globalThis.addEventListener?.("pagehide", hurryDocuments);
 globalThis.document?.addEventListener("visibilitychange", () =>
-  (globalThis.document.visibilityState === "hidden" ? hurryDocuments() : hurrySessions()));
+  globalThis.document.visibilityState === "hidden" ? hurryDocuments() : hurrySessions(),
+);
 
 /**
  * Opens a document. It can be edited as soon as `ready` settles, even if no node can be reached.
@@ -159,7 +173,8 @@ globalThis.document?.addEventListener("visibilitychange", () =>
  */
 export function connect(url, name, options = {}) {
   const { replicas = 0, author = null, persist = true, tabs, storage, user, modules } = options;
-  const { rich = RICH_BY_DEFAULT } = options, loadFullCore = () => loadCore("weft_core_full", fullCore, modules);
+  const { rich = RICH_BY_DEFAULT } = options;
+  const loadFullCore = () => loadCore("weft_core_full", fullCore, modules);
   const database = databaseOf(options);
   const base = globalThis.location?.href;
   const urls = [url].flat().map((each) => socketUrl(each, base));
@@ -168,19 +183,32 @@ export function connect(url, name, options = {}) {
   const { token = null, WebSocket = globalThis.WebSocket } = options;
   if (WebSocket === undefined) throw new TypeError("weft: WebSocket is not available; pass one as an option");
   const connectionTo = (shard, from) =>
-    sessionFor(name, token, { urls: urls.join(" "), user, WebSocket, replicas, shard },
-      (other) => connect(url, other, { ...options, connect: true }), from);
+    sessionFor(
+      name,
+      token,
+      { urls: urls.join(" "), user, WebSocket, replicas, shard },
+      (other) => connect(url, other, { ...options, connect: true }),
+      from,
+    );
   let connection = connectionTo(null);
   const { session } = connection;
   const isSaved = storage !== false && (storage || hasIndexeddb());
   const sendsClosed = isSaved && options.sendClosed !== false;
   const store = storage || (isSaved ? new IndexedDBStore({ database }) : new MemoryStore());
   const document = new WeftDocument({
-    name, session,
+    name,
+    session,
     options: {
-      author, persist, drawAgent, token, user,
-      rich, loadFullCore, core: rich ? loadFullCore() : loadCore("weft_core", core, modules),
-      store, ownsStore: !storage,
+      author,
+      persist,
+      drawAgent,
+      token,
+      user,
+      rich,
+      loadFullCore,
+      core: rich ? loadFullCore() : loadCore("weft_core", core, modules),
+      store,
+      ownsStore: !storage,
       tabs: tabs ?? (storage === undefined && hasIndexeddb()),
       scope: database,
       left: (left) => leave(connection, left),
@@ -215,7 +243,11 @@ export function connect(url, name, options = {}) {
  */
 export function forget(user, { database, anyway = false } = {}) {
   onSignOut();
-  return forgetUser({ anyway, database: databaseOf({ database, user }), open: () => documentsOf(user),
+  return forgetUser({
+    anyway,
+    database: databaseOf({ database, user }),
+    open: () => documentsOf(user),
     connect: [...connections].find(({ key }) => key.user === user)?.open ?? null,
-    notify: () => tabsOfAll?.postMessage({ forget: user }) });
+    notify: () => tabsOfAll?.postMessage({ forget: user }),
+  });
 }

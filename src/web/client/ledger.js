@@ -81,7 +81,8 @@ export class Ledger {
 
   /** The entries that no node has on disk. They are saved, so that they still count as pending after a restart. */
   waiting() {
-    return this.entries.filter((entry) => entry.level < DURABLE)
+    return this.entries
+      .filter((entry) => entry.level < DURABLE)
       .map(({ agent, end, at, edits }) => ({ agent, end, at, edits }));
   }
 
@@ -91,8 +92,13 @@ export class Ledger {
    * too few disks; and the number of disks known to have all edits (0 if unknown).
    */
   summary() {
-    const summary = { count: 0, oldestMs: 0, received: 0, durable: 0,
-      replicated: this.entries.length > 0 ? this.level : this.reached };
+    const summary = {
+      count: 0,
+      oldestMs: 0,
+      received: 0,
+      durable: 0,
+      replicated: this.entries.length > 0 ? this.level : this.reached,
+    };
     for (const { level, edits, at } of this.entries) {
       if (level >= DURABLE) summary.durable += edits;
       else {

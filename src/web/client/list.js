@@ -15,8 +15,11 @@ const RANDOM_PART = /d-[0-9a-z]{20}$/; // of a name; nodes don't search it
 const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
 
 // URLSearchParams would encode a space as a plus sign, which the node reads as a literal plus.
-const queryOf = (parameters) => Object.entries(parameters).filter(([, value]) => value !== undefined)
-  .map(([key, value]) => `${key}=${encodeURIComponent(value)}`).join("&");
+const queryOf = (parameters) =>
+  Object.entries(parameters)
+    .filter(([, value]) => value !== undefined)
+    .map(([key, value]) => `${key}=${encodeURIComponent(value)}`)
+    .join("&");
 
 /** Orders names as nodes do, by code point. */
 export function compareNames(a, b) {
@@ -59,16 +62,21 @@ export class Lister {
    */
   async list({ limit = 100, keep = () => true, pagesMax = Infinity, ...query }) {
     for (let tries = 1; ; tries++) {
-      const shards = this.#shards, parts = await Promise.all(shards.map(({ name, url }) =>
-        this.#read(url, query, { limit, keep, pagesMax }).catch((error) => ({ name, error, rows: [], slots: [] }))));
+      const shards = this.#shards;
+      const parts = await Promise.all(
+        shards.map(({ name, url }) =>
+          this.#read(url, query, { limit, keep, pagesMax }).catch((error) => ({ name, error, rows: [], slots: [] })),
+        ),
+      );
       const isWhole = new Set(parts.flatMap(({ slots }) => slots)).size === SLOT_COUNT;
       const failed = isWhole ? [] : parts.filter(({ error }) => error && ![307, 409].includes(error.status));
       if (!isWhole && (shards[0].url !== null || failed.length === 0)) await this.#loadShards();
       const hasChanged = String(shards.map(({ url }) => url)) !== String(this.#shards.map(({ url }) => url));
       if (isWhole || (failed.length > 0 && !hasChanged) || tries === TRIES) {
         if (parts.every(({ error }) => error)) throw parts[0].error;
-        const missing = failed.map(({ name }) => name), gap = missing.length > 0 ? "unreachable" : "moving";
-        const incomplete = isWhole ? parts.find((part) => part.incomplete)?.incomplete ?? null : gap;
+        const missing = failed.map(({ name }) => name);
+        const gap = missing.length > 0 ? "unreachable" : "moving";
+        const incomplete = isWhole ? (parts.find((part) => part.incomplete)?.incomplete ?? null) : gap;
         return { ...merge(parts, query, limit), incomplete, missing };
       }
       if (!hasChanged) await sleep(RETRY_MS);
@@ -77,7 +85,9 @@ export class Lister {
 
   // If the node does not answer, the shards that it named before may still do so.
   async #loadShards() {
-    const { shards } = await this.get("v1/shards", null).then((response) => response.json()).catch(() => ({}));
+    const { shards } = await this.get("v1/shards", null)
+      .then((response) => response.json())
+      .catch(() => ({}));
     const serving = shards?.filter(({ slots, incoming }) => slots || incoming);
     if (serving?.length > 0) this.#shards = serving.map((shard) => ({ ...shard, url: shardUrl(shard, this.url) }));
   }
@@ -89,8 +99,10 @@ export class Lister {
     for (let page = 0; after !== null && part.rows.length <= limit; page++) {
       if (page === pagesMax) return { ...part, incomplete: "unfinished" };
       const wanted = { ...query, after, limit: Math.min(limit + 1, PAGE_MAX) };
-      const response = await this.get(`v1/docs?${queryOf(wanted)}`, url), slots = response.headers.get("Weft-Slots");
-      const { documents, next, incomplete } = await response.json(), served = new Set(parseSlots(slots ?? ""));
+      const response = await this.get(`v1/docs?${queryOf(wanted)}`, url);
+      const slots = response.headers.get("Weft-Slots");
+      const { documents, next, incomplete } = await response.json();
+      const served = new Set(parseSlots(slots ?? ""));
       if (slots !== null) part.slots = part.slots.filter((slot) => served.has(slot));
       part.rows.push(...documents.filter(keep));
       part.incomplete ??= incomplete;
@@ -102,7 +114,8 @@ export class Lister {
 
 // A document is listed twice if it moves or changes between two requests.
 function merge(parts, query, limit) {
-  const rows = parts.flatMap((part) => part.rows), names = new Set();
+  const rows = parts.flatMap((part) => part.rows);
+  const names = new Set();
   if (parts.length > 1) rows.sort(orderOf(query));
   const documents = rows.filter(({ name }) => !names.has(name) && names.add(name));
   const more = documents.length > limit || parts.some(({ incomplete }) => incomplete === "unfinished");
@@ -110,15 +123,19 @@ function merge(parts, query, limit) {
 }
 
 // Returns the get() of a Lister, which also takes a signal.
-const getterOf = (node, token) => async (path, url, signal = AbortSignal.timeout(REQUEST_MS)) => {
-  const text = typeof token === "function" ? await token() : token;
-  const headers = text ? { Authorization: `Bearer ${text}` } : {};
-  return checked(await fetch((url ?? node).replace(/\/?$/, "/") + path, { headers, signal, redirect: "manual" }));
-};
+const getterOf =
+  (node, token) =>
+  async (path, url, signal = AbortSignal.timeout(REQUEST_MS)) => {
+    const text = typeof token === "function" ? await token() : token;
+    const headers = text ? { Authorization: `Bearer ${text}` } : {};
+    return checked(await fetch((url ?? node).replace(/\/?$/, "/") + path, { headers, signal, redirect: "manual" }));
+  };
 
 export function listDocuments(url, { token, trashed, ...query } = {}) {
-  return new Lister({ url, get: getterOf(url, token) })
-    .list({ ...query, trashed: trashed === undefined ? undefined : Number(trashed) });
+  return new Lister({ url, get: getterOf(url, token) }).list({
+    ...query,
+    trashed: trashed === undefined ? undefined : Number(trashed),
+  });
 }
 
 // Yields the server-sent events of a response, as { id, data }.
@@ -139,26 +156,38 @@ async function* eventsOf(response) {
 }
 
 export async function followChanges(url, handle, { token, prefix, since = {}, signal, onError = () => {} } = {}) {
-  const get = getterOf(url, token), ids = { ...since }, streams = new Map();
+  const get = getterOf(url, token);
+  const ids = { ...since };
+  const streams = new Map();
   const follow = async ({ name, url: at }) => {
     const response = await get(`v1/changes?${queryOf({ since: ids[name], prefix })}`, at, signal ?? null);
-    for await (const { id = ids[name], data: { documents = [], reset = false } } of eventsOf(response)) {
+    for await (const {
+      id = ids[name],
+      data: { documents = [], reset = false },
+    } of eventsOf(response)) {
       if (documents.length > 0 || reset) await handle({ documents, reset, since: { ...ids, [name]: id } });
       ids[name] = id;
     }
   };
   const report = (error, shard = null) => signal?.aborted || onError(error, shard);
   for (let shards = []; !signal?.aborted; await sleep(FOLLOW_MS)) {
-    try { // a new shard may appear at any time
+    try {
+      // a new shard may appear at any time
       const listed = (await (await get("v1/shards", null)).json()).shards;
-      shards = listed.length === 0 ? [{ name: FIRST_SHARD, url }]
-        : listed.map((shard) => ({ ...shard, url: shardUrl(shard, url) }));
+      shards =
+        listed.length === 0
+          ? [{ name: FIRST_SHARD, url }]
+          : listed.map((shard) => ({ ...shard, url: shardUrl(shard, url) }));
     } catch (error) {
       report(error);
     }
     for (const shard of shards.filter(({ name }) => !streams.has(name)))
-      streams.set(shard.name, follow(shard).catch((error) => report(error, shard.name))
-        .finally(() => streams.delete(shard.name)));
+      streams.set(
+        shard.name,
+        follow(shard)
+          .catch((error) => report(error, shard.name))
+          .finally(() => streams.delete(shard.name)),
+      );
   }
   await Promise.all(streams.values());
 }

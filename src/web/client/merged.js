@@ -22,7 +22,8 @@ export class Merged {
 
   /** { since, ranges: [{ index, length }], deleted }, or null when nothing was merged. */
   summary() {
-    const { since, deleted } = this, ranges = [];
+    const { since, deleted } = this;
+    const ranges = [];
     for (const [from, to] of this.ranges) {
       const last = ranges.at(-1);
       if (last !== undefined && last.index + last.length === from) last.length += to - from;
@@ -33,7 +34,8 @@ export class Merged {
 
   // Finds the first range that ends after an index.
   #find(index) {
-    let low = 0, high = this.ranges.length;
+    let low = 0;
+    let high = this.ranges.length;
     while (low < high) {
       const middle = (low + high) >> 1;
       if (this.ranges[middle][1] <= index) low = middle + 1;
@@ -44,7 +46,8 @@ export class Merged {
 
   // Removes [from, to) from the ranges, and moves everything after it by `shift`.
   #cut(from, to, shift) {
-    const first = this.#find(from), kept = [];
+    const first = this.#find(from);
+    const kept = [];
     let behind = first;
     for (; behind < this.ranges.length && this.ranges[behind][0] < to; behind++) {
       const [start, end] = this.ranges[behind];
@@ -59,7 +62,8 @@ export class Merged {
   }
 
   #add(from, to) {
-    const first = this.#find(from - 1), whole = [from, to];
+    const first = this.#find(from - 1);
+    const whole = [from, to];
     let behind = first;
     for (; behind < this.ranges.length && this.ranges[behind][0] <= to; behind++) {
       whole[0] = Math.min(whole[0], this.ranges[behind][0]);

@@ -27,7 +27,8 @@ function longPause(pauses) {
 
 // Sums up what each agent did in each second. Returns a function that finds a phrase's sum. `weight` is per atom.
 function arrivalsOf(phrases) {
-  const arrivals = new Map(), keyOf = ({ agent, second }) => `${agent} ${second}`;
+  const arrivals = new Map();
+  const keyOf = ({ agent, second }) => `${agent} ${second}`;
   for (const phrase of phrases) {
     const arrival = arrivals.get(keyOf(phrase)) ?? { first: phrase, atoms: 0, deleted: 0, weight: 1 };
     arrival.atoms += phrase.atoms;
@@ -41,7 +42,8 @@ function arrivalsOf(phrases) {
 // Whether the time steps still have a resolution of one second.
 function areSeconds(marks, atoms) {
   const sizes = [...marks.values()].flatMap((steps) =>
-    steps.map(([next], index) => next - (steps[index - 1]?.[0] ?? 0)));
+    steps.map(([next], index) => next - (steps[index - 1]?.[0] ?? 0)),
+  );
   return atoms <= STEPS || sizes.sort((a, b) => a - b)[sizes.length >> 1] <= TYPED_ATOMS;
 }
 
@@ -49,7 +51,8 @@ function areSeconds(marks, atoms) {
 // or the text has corrected typos but arrived all at once. phrases: in time order.
 function markLate(phrases, arrivalOf) {
   const timed = phrases.filter(({ second }) => second !== 0 && second !== LATER);
-  let seen = 0, at = 0;
+  let seen = 0;
+  let at = 0;
   for (const phrase of [...timed].sort((a, b) => a.began.second - b.began.second)) {
     const { began, slips } = phrase;
     for (; timed[at].second <= began.second - AWAY_S; at++) seen = Math.max(seen, timed[at].began.lamport);
@@ -63,14 +66,18 @@ function markLate(phrases, arrivalOf) {
 // target number of atoms.
 function endsBetween(phrase, next, since, { share, part }, arrivalOf) {
   if (phrase.end === CUT) return false;
-  const isWord = phrase.end === WORD, least = isWord ? WORDS_ATOMS : LEAST_ATOMS, times = isWord ? 4 : 1;
-  const isSame = phrase.agent === next.agent, isTogether = phrase.second === next.second, coming = arrivalOf(next);
-  if (isSame && isTogether && arrivalOf(phrase).atoms > TYPED_ATOMS) // unless it is being replaced
+  const isWord = phrase.end === WORD;
+  const least = isWord ? WORDS_ATOMS : LEAST_ATOMS;
+  const times = isWord ? 4 : 1;
+  const isSame = phrase.agent === next.agent;
+  const isTogether = phrase.second === next.second;
+  const coming = arrivalOf(next);
+  if (isSame && isTogether && arrivalOf(phrase).atoms > TYPED_ATOMS)
+    // unless it is being replaced
     return since.written >= Math.max(3 * times * part, 3 * least, ARRIVED_ATOMS, 2 * since.deleted);
   if (coming.first === next && coming.deleted > Math.max(share, MUCH) && !(isSame && phrase.deleted > 0)) return true;
   if (coming.first === next && coming.atoms >= ARRIVED_ATOMS) return since.weight >= Math.max(share, LEAST_ATOMS);
-  if (isTogether)
-    return since.second !== phrase.second && since.weight >= Math.max(times * part, times * share, least);
+  if (isTogether) return since.second !== phrase.second && since.weight >= Math.max(times * part, times * share, least);
   return since.weight >= Math.max(times * share, least);
 }
 
@@ -78,20 +85,30 @@ function endsBetween(phrase, next, since, { share, part }, arrivalOf) {
 // end a moment.
 function split(phrases, part, ends, arrivalOf) {
   const pauses = phrases.slice(1).map(({ second, atoms }, index) => pauseOf(second - phrases[index].second, atoms));
-  const long = longPause(pauses), moments = [];
+  const long = longPause(pauses);
+  const moments = [];
   const weightOf = (phrase) => phrase.atoms * arrivalOf(phrase).weight;
   const weight = phrases.reduce((sum, phrase) => sum + weightOf(phrase), 0);
-  let left = weight, since = { second: -1, written: 0, deleted: 0, weight: 0, of: [] };
+  let left = weight;
+  let since = { second: -1, written: 0, deleted: 0, weight: 0, of: [] };
   for (const [index, phrase] of phrases.entries()) {
-    const next = phrases[index + 1], share = Math.min(weight / MOMENTS, left / LATEST);
+    const next = phrases[index + 1];
+    const share = Math.min(weight / MOMENTS, left / LATEST);
     left -= weightOf(phrase);
     since.written += phrase.atoms;
     since.deleted += phrase.deleted;
     since.weight += weightOf(phrase);
     since.of.push(phrase);
-    if (next !== undefined && pauses[index] < long && !ends.has(phrase) && phrase.late === next.late &&
-      !endsBetween(phrase, next, since, { share, part }, arrivalOf)) continue;
-    const last = moments.at(-1), isRest = since.written < LEAST_ATOMS && last?.at(-1).second === phrase.second;
+    if (
+      next !== undefined &&
+      pauses[index] < long &&
+      !ends.has(phrase) &&
+      phrase.late === next.late &&
+      !endsBetween(phrase, next, since, { share, part }, arrivalOf)
+    )
+      continue;
+    const last = moments.at(-1);
+    const isRest = since.written < LEAST_ATOMS && last?.at(-1).second === phrase.second;
     if (isRest && !ends.has(last.at(-1)) && last[0].late === phrase.late) last.push(...since.of);
     else moments.push(since.of);
     since = { second: phrase.second, written: 0, deleted: 0, weight: 0, of: [] };
@@ -108,22 +125,27 @@ export class Moments {
    */
   constructor(log, times, now, named = []) {
     const marks = new Map(Object.entries(times).map(([agent, ofAgent]) => [BigInt(`0x${agent}`), ofAgent]));
-    const atoms = Number([...now.values()].reduce((sum, next) => sum + next, 0n)), share = atoms / MOMENTS;
+    const atoms = Number([...now.values()].reduce((sum, next) => sum + next, 0n));
+    const share = atoms / MOMENTS;
     const cuts = new Map();
     for (const [agent, next] of named.flatMap((version) => [...version]))
-      cuts.set(agent, [...cuts.get(agent) ?? [], Number(next)]);
+      cuts.set(agent, [...(cuts.get(agent) ?? []), Number(next)]);
     const { all, authors } = phrasesOf(log, marks, cuts, share / PHRASES);
     const phrases = all.filter((phrase) => phrase.atoms > 0).sort((a, b) => a.second - b.second);
     const arrivalOf = arrivalsOf(phrases);
     if (areSeconds(marks, atoms)) markLate(phrases, arrivalOf);
-    const ends = new Set(named.map((version) =>
-      phrases.filter(({ agent, next }) => next <= (version.get(agent) ?? 0n)).at(-1)));
+    const ends = new Set(
+      named.map((version) => phrases.filter(({ agent, next }) => next <= (version.get(agent) ?? 0n)).at(-1)),
+    );
     const moments = split(phrases, share, ends, arrivalOf);
     this.now = now;
     /** Oldest first, ending with the present. Each has its time, whether it was sent late, and who wrote how much. */
-    this.all = moments.map((of) => ({ second: of.at(-1).second, late: of[0].late === true,
+    this.all = moments.map((of) => ({
+      second: of.at(-1).second,
+      late: of[0].late === true,
       formatting: of.every(({ atoms, formats }) => atoms === formats),
-      news: new Map(of.map(({ agent, next }) => [agent, BigInt(next)])) }));
+      news: new Map(of.map(({ agent, next }) => [agent, BigInt(next)])),
+    }));
     /** How many words were added and removed. */
     this.words = new WordLives(log, authors, moments);
   }

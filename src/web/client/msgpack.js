@@ -51,7 +51,8 @@ function rowsOf(value) {
 
 /** Encodes a value. */
 export function encode(value) {
-  const rows = rowsOf(value), bytes = new Uint8Array(rows.reduce((size, { length }) => size + length, 0));
+  const rows = rowsOf(value);
+  const bytes = new Uint8Array(rows.reduce((size, { length }) => size + length, 0));
   let at = 0;
   for (const row of rows) {
     bytes.set(row, at);
@@ -127,15 +128,33 @@ class Reader {
     if (tag < 0xa0) return this.array(tag & 0x0f, depth);
     if (tag < 0xc0) return this.text(tag & 0x1f);
     switch (tag) {
-      case 0xc0: return null;
-      case 0xc2: return false;
-      case 0xc3: return true;
-      case 0xc4: case 0xc5: case 0xc6: return this.raw(this.uint(1 << (tag - 0xc4)));
-      case 0xcc: case 0xcd: case 0xce: case 0xcf: return this.uint(1 << (tag - 0xcc));
-      case 0xd9: case 0xda: case 0xdb: return this.text(this.uint(1 << (tag - 0xd9)));
-      case 0xdc: case 0xdd: return this.array(this.uint(2 << (tag - 0xdc)), depth);
-      case 0xde: case 0xdf: return this.map(this.uint(2 << (tag - 0xde)), depth);
-      default: throw new MalformedError(`no value begins with ${tag}`);
+      case 0xc0:
+        return null;
+      case 0xc2:
+        return false;
+      case 0xc3:
+        return true;
+      case 0xc4:
+      case 0xc5:
+      case 0xc6:
+        return this.raw(this.uint(1 << (tag - 0xc4)));
+      case 0xcc:
+      case 0xcd:
+      case 0xce:
+      case 0xcf:
+        return this.uint(1 << (tag - 0xcc));
+      case 0xd9:
+      case 0xda:
+      case 0xdb:
+        return this.text(this.uint(1 << (tag - 0xd9)));
+      case 0xdc:
+      case 0xdd:
+        return this.array(this.uint(2 << (tag - 0xdc)), depth);
+      case 0xde:
+      case 0xdf:
+        return this.map(this.uint(2 << (tag - 0xde)), depth);
+      default:
+        throw new MalformedError(`no value begins with ${tag}`);
     }
   }
 }

@@ -26,7 +26,7 @@ class Watcher {
 
   // edits: changes of the text, in order. notes: the result of RichDocument.changes() after them.
   add(edits, notes) {
-    const changes = this.#changes ??= { all: false, root: false, boxes: new Set(), ranges: [] };
+    const changes = (this.#changes ??= { all: false, root: false, boxes: new Set(), ranges: [] });
     if (changes.all) return;
     for (const { index, deleted, text } of edits) {
       const move = (at) => (at <= index ? at : Math.max(index, at - deleted) + text.length);
@@ -132,7 +132,7 @@ export class Notes {
    */
   edit(call, source = null) {
     this.#document.transact(() => {
-      const pending = this.#pending = { notes: [], values: new Map() };
+      const pending = (this.#pending = { notes: [], values: new Map() });
       try {
         call();
       } finally {
@@ -158,13 +158,16 @@ export class Notes {
 
   /** Sets or, without a value, removes a mark. A side is that of doc.cursor(). */
   mark(key, value, from, fromSide, to, toSide) {
-    const { doc } = this.core, ends = [doc.cursorAt(from, fromSide), doc.cursorAt(to, toSide)];
+    const { doc } = this.core;
+    const ends = [doc.cursorAt(from, fromSide), doc.cursorAt(to, toSide)];
     this.#pending.notes.push({ ends, values: { [key]: value } });
   }
 
   /** Calls `call`, and returns the operations that it made, as JSON for revert(). */
   track(call) {
-    const nextSeq = () => Number(this.core.doc.nextSeq(this.#agent)), before = this.#agent, first = nextSeq();
+    const nextSeq = () => Number(this.core.doc.nextSeq(this.#agent));
+    const before = this.#agent;
+    const first = nextSeq();
     call();
     return { agent: this.#agent.toString(16), first: this.#agent === before ? first : 0, end: nextSeq() };
   }
@@ -179,12 +182,17 @@ export class Notes {
 
   /** Returns the value that certify() attached to a comment, or undefined. None survives a renewal. */
   certified(comment) {
-    const [agent, next] = comment.split("."), seq = BigInt(next) - 1n, id = `${agent}.${seq}`;
+    const [agent, next] = comment.split(".");
+    const seq = BigInt(next) - 1n;
+    const id = `${agent}.${seq}`;
     const value = seq < 0n ? undefined : this.values(id).$certified;
     if (value === undefined) return undefined;
-    if (!this.#isBox.has(id)) { // a comment can have any values, too
-      this.#isBox.set(id, this.core.noteRuns().some((run) =>
-        run.agent === BigInt(`0x${agent}`) && run.seq <= seq && seq < run.end));
+    if (!this.#isBox.has(id)) {
+      // a comment can have any values, too
+      this.#isBox.set(
+        id,
+        this.core.noteRuns().some((run) => run.agent === BigInt(`0x${agent}`) && run.seq <= seq && seq < run.end),
+      );
     }
     return this.#isBox.get(id) ? value : undefined;
   }
@@ -194,15 +202,20 @@ export class Notes {
    * witness: the id of a later note by the same agent. No id survives a renewal, and nobody can forge another's.
    */
   revert(step, witness) {
-    const [agent, seq] = witness.split("."), { first, end } = step ?? {};
+    const [agent, seq] = witness.split(".");
+    const { first, end } = step ?? {};
     if (step?.agent !== agent || ![first, end].every(Number.isInteger) || !(first >= 0 && first < end && end <= seq))
       return false;
-    const all = new Uint8Array(BigUint64Array.of(`0x${agent}`, BigInt(first), BigInt(end)).buffer), { length } = this;
-    this.#document.undo.ignore(() => this.#host.edit(() => {
-      const steps = this.core.doc.undo(this.#agent, { steps: { all, done: 1 } }), undone = steps.undo();
-      steps.destroy();
-      return undone === null ? [] : undone.patches;
-    }));
+    const all = new Uint8Array(BigUint64Array.of(`0x${agent}`, BigInt(first), BigInt(end)).buffer);
+    const { length } = this;
+    this.#document.undo.ignore(() =>
+      this.#host.edit(() => {
+        const steps = this.core.doc.undo(this.#agent, { steps: { all, done: 1 } });
+        const undone = steps.undo();
+        steps.destroy();
+        return undone === null ? [] : undone.patches;
+      }),
+    );
     return this.length !== length;
   }
 
@@ -221,7 +234,8 @@ export class Notes {
   }
 
   #commit(notes) {
-    const created = new Map(), errors = [];
+    const created = new Map();
+    const errors = [];
     const writeNote = (writer, { id, ends, values }) => {
       for (const key of REFERENCES) if (created.has(values[key])) values[key] = created.get(values[key]);
       for (const group of groupsOf(values, (error) => errors.push(error))) {
@@ -262,7 +276,9 @@ export class Notes {
 
   /** The document calls this right after any operations were applied. edits: the changes of the text, in order. */
   changed(edits) {
-    const { core } = this, replaced = core !== this.#reported, notes = core.changes();
+    const { core } = this;
+    const replaced = core !== this.#reported;
+    const notes = core.changes();
     this.#reported = core;
     const has = (wanted) => replaced || notes.some(({ kind }) => kind === wanted);
     if (replaced || edits.length > 0 || notes.some(({ kind }) => kind !== "comment")) {

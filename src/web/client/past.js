@@ -24,11 +24,14 @@ function parseVersion(text) {
 
 // The version that had arrived by a given second. Nodes' clocks differ, so edits that depend on later ones are omitted.
 function versionAt(second, log, times) {
-  const came = new Map(Object.entries(times).map(([agent, steps]) => {
-    const later = steps.findIndex((step) => step[1] > second);
-    return [BigInt(`0x${agent}`), steps.at(later < 0 ? -1 : later - 1)[0] * (later !== 0)];
-  }));
-  const version = new Map(), stopped = new Set();
+  const came = new Map(
+    Object.entries(times).map(([agent, steps]) => {
+      const later = steps.findIndex((step) => step[1] > second);
+      return [BigInt(`0x${agent}`), steps.at(later < 0 ? -1 : later - 1)[0] * (later !== 0)];
+    }),
+  );
+  const version = new Map();
+  const stopped = new Set();
   for (const { agent, seq, other, from, to, kind, atoms, backward } of runsOf(log)) {
     if (stopped.has(agent)) continue;
     let count = Math.min((came.get(agent) ?? 0) - seq, atoms);
@@ -104,15 +107,26 @@ export class Past {
 
   /** The moments in which the text was written, newest last. See index.d.ts. */
   async moments({ pauseMs = 0 } = {}) {
-    const [times, labels] = await Promise.all([this.times().then((response) => response.times, () => null),
-      this.#labels(), this.open()]);
+    const [times, labels] = await Promise.all([
+      this.times().then(
+        (response) => response.times,
+        () => null,
+      ),
+      this.#labels(),
+      this.open(),
+    ]);
     this.#follow();
     const now = readVersion(this.copy.version());
-    const moments = new Moments(this.#runs(), times ?? {}, now, labels.map(({ version }) => readVersion(version)));
+    const moments = new Moments(
+      this.#runs(),
+      times ?? {},
+      now,
+      labels.map(({ version }) => readVersion(version)),
+    );
     // Edits without a time from a node are from this device, or have only just arrived.
     const sent = this.document.pending.oldestMs || Date.now();
-    const timeOf = ({ second }) => (times === null || second === 0 ? null
-      : new Date(second === LATER ? sent : second * 1000));
+    const timeOf = ({ second }) =>
+      times === null || second === 0 ? null : new Date(second === LATER ? sent : second * 1000);
     return describeMoments(moments, { who: this.#authors(), labels, timeOf, pauseMs });
   }
 
@@ -124,8 +138,10 @@ export class Past {
   /** Labels a version, in the name of the current author. If the label exists, it moves to this version. */
   async label(name, at = this.document.version()) {
     await this.document.flush({ level: "durable" });
-    const version = typeof at === "string" && parseVersion(at) !== null ? at
-      : `${hex(await this.#find(at))}@${hex(this.document.epoch)}`;
+    const version =
+      typeof at === "string" && parseVersion(at) !== null
+        ? at
+        : `${hex(await this.#find(at))}@${hex(this.document.epoch)}`;
     await this.#name(name, "POST", version);
   }
 
@@ -145,17 +161,20 @@ export class Past {
   }
 
   #runs() {
-    return this.log ??= this.copy.bytes("doc_runs");
+    return (this.log ??= this.copy.bytes("doc_runs"));
   }
 
   #authors() {
-    return this.who ??= whoWrote(this.#runs(), new Map(people(this.copy).map(({ agent, name }) => [agent, name])));
+    return (this.who ??= whoWrote(this.#runs(), new Map(people(this.copy).map(({ agent, name }) => [agent, name]))));
   }
 
   async #name(name, method, body) {
     const author = encodeURIComponent(authorName(this.document.author ?? ""));
-    await this.#request("versions", `?label=${encodeURIComponent(name)}`,
-      { method, body, headers: author ? { "X-Weft-Author": author } : {} });
+    await this.#request("versions", `?label=${encodeURIComponent(name)}`, {
+      method,
+      body,
+      headers: author ? { "X-Weft-Author": author } : {},
+    });
   }
 
   async #request(what, query = "", options = {}) {

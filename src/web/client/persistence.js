@@ -82,8 +82,12 @@ export class Persistence {
 
   /** Whether all own edits are saved. */
   get idle() {
-    return !this.#broken && this.#writing === null && this.#hurried === null &&
-      this.#rows.every(({ own }) => own.length === 0);
+    return (
+      !this.#broken &&
+      this.#writing === null &&
+      this.#hurried === null &&
+      this.#rows.every(({ own }) => own.length === 0)
+    );
   }
 
   /** Whether the last write failed. */
@@ -285,20 +289,26 @@ export class Persistence {
   // saved and this tab has not seen are applied first.
   async #rewrite() {
     let made;
-    await inTime(this.#store.replace(this.#name, ({ rows }) => hold(() => {
-      const ours = this.#document.ours(rows), epoch = this.#document.epoch(ours);
-      const mine = ours.filter((row) => sameEpoch(row.epoch, epoch));
-      const first = this.#broken || this.#doubted || this.#hasLongTail || !this.#isFirst(mine[0]) ? null : mine[0];
-      this.#document.take(first === null ? mine : mine.slice(1));
-      const own = this.#document.waiting(mine), row = this.#document.row(first && this.#first.version);
-      made = [first && { ...first, own: [] }, row].filter((each) => each !== null && each.delta.length > 0);
-      if (made.length > 0) made.at(-1).own = own;
-      this.#since = this.#document.version();
-      if (first === null) this.#startsWith(row, this.#since);
-      this.#rows = []; // the new row includes them
-      this.#metaDue = this.#unsent = false;
-      return { meta: this.#document.meta(), rows: [...made, ...rows.filter((each) => !mine.includes(each))] };
-    })));
+    await inTime(
+      this.#store.replace(this.#name, ({ rows }) =>
+        hold(() => {
+          const ours = this.#document.ours(rows);
+          const epoch = this.#document.epoch(ours);
+          const mine = ours.filter((row) => sameEpoch(row.epoch, epoch));
+          const first = this.#broken || this.#doubted || this.#hasLongTail || !this.#isFirst(mine[0]) ? null : mine[0];
+          this.#document.take(first === null ? mine : mine.slice(1));
+          const own = this.#document.waiting(mine);
+          const row = this.#document.row(first && this.#first.version);
+          made = [first && { ...first, own: [] }, row].filter((each) => each !== null && each.delta.length > 0);
+          if (made.length > 0) made.at(-1).own = own;
+          this.#since = this.#document.version();
+          if (first === null) this.#startsWith(row, this.#since);
+          this.#rows = []; // the new row includes them
+          this.#metaDue = this.#unsent = false;
+          return { meta: this.#document.meta(), rows: [...made, ...rows.filter((each) => !mine.includes(each))] };
+        }),
+      ),
+    );
     this.#broken = false;
     this.#doubted = false;
     this.#count = 0;
@@ -307,20 +317,26 @@ export class Persistence {
   }
 
   #isFirst(row) {
-    return this.#first !== null && row !== undefined && row.by === this.#first.by &&
-      row.delta.length === this.#first.bytes;
+    return (
+      this.#first !== null && row !== undefined && row.by === this.#first.by && row.delta.length === this.#first.bytes
+    );
   }
 
   async #writeCopy(lost) {
     const { epoch, copy, saved } = lost;
     const copies = await inTime(this.#store.copies(this.#name));
-    await inTime(this.#store.replace(this.#name, ({ meta, rows }) => {
-      const over = this.#document.ours(rows, lost).filter((row) => sameEpoch(row.epoch, epoch));
-      const known = over.length === 0 && saved; // another tab made the copy
-      const none = known || (over.length === 0 && copy.delta === undefined); // nothing in memory either
-      return { meta: known ? meta : null, rows: rows.filter((row) => !over.includes(row)),
-        copy: none ? null : this.#document.copy(over, copy, copies) };
-    }));
+    await inTime(
+      this.#store.replace(this.#name, ({ meta, rows }) => {
+        const over = this.#document.ours(rows, lost).filter((row) => sameEpoch(row.epoch, epoch));
+        const known = over.length === 0 && saved; // another tab made the copy
+        const none = known || (over.length === 0 && copy.delta === undefined); // nothing in memory either
+        return {
+          meta: known ? meta : null,
+          rows: rows.filter((row) => !over.includes(row)),
+          copy: none ? null : this.#document.copy(over, copy, copies),
+        };
+      }),
+    );
     this.#lost.shift();
     this.#document.gone(lost);
     this.#first = null;

@@ -7,7 +7,9 @@
 //     phrases    The| tide|          is| out.|          ooofar|
 
 /** Where a phrase ends: anywhere, after a word, or after a sentence (also a line, or a jump to another place). */
-export const CUT = 0, WORD = 1, SENTENCE = 2;
+export const CUT = 0;
+export const WORD = 1;
+export const SENTENCE = 2;
 /** The time of edits for which no node has reported one. */
 export const LATER = 2 ** 50;
 
@@ -20,7 +22,10 @@ export const MUCH = 12;
 const ROOT = 0n;
 
 /** Kinds of runs. */
-export const INSERT = 0, DELETE = 1, UNDELETE = 2, NOTES = 3;
+export const INSERT = 0;
+export const DELETE = 1;
+export const UNDELETE = 2;
+export const NOTES = 3;
 
 /**
  * Yields the runs of a log as { agent, seq, other, from, to, kind, backward, atoms, lamport, at, size }. A run refers
@@ -29,7 +34,8 @@ export const INSERT = 0, DELETE = 1, UNDELETE = 2, NOTES = 3;
  * @param {Uint8Array} log of the complete core: doc_runs
  */
 export function* runsOf(log) {
-  const data = new DataView(log.buffer, log.byteOffset, log.byteLength), run = { at: 0, size: 0 };
+  const data = new DataView(log.buffer, log.byteOffset, log.byteLength);
+  const run = { at: 0, size: 0 };
   // Seqs are below 2^32, as Lamport times are.
   const u32 = (index) => data.getUint32(index, true);
   for (let start = 0; start < log.length; start = run.at + run.size) {
@@ -54,12 +60,26 @@ export function* runsOf(log) {
 export const pauseOf = (seconds, atoms) => seconds - atoms / TYPED_S;
 
 // Kinds of characters. ALONE is for scripts that put no spaces between words.
-const LETTER = 0, SIGN = 1, STOP = 2, FULL_STOP = 3, SPACE = 4, LINE = 5, ALONE = 6;
-const KINDS = [[LINE, /[\n\r\u2028\u2029]/], [SPACE, /\s/], [STOP, /[.!?…]/], [FULL_STOP, /[。！？｡]/],
-  [LETTER, /\p{M}/u], [ALONE, /[\p{sc=Han}\p{sc=Hira}\p{sc=Kana}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmr}\p{sc=Mymr}]/u],
-  [SIGN, /[\p{P}\p{S}]/u], [LETTER, /[^]/]];
+const LETTER = 0;
+const SIGN = 1;
+const STOP = 2;
+const FULL_STOP = 3;
+const SPACE = 4;
+const LINE = 5;
+const ALONE = 6;
+const KINDS = [
+  [LINE, /[\n\r\u2028\u2029]/],
+  [SPACE, /\s/],
+  [STOP, /[.!?…]/],
+  [FULL_STOP, /[。！？｡]/],
+  [LETTER, /\p{M}/u],
+  [ALONE, /[\p{sc=Han}\p{sc=Hira}\p{sc=Kana}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmr}\p{sc=Mymr}]/u],
+  [SIGN, /[\p{P}\p{S}]/u],
+  [LETTER, /[^]/],
+];
 const lookUp = (point) => KINDS.find(([, fits]) => fits.test(String.fromCodePoint(point)))[0];
-const ascii = Uint8Array.from({ length: 128 }, (_, point) => lookUp(point)), others = new Map();
+const ascii = Uint8Array.from({ length: 128 }, (_, point) => lookUp(point));
+const others = new Map();
 
 function kindOf(point) {
   if (point < 128) return ascii[point];
@@ -82,8 +102,12 @@ class Author {
     this.id = id;
     this.marks = marks; // [next, second] for each arrival, as a node reports them
     this.mark = 0;
-    const pauses = marks.filter(([next, second], index) => index + 1 < marks.length &&
-      pauseOf(marks[index + 1][1] - second, marks[index + 1][0] - next) > PAUSE_S).map(([next]) => next);
+    const pauses = marks
+      .filter(
+        ([next, second], index) =>
+          index + 1 < marks.length && pauseOf(marks[index + 1][1] - second, marks[index + 1][0] - next) > PAUSE_S,
+      )
+      .map(([next]) => next);
     this.cuts = [...pauses, ...cuts].sort((a, b) => a - b);
     this.cut = 0;
     this.phrases = [];
@@ -119,8 +143,7 @@ class Phrases {
   }
 
   author(id) {
-    if (!this.authors.has(id))
-      this.authors.set(id, new Author(id, this.times.get(id) ?? [], this.cuts.get(id) ?? []));
+    if (!this.authors.has(id)) this.authors.set(id, new Author(id, this.times.get(id) ?? [], this.cuts.get(id) ?? []));
     return this.authors.get(id);
   }
 
@@ -150,8 +173,17 @@ class Phrases {
       return;
     }
     author.second = Math.max(author.second, author.secondOf(next - 1));
-    const phrase = { agent: author.id, next, second: author.second, atoms: next - begin - silent, deleted, end, began,
-      slips: slips.most, formats: author.formats };
+    const phrase = {
+      agent: author.id,
+      next,
+      second: author.second,
+      atoms: next - begin - silent,
+      deleted,
+      end,
+      began,
+      slips: slips.most,
+      formats: author.formats,
+    };
     author.phrases.push(phrase);
     this.all.push(phrase);
     author.begin = next;
@@ -161,13 +193,16 @@ class Phrases {
   // Whether the phrase would be long enough if it ended before `seq`.
   isEnough(author, seq, end) {
     const atoms = seq - author.begin;
-    return atoms === 0 || atoms >= LONG + this.least || end !== CUT && atoms >= (end === WORD ? WORDS : 1) * this.least;
+    return (
+      atoms === 0 || atoms >= LONG + this.least || (end !== CUT && atoms >= (end === WORD ? WORDS : 1) * this.least)
+    );
   }
 
   // Records that an author's next operation refers to these atoms.
   name(author, agent, from, to) {
-    const stays = author.stays(agent, from, to), ended = author.next === author.begin;
-    if (ended && from !== author.place.to || !stays && this.isEnough(author, author.next, SENTENCE))
+    const stays = author.stays(agent, from, to);
+    const ended = author.next === author.begin;
+    if ((ended && from !== author.place.to) || (!stays && this.isEnough(author, author.next, SENTENCE)))
       this.end(author, SENTENCE);
     if (!stays) {
       author.last = LINE;
@@ -181,7 +216,8 @@ class Phrases {
   standOn(author, other, seq) {
     if (seq >= other.begin) this.end(other, CUT);
     if (other.second <= author.second) return;
-    let from = 0, to = other.phrases.length - 1;
+    let from = 0;
+    let to = other.phrases.length - 1;
     while (from < to) {
       const middle = (from + to) >> 1;
       if (other.phrases[middle].next > seq) to = middle;
@@ -191,26 +227,29 @@ class Phrases {
   }
 
   slip(author, seq) {
-    const { slips } = author, second = author.secondOf(seq);
+    const { slips } = author;
+    const second = author.secondOf(seq);
     slips.count = second === slips.second ? slips.count + 1 : 1;
     slips.second = second;
     slips.most = Math.max(slips.most, slips.count);
   }
 
   write(author, seq, bytes, from, to) {
-    let at = seq, { last } = author;
+    let at = seq;
+    let { last } = author;
     for (let index = from; index < to; at++) {
       let point = bytes[index++];
       if (point >= 0xc0) {
         point &= point < 0xe0 ? 0x1f : point < 0xf0 ? 0x0f : 0x07;
         while ((bytes[index] & 0xc0) === 0x80) point = (point << 6) | (bytes[index++] & 0x3f);
       }
-      const next = kindOf(point), end = endBetween(last, next);
+      const next = kindOf(point);
+      const end = endBetween(last, next);
       if (this.isEnough(author, at, end)) {
         this.reach(author, at);
         this.end(author, end);
       }
-      if (next === ALONE || next === LETTER && !author.inWord) author.words.push(at);
+      if (next === ALONE || (next === LETTER && !author.inWord)) author.words.push(at);
       if (next === LETTER) author.inWord = true;
       else if (next === SPACE || next === LINE || next === ALONE) author.inWord = false;
       last = next;
@@ -238,12 +277,14 @@ class Phrases {
 export function phrasesOf(log, times, cuts, least) {
   const phrases = new Phrases(times, cuts, least);
   for (const run of runsOf(log)) {
-    const author = phrases.author(run.agent), { seq, kind, atoms, other, from, to, at, size } = run;
+    const author = phrases.author(run.agent);
+    const { seq, kind, atoms, other, from, to, at, size } = run;
     // Notes begin with the list of what they refer to. If that is only the root, they set data such as the title.
     const formats = kind === NOTES && !(log[at] === 1 && log[at + 1] === 0);
     author.run = { seq, lamport: run.lamport, silent: kind > UNDELETE && !formats, formats };
     if (kind <= UNDELETE) {
-      const { place } = author, slips = other === author.id && to === place.to && (run.backward || atoms === 1);
+      const { place } = author;
+      const slips = other === author.id && to === place.to && (run.backward || atoms === 1);
       phrases.name(author, other, from, to);
       if (kind === INSERT) {
         phrases.write(author, seq, log, at, at + size);

@@ -25,8 +25,11 @@ export function parseCursor(text) {
   const found = isText(text) && /^([0-9a-f]{1,16})\.(\d{0,15})\.([ab])$/.exec(text);
   if (!found) return null;
   const [, agent, seq, side] = found;
-  return { agent: BigInt(`0x${agent}`), seq: seq === "" ? ROOT.seq : BigInt(seq),
-    side: side === "b" ? "before" : "after" };
+  return {
+    agent: BigInt(`0x${agent}`),
+    seq: seq === "" ? ROOT.seq : BigInt(seq),
+    side: side === "b" ? "before" : "after",
+  };
 }
 
 export class Presence extends Unwrapped {

@@ -22,9 +22,12 @@ export function unlessCollected(call) {
  * replica ends.
  */
 export function copyOfReplica(replica, { reason, version }) {
-  const { doc, ledger } = replica, epoch = replica.epoch ?? FIRST_EPOCH, at = Date.now();
+  const { doc, ledger } = replica;
+  const epoch = replica.epoch ?? FIRST_EPOCH;
+  const at = Date.now();
   if (reason === REFUSED) {
-    const delta = doc.deltaSince(writeVersion(version)), text = textOf(doc, replica.waiting([], version), version);
+    const delta = doc.deltaSince(writeVersion(version));
+    const text = textOf(doc, replica.waiting([], version), version);
     return text === "" ? null : { epoch, text, delta, at, reason };
   }
   const text = doc.text();
@@ -45,7 +48,8 @@ export function copyOfRows(doc, rows, { epoch, delta = null, at = Date.now(), re
 // Returns the text that some edits wrote after a version, one piece per line, or the whole text if that cannot be
 // determined. Modifies the document, which must not be used afterwards. edits: [{ agent, ... }].
 function textOf(doc, edits, version) {
-  const whole = doc.text(), wrote = new Merged(0);
+  const whole = doc.text();
+  const wrote = new Merged(0);
   try {
     const undos = [...new Set(edits.map(({ agent }) => agent))].map((agent) => {
       const all = new Uint8Array(BigUint64Array.of(agent, version.get(agent) ?? 0n, doc.nextSeq(agent)).buffer);
@@ -54,7 +58,12 @@ function textOf(doc, edits, version) {
     for (const undo of undos) undo.undo();
     for (const undo of undos.reverse()) wrote.note(undo.redo()?.patches ?? [], true);
     for (const undo of undos) undo.destroy();
-    return wrote.summary()?.ranges.map(({ index, length }) => whole.slice(index, index + length)).join("\n") ?? "";
+    return (
+      wrote
+        .summary()
+        ?.ranges.map(({ index, length }) => whole.slice(index, index + length))
+        .join("\n") ?? ""
+    );
   } catch {
     return whole;
   }

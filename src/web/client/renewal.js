@@ -21,9 +21,13 @@ export function applyBeginning(begun, doc) {
  * those authors reapply their own edits. late: the agent's LateNotes, if it can have written any.
  */
 export function changesUpon(text, doc, agent, { version, left }, late) {
-  const changes = [], undone = [];
+  const changes = [];
+  const undone = [];
   const stepsOf = (by) => {
-    const end = doc.nextSeq(by), least = end - ATOMS_MAX, known = left.get(by) ?? version.get(by) ?? 0n, steps = [];
+    const end = doc.nextSeq(by);
+    const least = end - ATOMS_MAX;
+    const known = left.get(by) ?? version.get(by) ?? 0n;
+    const steps = [];
     for (let at = known > least ? known : least; at < end; at++) steps.push(by, at, at + 1n);
     const all = new Uint8Array(BigUint64Array.from(steps).buffer);
     undone.push(doc.undo(by, { steps: { all, done: steps.length / 3 } }));

@@ -43,7 +43,8 @@ export class Replica {
    */
   load(rows) {
     const seen = new Map(); // where each agent's edits end: two tabs may have saved the same ones
-    let first = null, skipped = false;
+    let first = null;
+    let skipped = false;
     for (const { delta, own } of rows) {
       if (!unlessCollected(() => this.doc.apply(delta, { patches: false }))) {
         skipped = true;
@@ -61,7 +62,9 @@ export class Replica {
 
   /** Moves all operations to a new document, in another epoch. */
   move(core, epoch) {
-    const { doc, agent, undo } = this, steps = undo.steps(), whole = doc.deltaSince();
+    const { doc, agent, undo } = this;
+    const steps = undo.steps();
+    const whole = doc.deltaSince();
     this.free();
     const moved = core.create({ name: this.name, epoch });
     if (whole.length > 0) moved.apply(whole, { patches: false });
@@ -97,7 +100,8 @@ export class Replica {
 
   /** Returns the edits since the last call as { delta, own }, see store_memory.js; null if there are none. */
   takeEdits() {
-    const { doc, agent, takenSeq, edits } = this, end = doc.nextSeq(agent);
+    const { doc, agent, takenSeq, edits } = this;
+    const end = doc.nextSeq(agent);
     this.takenSeq = end;
     if (end <= takenSeq) return null;
     this.edits = 0;

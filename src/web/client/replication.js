@@ -84,10 +84,12 @@ export class Replication {
 
   /** Resolves to the saved rows of the document's files (files.js). */
   async load() {
-    const { core, store } = this.#options, { name } = this.#document;
+    const { core, store } = this.#options;
+    const { name } = this.#document;
     try {
       const [saved, files] = [name, `${name}\x01`].map((key) =>
-        inTime(store.load(key), LOADING_MS).catch((error) => ({ meta: null, rows: [], error })));
+        inTime(store.load(key), LOADING_MS).catch((error) => ({ meta: null, rows: [], error })),
+      );
       this.#core = await core;
       const { rows } = await files;
       await this.#loadSaved(saved);
@@ -101,13 +103,18 @@ export class Replication {
   // Rows of the latest epoch are loaded; older ones become recovery copies. If the storage fails or does not answer,
   // the document starts empty and merges the rows when the storage works again.
   async #loadSaved(saved) {
-    const { meta: last, rows: all, error } = await saved, replica = { clusters: [] };
-    const rows = this.ours(all, replica), { clusters } = replica;
+    const { meta: last, rows: all, error } = await saved;
+    const replica = { clusters: [] };
+    const rows = this.ours(all, replica);
+    const { clusters } = replica;
     this.#strays = all.filter((row) => !rows.includes(row));
     const epoch = latestEpoch(rows);
-    const now = rows.filter((row) => sameEpoch(row.epoch, epoch)), over = rows.filter((row) => !now.includes(row));
+    const now = rows.filter((row) => sameEpoch(row.epoch, epoch));
+    const over = rows.filter((row) => !now.includes(row));
     this.#begin(this.#create(epoch, clusters));
-    const { ledger } = this.replica, { name } = this.#document, { first, skipped } = this.replica.load(now);
+    const { ledger } = this.replica;
+    const { name } = this.#document;
+    const { first, skipped } = this.replica.load(now);
     const meta = !skipped && (all.length === 0 || last?.cluster === clusters[0]) ? last : null;
     this.#seen = meta?.seen ?? null;
     this.#person = meta?.person ?? null;
@@ -129,13 +136,20 @@ export class Replication {
   }
 
   #startSyncing() {
-    const { scope, tabs } = this.#options, { name, agent, offline, token } = this.#document;
+    const { scope, tabs } = this.#options;
+    const { name, agent, offline, token } = this.#document;
     try {
       if (tabs)
-        this.#tabs = new Tabs(scope, name, agent, () => this.#home,
-          (message) => hold(() => this.#receiveFromTab(message)));
+        this.#tabs = new Tabs(
+          scope,
+          name,
+          agent,
+          () => this.#home,
+          (message) => hold(() => this.#receiveFromTab(message)),
+        );
       this.#tabs?.hello(this.version());
-    } catch { // some browsers refuse this to a page that may store nothing
+    } catch {
+      // some browsers refuse this to a page that may store nothing
       this.#tabs = null;
     }
     if (!offline) this.session.add(this.room, token);
@@ -164,7 +178,7 @@ export class Replication {
     const before = this.#next;
     this.#setSynced(false);
     this.#next = this.#create(epoch, clusters);
-    this.#next.given = clusters ? given : before?.given ?? given;
+    this.#next.given = clusters ? given : (before?.given ?? given);
     before?.free();
   }
 
@@ -178,13 +192,16 @@ export class Replication {
   // Finds this page's edits that a renewed text lacks: { changes, late }. `changes` is null if they can't be reapplied.
   // `late` is the LateNotes, or null if no notes are missing. begun: a document with the initial text.
   #lateInText(begun) {
-    const { doc, agent } = this.replica, { given } = this.#next, late = this.#lateNotes(begun, agent);
+    const { doc, agent } = this.replica;
+    const { given } = this.#next;
+    const late = this.#lateNotes(begun, agent);
     const changes = changesUpon(begun.text(), doc, agent, given, late);
     return { changes, late: changes !== null && late?.prepare() ? late : null };
   }
 
   #lateNotes(begun, agent) {
-    const { doc } = this.replica, { left, version } = this.#next.given;
+    const { doc } = this.replica;
+    const { left, version } = this.#next.given;
     const known = left.get(agent) ?? version.get(agent) ?? 0n;
     return doc.nextSeq(agent) > known ? this.on.rich()?.lateNotes(doc, begun, agent, known) : null;
   }
@@ -193,14 +210,21 @@ export class Replication {
   // that came too late to be included are reapplied in the new replica.
   #takeNext() {
     this.hurry(); // the page may close before the copy is stored
-    const { replica } = this, { doc, epoch } = replica, next = this.#next, { reason } = next.given;
-    const text = doc.text(), elsewhere = reason === "cluster", erased = !elsewhere && erases(next.epoch, epoch);
+    const { replica } = this;
+    const { doc, epoch } = replica;
+    const next = this.#next;
+    const { reason } = next.given;
+    const text = doc.text();
+    const elsewhere = reason === "cluster";
+    const erased = !elsewhere && erases(next.epoch, epoch);
     const copy = erased ? null : copyOfReplica(replica, next.given);
     if (reason === REFUSED && copy !== null) this.#document.refused.push(copy);
-    const { name } = this.#document, begun = this.#core.create({ name, epoch: next.epoch });
+    const { name } = this.#document;
+    const begun = this.#core.create({ name, epoch: next.epoch });
     applyBeginning(begun, next.doc);
     const isEmpty = begun.length === 0;
-    const isSame = sameEpoch(epoch, next.epoch), deleted = reason === "epoch" && !isSame && isEmpty;
+    const isSame = sameEpoch(epoch, next.epoch);
+    const deleted = reason === "epoch" && !isSame && isEmpty;
     const renewed = !(elsewhere || erased || reason === REFUSED || isEmpty || isSame);
     const { changes = null, late = null } = renewed ? this.#lateInText(begun) : {};
     const reapplies = changes !== null && (late !== null || changes.length > 0);
@@ -235,7 +259,8 @@ export class Replication {
 
   /** Call this before an edit. A new author gets a new agent, so that earlier edits keep their author. */
   sign(chosen) {
-    const { replica } = this, author = this.session.personName || chosen;
+    const { replica } = this;
+    const author = this.session.personName || chosen;
     if (replica.signed === author) return;
     if (replica.doc.nextSeq(replica.agent) > 0n) {
       this.flush();
@@ -271,7 +296,9 @@ export class Replication {
     this.#tabs?.send(edits.delta, edits.own);
     this.room.edited();
     if (this.#options.persist && this.#options.store.persistent)
-      Promise.resolve().then(() => navigator.storage.persist()).catch(() => {}); // not every browser has it
+      Promise.resolve()
+        .then(() => navigator.storage.persist())
+        .catch(() => {}); // not every browser has it
     this.#options.persist = false; // ask once
     this.changed();
   }
@@ -297,15 +324,29 @@ export class Replication {
 
   // Identifies the document and the sender in saved rows and in messages to tabs.
   get #home() {
-    const { clusters: [cluster], epoch, agent: by } = this.replica;
+    const {
+      clusters: [cluster],
+      epoch,
+      agent: by,
+    } = this.replica;
     return { cluster, at: this.session.urls[0], epoch, by };
   }
 
   meta() {
-    const { token, version, right } = this.room.saved, { ledger } = this.replica;
-    return { cluster: this.#home.cluster, token, version, acked: writeVersion(ledger.beyond(readVersion(version))),
-      seen: this.#seen, used: Date.now(), disks: ledger.summary().replicated, right, person: this.#person,
-      unsent: this.waiting([]).length > 0 };
+    const { token, version, right } = this.room.saved;
+    const { ledger } = this.replica;
+    return {
+      cluster: this.#home.cluster,
+      token,
+      version,
+      acked: writeVersion(ledger.beyond(readVersion(version))),
+      seen: this.#seen,
+      used: Date.now(),
+      disks: ledger.summary().replicated,
+      right,
+      person: this.#person,
+      unsent: this.waiting([]).length > 0,
+    };
   }
 
   // Another tab's rows may name the epoch before a node does.
@@ -357,7 +398,8 @@ export class Replication {
 
   // Call this in #gather(). Returns whether the delta had anything new.
   #apply(delta) {
-    const { doc } = this.replica, { length } = doc;
+    const { doc } = this.replica;
+    const { length } = doc;
     const { atoms, parked, patches } = doc.apply(delta, { patches: !this.#comparing });
     if (parked > 0) this.persistence?.saveUnmerged();
     if (atoms === 0) return parked > 0;
@@ -380,7 +422,9 @@ export class Replication {
   }
 
   #receiveFromTab(message) {
-    const { replica } = this, { ledger } = replica, { kind, epoch, version, delta, own } = message;
+    const { replica } = this;
+    const { ledger } = replica;
+    const { kind, epoch, version, delta, own } = message;
     if (this.#document.destroyed || this.ours([message]).length === 0 || !sameEpoch(epoch, replica.epoch)) return;
     if (epoch !== null && replica.epoch === null) this.adopt(epoch);
     if (kind === "acked") {
@@ -418,7 +462,8 @@ export class Replication {
   }
 
   versionWith(deltas) {
-    const { doc, epoch } = this.syncTarget(), copy = this.#core.create({ name: this.#document.name, epoch });
+    const { doc, epoch } = this.syncTarget();
+    const copy = this.#core.create({ name: this.#document.name, epoch });
     try {
       for (const delta of [doc.deltaSince(), ...deltas]) if (delta.length > 0) copy.apply(delta, { patches: false });
       return copy.version();
@@ -451,16 +496,20 @@ export class Replication {
     this.#person = person ?? this.#person;
     if (clusters.length === 0) return false;
     const isIts = ({ clusters: ids }) => ids.length === 0 || ids.some((id) => clusters.includes(id));
-    const strays = this.#strays.splice(0), isSaved = strays.some(({ cluster }) => clusters.includes(cluster));
-    for (const { epoch, cluster, at } of strays) // rows with another URL belong to another document
+    const strays = this.#strays.splice(0);
+    const isSaved = strays.some(({ cluster }) => clusters.includes(cluster));
+    for (const { epoch, cluster, at } of strays)
+      // rows with another URL belong to another document
       if (this.session.urls.includes(at) && !clusters.includes(cluster))
         this.persistence.setAside({ epoch, clusters: [cluster] }, { reason: "cluster" });
-    if (this.#next?.given.reason === "cluster" && isIts(this.replica)) { // back at a node of the earlier cluster
+    if (this.#next?.given.reason === "cluster" && isIts(this.replica)) {
+      // back at a node of the earlier cluster
       this.#next.free();
       this.#next = null;
       return true;
     }
-    const replica = this.syncTarget(), [before] = replica.clusters;
+    const replica = this.syncTarget();
+    const [before] = replica.clusters;
     if (!isIts(replica) && !replica.empty) {
       this.#prepare(FIRST_EPOCH, { reason: "cluster" }, clusters);
       return true;
@@ -513,7 +562,8 @@ export class Replication {
 
   #setSynced(equal) {
     this.#equal = equal;
-    const document = this.#document, synced = equal && document.pending.count === 0;
+    const document = this.#document;
+    const synced = equal && document.pending.count === 0;
     if (document.synced === synced) return;
     document.synced = synced;
     document.emit("synced", synced);

@@ -55,10 +55,12 @@ class Rich extends Unwrapped {
   initialize(json) {
     if (this.notes.length > 0) return;
     const { name, epoch } = this.#document;
-    this.#host.addInitial(withScratch(this.notes.core.core, { name, epoch }, (scratch) => {
-      scratch.replace(JSON.stringify(json), { initial: true });
-      return scratch.doc.deltaSince();
-    }));
+    this.#host.addInitial(
+      withScratch(this.notes.core.core, { name, epoch }, (scratch) => {
+        scratch.replace(JSON.stringify(json), { initial: true });
+        return scratch.doc.deltaSince();
+      }),
+    );
   }
 }
 
@@ -155,10 +157,12 @@ class Comments extends Unwrapped {
 
   #write(call) {
     let result;
-    this.#document.undo.ignore(() => this.#host.edit(() => {
-      result = call(this.#notes.core);
-      return [];
-    }, "comment"));
+    this.#document.undo.ignore(() =>
+      this.#host.edit(() => {
+        result = call(this.#notes.core);
+        return [];
+      }, "comment"),
+    );
     return result;
   }
 }
@@ -178,6 +182,11 @@ function checked(body) {
  */
 export function createRich(document, host) {
   const notes = new Notes(document, host);
-  return { notes, rich: new Rich(document, host, notes), data: new Data(document, notes),
-    comments: new Comments(document, host, notes), lateNotes: (...args) => new LateNotes(...args) };
+  return {
+    notes,
+    rich: new Rich(document, host, notes),
+    data: new Data(document, notes),
+    comments: new Comments(document, host, notes),
+    lateNotes: (...args) => new LateNotes(...args),
+  };
 }

@@ -8,10 +8,13 @@ const COMPARISONS_MAX = 100; // each reads the whole document
 
 // Gives each comment a key that is the same before and after a renewal.
 function byKey(comments) {
-  const keys = new Map(), counts = new Map(), found = new Map();
+  const keys = new Map();
+  const counts = new Map();
+  const found = new Map();
   for (const comment of comments) {
     const { id, thread, from, to, author } = comment;
-    const place = JSON.stringify([keys.get(thread) ?? [from, to], author]), count = counts.get(place) ?? 0;
+    const place = JSON.stringify([keys.get(thread) ?? [from, to], author]);
+    const count = counts.get(place) ?? 0;
     const key = place + count;
     counts.set(place, count + 1);
     keys.set(id, key);
@@ -49,12 +52,19 @@ export class LateNotes {
 
   /** Reads what reapply() needs from the old document, which may then be freed. Returns whether anything is missing. */
   prepare() {
-    const old = this.#old, comments = old.comments(), renewed = byKey(this.#begun.comments());
+    const old = this.#old;
+    const comments = old.comments();
+    const renewed = byKey(this.#begun.comments());
     const json = this.#formatted && old.json() !== this.#begun.json() ? old.json() : null;
     this.#wanted = { json, isRich: old.isRich(), data: old.values(ROOT), comments };
-    return json !== null || [...byKey(comments)].some(([key, { body, resolved, bodyNote, resolvedNote }]) =>
-      (this.#isLate(bodyNote) && renewed.get(key)?.body !== body) ||
-      (this.#isLate(resolvedNote) && renewed.get(key)?.resolved !== resolved));
+    return (
+      json !== null ||
+      [...byKey(comments)].some(
+        ([key, { body, resolved, bodyNote, resolvedNote }]) =>
+          (this.#isLate(bodyNote) && renewed.get(key)?.body !== body) ||
+          (this.#isLate(resolvedNote) && renewed.get(key)?.resolved !== resolved),
+      )
+    );
   }
 
   /** Writes the late notes into the renewed document, whose text is already that of the old one. */
@@ -68,7 +78,8 @@ export class LateNotes {
   }
 
   #reapplyData() {
-    const wanted = this.#wanted.data, stored = this.#begun.values(ROOT);
+    const wanted = this.#wanted.data;
+    const stored = this.#begun.values(ROOT);
     for (const key of Object.keys({ ...stored, ...wanted })) {
       if (key in wanted && key in stored && canonicalJson(wanted[key]) === canonicalJson(stored[key])) continue;
       this.#begun.write((writer) => writer.set(ROOT, { [key]: wanted[key] }));
@@ -76,7 +87,9 @@ export class LateNotes {
   }
 
   #reapplyComments() {
-    const begun = this.#begun, renewed = byKey(begun.comments()), ids = new Map();
+    const begun = this.#begun;
+    const renewed = byKey(begun.comments());
+    const ids = new Map();
     const set = (id, values) => begun.write((writer) => writer.set(id, values), { comments: true });
     for (const [key, comment] of byKey(this.#wanted.comments)) {
       const { id, thread, from, to, body, data, resolved, bodyNote, resolvedNote } = comment;

@@ -10,7 +10,12 @@ const ACCENTS = /[\u0300-\u036f\u0591-\u05c7\u064b-\u0652]/g;
 const PLAIN = { ß: "ss", ø: "o", đ: "d", ð: "d", ħ: "h", ı: "i", ł: "l", ŧ: "t", ς: "σ" };
 
 const fold = (text) =>
-  text.normalize("NFKD").toLowerCase().replace(ACCENTS, "").normalize("NFC").replace(/./gu, (c) => PLAIN[c] ?? c);
+  text
+    .normalize("NFKD")
+    .toLowerCase()
+    .replace(ACCENTS, "")
+    .normalize("NFC")
+    .replace(/./gu, (c) => PLAIN[c] ?? c);
 
 /** The folded words of a search. */
 export const wordsOf = (search) => (search.match(WORDS) ?? []).map(fold);
@@ -21,7 +26,11 @@ export function placesOf(text, words) {
   return [...text.matchAll(WORDS)].flatMap(({ 0: word, index }) => {
     if (!IS_UNSPACED.test(word))
       return words.some((each) => fold(word).startsWith(each)) ? [{ start: index, end: index + word.length }] : [];
-    return unspaced.length === 0 ? [] : [...word.matchAll(new RegExp(unspaced.join("|"), "gu"))].map((match) =>
-      ({ start: index + match.index, end: index + match.index + match[0].length }));
+    return unspaced.length === 0
+      ? []
+      : [...word.matchAll(new RegExp(unspaced.join("|"), "gu"))].map((match) => ({
+          start: index + match.index,
+          end: index + match.index + match[0].length,
+        }));
   });
 }

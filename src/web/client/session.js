@@ -150,14 +150,16 @@ export class Session {
     const socketWanted = (this.attempt = {}); // another attempt, or stop(), supersedes this one
     this.set("connect", TOKEN_MS, () => this.lose());
     await null; // wait for other documents opened in this turn
-    const failure = await this.credentials.renew(true), { texts } = this.credentials;
+    const failure = await this.credentials.renew(true);
+    const { texts } = this.credentials;
     if (this.attempt !== socketWanted) return; // stopped meanwhile
     if (failure !== null) this.#withoutToken(failure, texts.length === 0);
     if (this.attempt !== socketWanted) return;
     this.set("connect", CONNECT_MS, () => this.lose());
     let socket;
     try {
-      const url = new URL(this.address), name = this.firstName?.();
+      const url = new URL(this.address);
+      const name = this.firstName?.();
       if (name) url.searchParams.set("doc", name.slice(0, NAME_LENGTH_MAX));
       socket = new this.WebSocket(url.href, PROTOCOL);
     } catch (error) {
@@ -168,8 +170,15 @@ export class Session {
     this.socket = socket;
     const mine = (call) => (event) => this.socket === socket && hold(() => call(event));
     socket.onopen = mine(() => {
-      this.send({ type: "HELLO", version: VERSION, client: PROGRAM, replicas: this.replicas, secret: this.secret,
-        connection: ++this.greetings, credentials: texts });
+      this.send({
+        type: "HELLO",
+        version: VERSION,
+        client: PROGRAM,
+        replicas: this.replicas,
+        secret: this.secret,
+        connection: ++this.greetings,
+        credentials: texts,
+      });
       const link = { send: (message) => this.send(message), ref: nextRef };
       for (const [room, token] of this.rooms) if (this.credentials.has(token)) room.joinEarly(link);
     });
@@ -262,7 +271,9 @@ export class Session {
 
   // Tokens are renewed on the open socket, before they expire.
   async renew() {
-    const mine = this.socket, before = String(this.credentials.texts), failure = await this.credentials.renew();
+    const mine = this.socket;
+    const before = String(this.credentials.texts);
+    const failure = await this.credentials.renew();
     if (this.socket !== mine || !this.ready) return;
     if (failure !== null) this.#withoutToken(failure);
     if (String(this.credentials.texts) !== before) this.send({ type: "AUTH", credentials: this.credentials.texts });
@@ -289,7 +300,8 @@ export class Session {
   }
 
   open(room) {
-    const mine = this.socket, token = this.rooms.get(room);
+    const mine = this.socket;
+    const token = this.rooms.get(room);
     room.open({
       send: (message) => this.socket === mine && this.send(message),
       ref: nextRef,
@@ -312,7 +324,8 @@ export class Session {
   // minute late, and the device may have slept, so only an unanswered PING counts.
   listen() {
     const now = Date.now();
-    if (now < Math.max(this.pingedAt, this.lastSeen)) { // the clock was set back
+    if (now < Math.max(this.pingedAt, this.lastSeen)) {
+      // the clock was set back
       this.ping();
       return;
     }
@@ -372,10 +385,14 @@ export class Session {
   // Browsers don't say why a connection failed.
   refused(url) {
     const page = globalThis.location?.origin;
-    const refuses = /^http/.test(page) ? `pages of ${page} (its --allow-origin)` :
-      "files as pages: serve them over http";
-    this.failed({ reason: "unreachable", permanent: false,
-      detail: `${url} is not there${page ? `, or refuses ${refuses}` : ""}` });
+    const refuses = /^http/.test(page)
+      ? `pages of ${page} (its --allow-origin)`
+      : "files as pages: serve them over http";
+    this.failed({
+      reason: "unreachable",
+      permanent: false,
+      detail: `${url} is not there${page ? `, or refuses ${refuses}` : ""}`,
+    });
   }
 
   #backoff() {

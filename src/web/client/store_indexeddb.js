@@ -57,8 +57,9 @@ const rowOf = ({ name: _, ...row }) => row;
 /** Counts the edits in a saved document that no node is known to have. */
 export function countUnsent({ meta, rows }) {
   const there = new Map([meta?.version, meta?.acked].flatMap((version) => [...readVersion(version ?? NOTHING)]));
-  return rows.flatMap(({ own }) => own).reduce((sum, { agent, end, edits }) =>
-    sum + ((there.get(agent) ?? 0n) >= end ? 0 : edits), 0);
+  return rows
+    .flatMap(({ own }) => own)
+    .reduce((sum, { agent, end, edits }) => sum + ((there.get(agent) ?? 0n) >= end ? 0 : edits), 0);
 }
 
 export class IndexedDBStore extends Unwrapped {
@@ -103,7 +104,8 @@ export class IndexedDBStore extends Unwrapped {
   }
 
   async append(name, rows, meta = null) {
-    const transaction = await this.begin("readwrite", "documents", "rows"), store = transaction.objectStore("rows");
+    const transaction = await this.begin("readwrite", "documents", "rows");
+    const store = transaction.objectStore("rows");
     const first = store.index("name").getKey(name);
     for (const row of rows) store.add({ name, ...row });
     if (meta !== null) transaction.objectStore("documents").put(meta, name);
@@ -113,7 +115,8 @@ export class IndexedDBStore extends Unwrapped {
 
   // One transaction, so another tab's rows either come before it and are seen, or come after it.
   async replace(name, make) {
-    const transaction = await this.begin("readwrite", "documents", "rows", "copies"), settled = committed(transaction);
+    const transaction = await this.begin("readwrite", "documents", "rows", "copies");
+    const settled = committed(transaction);
     const [documents, rows, copies] = ["documents", "rows", "copies"].map((store) => transaction.objectStore(store));
     try {
       const meta = (await done(documents.get(name))) ?? null;
@@ -152,7 +155,8 @@ export class IndexedDBStore extends Unwrapped {
   }
 
   async names() {
-    const transaction = await this.begin("readonly", "rows"), names = [];
+    const transaction = await this.begin("readonly", "rows");
+    const names = [];
     await new Promise((resolve, reject) => {
       const request = transaction.objectStore("rows").index("name").openKeyCursor(null, "nextunique");
       request.onerror = () => reject(request.error);
@@ -171,12 +175,14 @@ export class IndexedDBStore extends Unwrapped {
 
   async #metas() {
     const store = (await this.begin("readonly", "documents")).objectStore("documents");
-    const names = await done(store.getAllKeys()), metas = await done(store.getAll());
+    const names = await done(store.getAllKeys());
+    const metas = await done(store.getAll());
     return names.map((name, index) => [name, metas[index]]);
   }
 
   async remove(name) {
-    const transaction = await this.begin("readwrite", "documents", "rows", "copies"), settled = committed(transaction);
+    const transaction = await this.begin("readwrite", "documents", "rows", "copies");
+    const settled = committed(transaction);
     transaction.objectStore("documents").delete(name);
     for (const store of ["rows", "copies"].map((of) => transaction.objectStore(of)))
       for (const key of await keysOf(store, name)) store.delete(key);
@@ -207,6 +213,9 @@ export class IndexedDBStore extends Unwrapped {
 
   close() {
     this.closed = true;
-    this.opened?.then((database) => database.close(), () => {});
+    this.opened?.then(
+      (database) => database.close(),
+      () => {},
+    );
   }
 }

@@ -38,7 +38,8 @@ export const beyond = (version, base) =>
 
 /** The fields by which a JOIN names its base version: the number of atoms, and the 64-bit FNV-1a hash. */
 export function nameBase(base) {
-  let baseAtoms = 0n, baseHash = 0xcbf29ce484222325n;
+  let baseAtoms = 0n;
+  let baseHash = 0xcbf29ce484222325n;
   for (const next of base.values()) baseAtoms += next;
   for (const byte of writeVersion(base)) baseHash = BigInt.asUintN(64, (baseHash ^ BigInt(byte)) * 0x100000001b3n);
   return { baseAtoms, baseHash };

@@ -12,15 +12,18 @@ const NOBODY = 1n << 63n; // agents from this id up wrote the initial text, for 
  * @returns {Map<bigint, string>} in order of first edit, the same on all devices; omits the initial text's agents
  */
 export function whoWrote(log, authors) {
-  const came = new Map(), guests = new Map();
+  const came = new Map();
+  const guests = new Map();
   for (const { agent, kind, lamport } of runsOf(log))
     if (kind <= NOTES && !came.has(agent) && (agent < NOBODY || authors.has(agent))) came.set(agent, lamport);
   const agents = [...came].sort((a, b) => a[1] - b[1] || (a[0] < b[0] ? -1 : 1)).map(([agent]) => agent);
-  return new Map(agents.map((agent) => {
-    const name = authors.get(agent) ?? "Guest";
-    if (!GUEST.test(name)) return [agent, name];
-    const person = name === "Guest" ? agent : name;
-    if (!guests.has(person)) guests.set(person, `Guest ${guests.size + 1}`);
-    return [agent, guests.get(person)];
-  }));
+  return new Map(
+    agents.map((agent) => {
+      const name = authors.get(agent) ?? "Guest";
+      if (!GUEST.test(name)) return [agent, name];
+      const person = name === "Guest" ? agent : name;
+      if (!guests.has(person)) guests.set(person, `Guest ${guests.size + 1}`);
+      return [agent, guests.get(person)];
+    }),
+  );
 }

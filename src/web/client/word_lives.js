@@ -7,7 +7,8 @@ const NEVER = 0x7fffffff;
 
 // The first index of an ascending list at which `get` gives `value` or more.
 function firstFrom(list, value, get = (each) => each) {
-  let from = 0, to = list.length;
+  let from = 0;
+  let to = list.length;
   while (from < to) {
     const middle = (from + to) >> 1;
     if (get(list[middle]) < value) from = middle + 1;
@@ -64,7 +65,8 @@ export class WordLives {
   count(groupOf) {
     const counts = Array.from({ length: groupOf.at(-1) + 1 }, () => ({ added: 0, removed: 0 }));
     for (const [life, words] of this.lives) {
-      const from = groupOf[Math.floor(life / (this.size + 1))], to = groupOf[life % (this.size + 1)];
+      const from = groupOf[Math.floor(life / (this.size + 1))];
+      const to = groupOf[life % (this.size + 1)];
       if (from === to) continue;
       counts[from].added += words;
       if (to !== undefined) counts[to].removed += words;
@@ -86,7 +88,8 @@ export class WordLives {
   }
 
   #delete({ agent, seq, atoms, other, from, to, backward }) {
-    const by = this.authors.get(agent), author = this.authors.get(other);
+    const by = this.authors.get(agent);
+    const author = this.authors.get(other);
     by.deletes.push({ seq, atoms, author, from, to, backward });
     this.#each(author, from, to, (index, word) => {
       const moment = by.momentOf(seq + (backward ? to - word : word - from));
@@ -97,12 +100,16 @@ export class WordLives {
 
   // An undelete refers to the atoms of deletes.
   #undelete({ agent, seq, other, from, to, backward }) {
-    const by = this.authors.get(agent), { deletes } = this.authors.get(other);
+    const by = this.authors.get(agent);
+    const { deletes } = this.authors.get(other);
     let at = Math.max(firstFrom(deletes, from + 1, (each) => each.seq) - 1, 0);
     for (; at < deletes.length && deletes[at].seq <= to; at++) {
-      const one = deletes[at], first = Math.max(from, one.seq), last = Math.min(to, one.seq + one.atoms - 1);
+      const one = deletes[at];
+      const first = Math.max(from, one.seq);
+      const last = Math.min(to, one.seq + one.atoms - 1);
       if (last < first) continue;
-      const [begin, end] = one.backward ? [one.to - (last - one.seq), one.to - (first - one.seq)]
+      const [begin, end] = one.backward
+        ? [one.to - (last - one.seq), one.to - (first - one.seq)]
         : [one.from + first - one.seq, one.from + last - one.seq];
       this.#each(one.author, begin, end, (index, word) => {
         const { born, gone, deaths } = one.author;

@@ -14,9 +14,13 @@ authorizeWith(() => authorization(true).catch(() => ({}))); // the cookie can on
 const LOOK_MS = 2000;
 const COMPARE_MS = 8000;
 const LAG_MS = 3000; // less lag than this is normal
-const BUSY = { storage: "Read-only: disk failure", space: "Read-only: disk full", disk_hangs: "Disk not responding",
+const BUSY = {
+  storage: "Read-only: disk failure",
+  space: "Read-only: disk full",
+  disk_hangs: "Disk not responding",
   draining: "Shutting down",
-  catching_up: "Catching up" };
+  catching_up: "Catching up",
+};
 
 const REFUSED = "Only operators can see this page. Open the link that “weft link DIR” prints, then come back.";
 
@@ -30,8 +34,8 @@ function setText(where, text, tone = "") {
   if (where.dataset.tone !== tone) where.dataset.tone = tone;
 }
 
-const ago = (ms) => ms < 60000 ? `${Math.round(ms / 1000)} s` : plural(Math.round(ms / 60000), "minute");
-const listed = (names) => names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
+const ago = (ms) => (ms < 60000 ? `${Math.round(ms / 1000)} s` : plural(Math.round(ms / 60000), "minute"));
+const listed = (names) => (names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`);
 const number = (value) => value.toLocaleString([], { maximumFractionDigits: value < 10 ? 1 : 0 });
 
 // ------------------------------------------------------------------------------------------------------------- nodes
@@ -40,24 +44,41 @@ const number = (value) => value.toLocaleString([], { maximumFractionDigits: valu
 function conditionOf({ state, since, lastSeenMs, self, reports }) {
   if (state === "down") return [Number.isFinite(lastSeenMs) ? `Down, last seen ${ago(lastSeenMs)} ago` : "Down", "bad"];
   if (state === "unreachable") return ["Up, but not reachable from this browser", "warn"];
-  const [why] = self.unready, lag = lagOf({ reports });
+  const [why] = self.unready;
+  const lag = lagOf({ reports });
   if (why !== undefined) return [BUSY[why] ?? why, why === "storage" || why === "space" ? "bad" : "warn"];
   if (lag.ms >= LAG_MS) return [`${plural(lag.edits, "edit")} behind for ${ago(lag.ms)}`, "warn"];
   return [`Up since ${moment(since)}`, ""];
 }
 
 function rowOf(place) {
-  const made = { name: element("a"), condition: element("small"), clients: element("td"), edits: element("span"),
-    editBars: bars(), commit: element("span"), commitBars: bars() };
-  made.row = element("tr", {}, element("th", { scope: "row" }, made.name, made.condition), made.clients,
-    element("td", {}, made.edits, made.editBars), element("td", {}, made.commit, made.commitBars));
+  const made = {
+    name: element("a"),
+    condition: element("small"),
+    clients: element("td"),
+    edits: element("span"),
+    editBars: bars(),
+    commit: element("span"),
+    commitBars: bars(),
+  };
+  made.row = element(
+    "tr",
+    {},
+    element("th", { scope: "row" }, made.name, made.condition),
+    made.clients,
+    element("td", {}, made.edits, made.editBars),
+    element("td", {}, made.commit, made.commitBars),
+  );
   rows.set(place, made);
   return made;
 }
 
 function showNode(node, top) {
-  const row = rows.get(node.place) ?? rowOf(node.place), { samples, self } = node, up = node.state === "up";
-  const commits = samples.map(({ commit }) => commit), known = commits.filter((commit) => commit !== null);
+  const row = rows.get(node.place) ?? rowOf(node.place);
+  const { samples, self } = node;
+  const up = node.state === "up";
+  const commits = samples.map(({ commit }) => commit);
+  const known = commits.filter((commit) => commit !== null);
   setText(row.name, node.name);
   const href = `${withoutShard(node.url)}/cluster${nodes.shard === null ? "" : `?shard=${nodes.shard}`}`;
   if (node.url !== "" && row.name.href !== href) row.name.href = href;
@@ -65,17 +86,25 @@ function showNode(node, top) {
   setText(row.clients, up ? self.clients.toLocaleString() : "–");
   setText(row.edits, up ? number(samples.at(-1)?.edits ?? 0) : "–");
   setText(row.commit, up && known.length > 0 ? `${number(known.at(-1))} ms` : "–");
-  drawBars(row.editBars, samples.map(({ edits }) => edits), top.edits);
+  drawBars(
+    row.editBars,
+    samples.map(({ edits }) => edits),
+    top.edits,
+  );
   drawBars(row.commitBars, commits, top.commit);
   return row.row;
 }
 
 function showLinks(all) {
-  const cut = all.flatMap((a, i) => all.slice(i + 1).filter((b) =>
-    a.state !== "down" && b.state !== "down" && nodes.linked(a, b) === false).map((b) => `${a.name} and ${b.name}`));
+  const cut = all.flatMap((a, i) =>
+    all
+      .slice(i + 1)
+      .filter((b) => a.state !== "down" && b.state !== "down" && nodes.linked(a, b) === false)
+      .map((b) => `${a.name} and ${b.name}`),
+  );
   const some = `${cut.slice(0, 5).join(", ")}${cut.length > 5 ? " and others" : ""}`;
-  const note = cut.length > 0 ? `${some} can't reach each other.`
-    : all.length > 1 ? "All running nodes are connected." : "";
+  const note =
+    cut.length > 0 ? `${some} can't reach each other.` : all.length > 1 ? "All running nodes are connected." : "";
   drawLinks($("links").querySelector("svg"), all, (a, b) => nodes.linked(a, b));
   $("links").hidden = all.length < 2;
   setText($("links_note"), note);
@@ -95,18 +124,27 @@ function verdictOn(all, cut) {
 }
 
 function showNodes() {
-  const { all } = nodes, samples = all.flatMap((node) => node.samples);
-  const top = { edits: Math.max(1, ...samples.map(({ edits }) => edits ?? 0)),
-    commit: Math.max(1, ...samples.map(({ commit }) => commit ?? 0)) };
-  const body = $("nodes").querySelector("tbody"), shown = all.map((node) => showNode(node, top));
+  const { all } = nodes;
+  const samples = all.flatMap((node) => node.samples);
+  const top = {
+    edits: Math.max(1, ...samples.map(({ edits }) => edits ?? 0)),
+    commit: Math.max(1, ...samples.map(({ commit }) => commit ?? 0)),
+  };
+  const body = $("nodes").querySelector("tbody");
+  const shown = all.map((node) => showNode(node, top));
   if (shown.length !== body.children.length || shown.some((row, i) => body.children[i] !== row))
     body.replaceChildren(...shown);
   const [verdict, tone] = verdictOn(all, showLinks(all));
   setText($("verdict"), nodes.shard === null ? verdict : `Shard ${nodes.shard}: ${verdict}`, tone);
   const up = all.filter(({ state }) => state === "up");
   const edits = up.reduce((sum, node) => sum + (node.samples.at(-1)?.edits ?? 0), 0);
-  setText($("totals"), `${plural(up.reduce((sum, { self }) => sum + self.clients, 0), "client")}, ${number(edits)} ${
-    edits === 1 ? "edit" : "edits"}/s`);
+  setText(
+    $("totals"),
+    `${plural(
+      up.reduce((sum, { self }) => sum + self.clients, 0),
+      "client",
+    )}, ${number(edits)} ${edits === 1 ? "edit" : "edits"}/s`,
+  );
   $("nodes").hidden = false;
 }
 
@@ -125,7 +163,9 @@ function home() {
 }
 
 function showDocuments() {
-  const { all } = nodes, { rows: found, next, after } = documents, base = home();
+  const { all } = nodes;
+  const { rows: found, next, after } = documents;
+  const base = home();
   const differ = found.filter(({ state }) => state === "differs" || state === "damaged").length;
   const body = $("documents").querySelector("tbody");
   while (body.children.length > found.length) body.lastChild.remove();
@@ -133,7 +173,8 @@ function showDocuments() {
     if (body.children[i] === undefined) {
       body.append(element("tr", {}, element("th", { scope: "row" }, element("a")), element("td"), element("td")));
     }
-    const [name, length, state] = body.children[i].children, href = `${base}/?doc=${encodeURIComponent(row.name)}`;
+    const [name, length, state] = body.children[i].children;
+    const href = `${base}/?doc=${encodeURIComponent(row.name)}`;
     setText(name.firstChild, row.name);
     if (name.firstChild.getAttribute("href") !== href) name.firstChild.setAttribute("href", href);
     setText(length, row.length === undefined ? "–" : row.length.toLocaleString());
@@ -141,8 +182,14 @@ function showDocuments() {
   });
   const count = plural(found.length, "document");
   const which = after !== "" ? `${count} after “${after}”` : next === null ? count : `First ${count}`;
-  setText($("documents_note"), found.length === 0 ? "No documents yet." : differ > 0
-    ? `${which}, ${differ} ${differ === 1 ? "differs" : "differ"} between nodes.` : `${which}.`);
+  setText(
+    $("documents_note"),
+    found.length === 0
+      ? "No documents yet."
+      : differ > 0
+        ? `${which}, ${differ} ${differ === 1 ? "differs" : "differ"} between nodes.`
+        : `${which}.`,
+  );
   $("home").href = `${base}/`;
   $("documents").querySelector("table").hidden = found.length === 0;
   $("first").hidden = after === "";

@@ -10,15 +10,17 @@ const AT_ONCE = 4; // parallel requests per node for digests missing from its li
 async function list({ url }, after) {
   const { documents, next } = await request(url, `/v1/docs?limit=${PAGE}&after=${encodeURIComponent(after)}`);
   const unknown = documents.filter(({ digest, damaged }) => digest === undefined && !damaged);
-  await Promise.all(Array.from({ length: AT_ONCE }, async () => {
-    for (let row = unknown.pop(); row !== undefined; row = unknown.pop()) {
-      try {
-        Object.assign(row, await request(url, `/v1/docs/${encodeURIComponent(row.name)}/digest`));
-      } catch {
-        // it may have been deleted; otherwise the next round retries
+  await Promise.all(
+    Array.from({ length: AT_ONCE }, async () => {
+      for (let row = unknown.pop(); row !== undefined; row = unknown.pop()) {
+        try {
+          Object.assign(row, await request(url, `/v1/docs/${encodeURIComponent(row.name)}/digest`));
+        } catch {
+          // it may have been deleted; otherwise the next round retries
+        }
       }
-    }
-  }));
+    }),
+  );
   return { documents: new Map(documents.map((row) => [row.name, row])), next };
 }
 
@@ -37,7 +39,9 @@ export function compare(digests, earlier) {
   const counts = new Map();
   for (const digest of digests.values()) counts.set(digest, (counts.get(digest) ?? 0) + 1);
   if (counts.size === 1 && !counts.has(undefined)) return { state: "equal", nodes: [...digests.keys()] };
-  const still = earlier !== undefined && !counts.has(undefined) &&
+  const still =
+    earlier !== undefined &&
+    !counts.has(undefined) &&
     [...digests].every(([name, digest]) => !earlier.has(name) || earlier.get(name) === digest);
   if (!still) return { state: "moving", nodes: [] };
   const [[most]] = [...counts].sort(([, a], [, b]) => b - a);
@@ -59,15 +63,18 @@ export class Documents {
   async look(nodes) {
     const { after } = this;
     // Nodes behind one address count as one, since we can't tell which of them answers.
-    const queried = nodes.filter((node, i) =>
-      node.state === "up" && nodes.findIndex(({ url }) => url === node.url) === i);
-    const responses = await Promise.all(queried.map(async (node) => {
-      try {
-        return { name: node.name, ...await list(node, after) };
-      } catch {
-        return null;
-      }
-    }));
+    const queried = nodes.filter(
+      (node, i) => node.state === "up" && nodes.findIndex(({ url }) => url === node.url) === i,
+    );
+    const responses = await Promise.all(
+      queried.map(async (node) => {
+        try {
+          return { name: node.name, ...(await list(node, after)) };
+        } catch {
+          return null;
+        }
+      }),
+    );
     const lists = responses.filter(Boolean);
     if (lists.length === 0 || after !== this.after) return;
     // The lists can be compared only up to the earliest end.
@@ -75,13 +82,18 @@ export class Documents {
     this.next = ends.sort(compareNames)[0] ?? null;
     const names = new Set(lists.flatMap(({ documents }) => [...documents.keys()]));
     const seen = new Map();
-    this.rows = [...names].filter((name) => this.next === null || compareNames(name, this.next) <= 0)
-      .sort(compareNames).map((name) => {
+    this.rows = [...names]
+      .filter((name) => this.next === null || compareNames(name, this.next) <= 0)
+      .sort(compareNames)
+      .map((name) => {
         const held = lists.map(({ documents }) => documents.get(name));
-        const digests = new Map(held.map((row, i) => [lists[i].name, row ? row.damaged ? null : row.digest : ""]));
+        const digests = new Map(held.map((row, i) => [lists[i].name, row ? (row.damaged ? null : row.digest) : ""]));
         seen.set(name, digests);
-        return { name, length: held.find((row) => row?.length !== undefined)?.length,
-          ...compare(digests, this.#seen.get(name)) };
+        return {
+          name,
+          length: held.find((row) => row?.length !== undefined)?.length,
+          ...compare(digests, this.#seen.get(name)),
+        };
       });
     this.#seen = seen;
   }

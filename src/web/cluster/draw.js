@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The drawings: bar charts of recent values, and a ring of nodes with their links.
 const NODES_MAX = 16; // with more, a ring of names cannot be read
-const WIDTH = 240, RADIUS = 62, MARGIN = 26;
+const WIDTH = 240;
+const RADIUS = 62;
+const MARGIN = 26;
 
 function shape(name, attributes, text) {
   const made = document.createElementNS("http://www.w3.org/2000/svg", name);
@@ -10,11 +12,17 @@ function shape(name, attributes, text) {
   return made;
 }
 
-const SLOTS = 60, BAR = 2, TALL = 20;
+const SLOTS = 60;
+const BAR = 2;
+const TALL = 20;
 
 export function bars() {
-  const made = shape("svg", { class: "bars", viewBox: `0 0 ${SLOTS * BAR} ${TALL}`, preserveAspectRatio: "none",
-    "aria-hidden": "true" });
+  const made = shape("svg", {
+    class: "bars",
+    viewBox: `0 0 ${SLOTS * BAR} ${TALL}`,
+    preserveAspectRatio: "none",
+    "aria-hidden": "true",
+  });
   made.append(shape("path", {}));
   return made;
 }
@@ -22,8 +30,16 @@ export function bars() {
 /** Draws values with the latest on the right; null is a gap. `top`: the value of a full-height bar. */
 export function drawBars(svg, values, top) {
   const first = SLOTS - values.length;
-  svg.firstChild.setAttribute("d", values.map((value, i) => value === null ? "" :
-    `M${(first + i) * BAR + BAR / 2} ${TALL}v${-Math.max(1, (value / top) * TALL).toFixed(1)}`).join(""));
+  svg.firstChild.setAttribute(
+    "d",
+    values
+      .map((value, i) =>
+        value === null
+          ? ""
+          : `M${(first + i) * BAR + BAR / 2} ${TALL}v${-Math.max(1, (value / top) * TALL).toFixed(1)}`,
+      )
+      .join(""),
+  );
 }
 
 /** @param {(a, b) => boolean | null} linked whether two nodes are connected; null if unknown */
@@ -34,19 +50,28 @@ export function drawLinks(svg, nodes, linked) {
     const angle = (2 * Math.PI * i) / nodes.length - (nodes.length === 2 ? Math.PI : Math.PI / 2);
     return { x: WIDTH / 2 + RADIUS * Math.cos(angle), y: RADIUS * Math.sin(angle), angle };
   });
-  const lines = places.flatMap((from, i) => places.slice(i + 1).map((to, j) => {
-    const there = linked(nodes[i], nodes[i + 1 + j]);
-    return shape("line", { x1: from.x, y1: from.y, x2: to.x, y2: to.y, class: there ? "link" : "link cut" });
-  }));
+  const lines = places.flatMap((from, i) =>
+    places.slice(i + 1).map((to, j) => {
+      const there = linked(nodes[i], nodes[i + 1 + j]);
+      return shape("line", { x1: from.x, y1: from.y, x2: to.x, y2: to.y, class: there ? "link" : "link cut" });
+    }),
+  );
   const marks = places.flatMap(({ x, y, angle }, i) => {
-    const { name, state } = nodes[i], side = Math.round(Math.cos(angle) * 2);
-    const at = { x: x + 12 * Math.cos(angle), y: y + 18 * Math.sin(angle) + 4,
-      "text-anchor": side > 0 ? "start" : side < 0 ? "end" : "middle" };
+    const { name, state } = nodes[i];
+    const side = Math.round(Math.cos(angle) * 2);
+    const at = {
+      x: x + 12 * Math.cos(angle),
+      y: y + 18 * Math.sin(angle) + 4,
+      "text-anchor": side > 0 ? "start" : side < 0 ? "end" : "middle",
+    };
     if (nodes.length === 2) Object.assign(at, { x, y: y + 24, "text-anchor": "middle" });
-    return [shape("circle", { cx: x, cy: y, r: 5.5, class: state }),
-      shape("text", at, name.length > 12 ? `${name.slice(0, 11)}…` : name)];
+    return [
+      shape("circle", { cx: x, cy: y, r: 5.5, class: state }),
+      shape("text", at, name.length > 12 ? `${name.slice(0, 11)}…` : name),
+    ];
   });
-  const heights = places.map(({ y }) => y), top = Math.min(...heights) - MARGIN;
+  const heights = places.map(({ y }) => y);
+  const top = Math.min(...heights) - MARGIN;
   svg.setAttribute("viewBox", `0 ${top} ${WIDTH} ${Math.max(...heights) + MARGIN - top}`);
   svg.replaceChildren(...lines, ...marks);
 }

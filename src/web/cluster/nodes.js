@@ -16,7 +16,8 @@ export const authorizeWith = (get) => (credential = get);
 /** GETs JSON from a node. Throws if there is no answer in time. */
 export async function request(url, path) {
   const headers = await credential();
-  const late = new AbortController(), timer = setTimeout(() => late.abort(), RESPONSE_MS);
+  const late = new AbortController();
+  const timer = setTimeout(() => late.abort(), RESPONSE_MS);
   try {
     const response = await fetch(url + path, { headers, signal: late.signal, cache: "no-store" });
     if (!response.ok) throw Object.assign(new Error(`${path}: ${response.status}`), { status: response.status });
@@ -30,11 +31,12 @@ export async function request(url, path) {
 const placeOf = ({ gossip, name }) => gossip || name;
 
 // What a node said of another one just now.
-const reportBy = (node, other) => node.responded ? node.reports.get(other.place) : undefined;
+const reportBy = (node, other) => (node.responded ? node.reports.get(other.place) : undefined);
 
 // The rates between two answers from a node: { edits per second, ms per commit or null }.
 function sampleOf(before, now) {
-  const seconds = (now.up_ms - before.up_ms) / 1000, commits = now.commits - before.commits;
+  const seconds = (now.up_ms - before.up_ms) / 1000;
+  const commits = now.commits - before.commits;
   return {
     edits: seconds > 0 ? (now.edits - before.edits) / seconds : 0,
     commit: commits > 0 ? (now.commits_ms - before.commits_ms) / commits : null,
@@ -57,29 +59,33 @@ export class Nodes {
 
   /** The cluster's current nodes, sorted by name. */
   get all() {
-    return [...this.#known.values()].filter(({ state }) => state !== "gone")
+    return [...this.#known.values()]
+      .filter(({ state }) => state !== "gone")
       .sort((a, b) => a.name.localeCompare(b.name, undefined, { numeric: true }));
   }
 
   /** Polls all known nodes, and learns of any others that they name. */
   async look() {
     if (this.#known.size === 0) this.#receive(await request(this.origin, "/v1/cluster/status"), this.origin);
-    await Promise.all([...this.#known.values()].map(async (node) => {
-      node.responded = false;
-      if (node.url === "") return;
-      try {
-        this.#receive(await request(node.url, "/v1/cluster/status"), node.url);
-      } catch {
-        // rely on what the others report about it
-      }
-    }));
+    await Promise.all(
+      [...this.#known.values()].map(async (node) => {
+        node.responded = false;
+        if (node.url === "") return;
+        try {
+          this.#receive(await request(node.url, "/v1/cluster/status"), node.url);
+        } catch {
+          // rely on what the others report about it
+        }
+      }),
+    );
     for (const node of this.#known.values()) this.#judge(node);
   }
 
   #receive({ members }, url) {
     const [self] = members;
     for (const member of members) {
-      const place = placeOf(member), known = this.#known.get(place);
+      const place = placeOf(member);
+      const known = this.#known.get(place);
       const client = /^https?:\/\//.test(member.client) ? this.#inShard(member.client) : "";
       const node = known ?? { place, url: client, state: "new", samples: [], responded: false, at: -Infinity };
       if (member === self) {
@@ -113,7 +119,8 @@ export class Nodes {
     else if (views.some(({ state }) => state === "up"))
       node.state = Date.now() - node.at < PATIENCE_MS ? "up" : "unreachable";
     else if (views.some(({ state }) => state === "down")) node.state = "down";
-    else if (views.length > 0) node.state = "gone"; // it left, or was forgotten
+    else if (views.length > 0)
+      node.state = "gone"; // it left, or was forgotten
     else if (node.state !== "gone") node.state = "down";
   }
 
@@ -127,7 +134,7 @@ export class Nodes {
 
 /** How far a node is behind the others: { edits, ms }. */
 export function lagOf({ reports }) {
-  const ahead = [...reports?.values() ?? []].filter(({ state }) => state === "up");
+  const ahead = [...(reports?.values() ?? [])].filter(({ state }) => state === "up");
   const most = (values) => Math.max(0, ...values);
   return { edits: most(ahead.map(({ lag }) => lag)), ms: most(ahead.map(({ lag_ms: lagMs = 0 }) => lagMs)) };
 }

@@ -14,23 +14,38 @@ const slotCount = (slots) => plural(parseSlots(slots).length, "slot");
 // A shard's condition: [words, tone]. own: what the shard itself has answered, or null.
 function conditionOf({ incoming, draining }, own) {
   if (own === null) return ["Not responding", "bad"];
-  const moves = [incoming && `Receiving ${slotCount(incoming)}.`, draining && `Handing over ${slotCount(draining)}.`,
-    own.waiting].filter(Boolean);
+  const moves = [
+    incoming && `Receiving ${slotCount(incoming)}.`,
+    draining && `Handing over ${slotCount(draining)}.`,
+    own.waiting,
+  ].filter(Boolean);
   return moves.length > 0 ? [moves.join(" "), "warn"] : ["Up", ""];
 }
 
 function draw(answers) {
-  const body = $("shards").querySelector("tbody"), key = JSON.stringify([shown, shards, answers]);
+  const body = $("shards").querySelector("tbody");
+  const key = JSON.stringify([shown, shards, answers]);
   if (body.key === key) return; // the focus stays where it is
   body.key = key;
-  body.replaceChildren(...shards.map((shard, index) => {
-    const [words, tone] = conditionOf(shard, answers[index]), { name, slots } = shard;
-    const link = element("a", { href: `?shard=${name}`, "aria-current": name === shown ? "page" : "false" }, name);
-    return element("tr", {}, element("th", { scope: "row" }, link),
-      element("td", {}, slots.replaceAll(",", ", ") || "None"), element("td", { "data-tone": tone }, words));
-  }));
+  body.replaceChildren(
+    ...shards.map((shard, index) => {
+      const [words, tone] = conditionOf(shard, answers[index]);
+      const { name, slots } = shard;
+      const link = element("a", { href: `?shard=${name}`, "aria-current": name === shown ? "page" : "false" }, name);
+      return element(
+        "tr",
+        {},
+        element("th", { scope: "row" }, link),
+        element("td", {}, slots.replaceAll(",", ", ") || "None"),
+        element("td", { "data-tone": tone }, words),
+      );
+    }),
+  );
   $("shards").hidden = shards.length === 0;
-  for (const [id, title] of [["nodes_title", "Nodes"], ["documents_title", "Documents"]])
+  for (const [id, title] of [
+    ["nodes_title", "Nodes"],
+    ["documents_title", "Documents"],
+  ])
     $(id).textContent = shards.length === 0 ? title : `${title} of shard ${shown}`;
 }
 
@@ -42,8 +57,9 @@ export async function lookAtShards() {
   const own = await request(ownNode(), "/v1/shards").catch(() => null);
   shards = own?.shards ?? shards;
   if (!shards.some(({ name }) => name === shown)) shown = own?.shard;
-  Promise.all(shards.map(({ url }) => request(url, "v1/shards").catch(() => null)))
-    .then((answers) => answers.length === shards.length && draw(answers)); // a silent shard must not delay the page
+  Promise.all(shards.map(({ url }) => request(url, "v1/shards").catch(() => null))).then(
+    (answers) => answers.length === shards.length && draw(answers),
+  ); // a silent shard must not delay the page
   const shard = shards.find(({ name }) => name === shown);
   return shard ? { name: shown, url: shown === own?.shard ? ownNode() : shard.url.slice(0, -1) } : null;
 }

@@ -28,13 +28,19 @@ class CompleteDocument extends Document {
 
   // Makes the text equal to another by editing what differs. Returns patches.
   replace(text) {
-    check(this.core.withText(text, (at, size) => this.exports.doc_replace_text(this.handle, at, size)), "replace");
+    check(
+      this.core.withText(text, (at, size) => this.exports.doc_replace_text(this.handle, at, size)),
+      "replace",
+    );
     return this.core.patches();
   }
 
   // Inserts the initial text. Doing this twice, on any replicas, counts as one edit.
   initial(text) {
-    check(this.core.withText(text, (at, size) => this.exports.doc_insert_initial(this.handle, at, size)), "initial");
+    check(
+      this.core.withText(text, (at, size) => this.exports.doc_insert_initial(this.handle, at, size)),
+      "initial",
+    );
   }
 
   read(index, length) {
@@ -80,20 +86,27 @@ class CompleteCore extends Core {
   // From the three parts of a snapshot.
   open({ structure, text, tombs }, { name = "" } = {}) {
     const status = this.with([encoder.encode(name), structure, text, tombs], (at, lengths) =>
-      this.exports.doc_load(at[0], lengths[0], at[1], lengths[1], lengths[2], lengths[3]));
+      this.exports.doc_load(at[0], lengths[0], at[1], lengths[1], lengths[2], lengths[3]),
+    );
     check(status, "load");
     return this.document();
   }
 
   // How one version vector relates to another: equal, before, after or concurrent.
   compare(a, b) {
-    check(this.with([a, b], (at, lengths) => this.exports.version_compare(at[0], lengths[0], lengths[1])), "compare");
+    check(
+      this.with([a, b], (at, lengths) => this.exports.version_compare(at[0], lengths[0], lengths[1])),
+      "compare",
+    );
     return ORDER[Number(this.number(0))];
   }
 
   // The smallest version vector that covers both.
   merge(a, b) {
-    check(this.with([a, b], (at, lengths) => this.exports.version_merge(at[0], lengths[0], lengths[1])), "merge");
+    check(
+      this.with([a, b], (at, lengths) => this.exports.version_merge(at[0], lengths[0], lengths[1])),
+      "merge",
+    );
     return this.part(0);
   }
 }

@@ -12,8 +12,20 @@
 // A failed call throws a CoreError with the name of the status. A WebAssembly.RuntimeError means that an assert in the
 // core failed; after that, none of the Core's documents can be trusted.
 
-const STATUS = ["OK", "NO_MEMORY", "MALFORMED", "INVALID", "LIMIT", "RANGE", "UNSUPPORTED", "NOT_FOUND", "CONFLICT",
-  "STORAGE", "BEHIND", "COLLECTED"];
+const STATUS = [
+  "OK",
+  "NO_MEMORY",
+  "MALFORMED",
+  "INVALID",
+  "LIMIT",
+  "RANGE",
+  "UNSUPPORTED",
+  "NOT_FOUND",
+  "CONFLICT",
+  "STORAGE",
+  "BEHIND",
+  "COLLECTED",
+];
 const SIDES = ["before", "after"];
 const SCRATCH_SIZE = 4096; // bytes for arguments; longer ones are allocated for the call
 const FORGET_SIZE = 65536; // up to this size, an answer's memory is kept for the next one
@@ -57,15 +69,18 @@ export class Core {
   static async load(source) {
     const given = await source;
     if (given instanceof WebAssembly.Module) return new this(await WebAssembly.instantiate(given));
-    const loading = typeof Response === "function" && given instanceof Response
-      ? WebAssembly.instantiateStreaming(given) : WebAssembly.instantiate(given);
+    const loading =
+      typeof Response === "function" && given instanceof Response
+        ? WebAssembly.instantiateStreaming(given)
+        : WebAssembly.instantiate(given);
     return new this((await loading).instance);
   }
 
   // The ids of the initial() text derive from name and epoch. epoch: 24 bytes, as on the wire.
   create({ name = "", epoch = null } = {}) {
     const status = this.with([encoder.encode(name), epoch ?? new Uint8Array()], (at, lengths) =>
-      this.exports.doc_create(at[0], lengths[0], epoch === null ? 0 : at[1]));
+      this.exports.doc_create(at[0], lengths[0], epoch === null ? 0 : at[1]),
+    );
     check(status, "create");
     return this.document();
   }
@@ -159,13 +174,17 @@ export class Core {
 
   // The changes to the text, in order; null if there was no memory for them, so reread the text.
   patches() {
-    const { data } = this.view(), patches = [];
+    const { data } = this.view();
+    const patches = [];
     if (data.getUint32(this.answer + 32, true) !== 0) return null;
-    const end = data.getUint32(this.answer + 28, true), start = data.getUint32(this.answer + 24, true);
+    const end = data.getUint32(this.answer + 28, true);
+    const start = data.getUint32(this.answer + 24, true);
     for (let at = start; at < start + end;) {
       const size = data.getUint32(at + 8, true);
       patches.push({
-        index: data.getUint32(at, true), deleted: data.getUint32(at + 4, true), text: this.string(at + 12, size),
+        index: data.getUint32(at, true),
+        deleted: data.getUint32(at + 4, true),
+        text: this.string(at + 12, size),
       });
       at += 12 + size + (-size & 3);
     }
@@ -204,7 +223,10 @@ export class Document {
   }
 
   insertText(index, text) {
-    check(this.core.withText(text, (at, size) => this.exports.doc_insert(this.handle, index, at, size)), "insert");
+    check(
+      this.core.withText(text, (at, size) => this.exports.doc_insert(this.handle, index, at, size)),
+      "insert",
+    );
   }
 
   delete(index, length) {
@@ -234,13 +256,19 @@ export class Document {
   // Returns { atoms, duplicate, parked, missing, invalid, reason, patches }. strict: don't park operations with missing
   // dependencies. patches: whether to compute them, which doubles the time.
   apply(delta, { strict = false, patches = true } = {}) {
-    const { core } = this, at = core.lift(delta);
+    const { core } = this;
+    const at = core.lift(delta);
     const status = this.exports.doc_apply(this.handle, (strict ? 1 : 0) | (patches ? 2 : 0), at, delta.length);
     core.lay(at);
     check(status, "apply");
     return {
-      atoms: core.count(0), duplicate: core.count(1), parked: core.count(2), missing: core.count(3),
-      invalid: core.count(4), reason: STATUS[core.count(5)], patches: patches ? core.patches() : [],
+      atoms: core.count(0),
+      duplicate: core.count(1),
+      parked: core.count(2),
+      missing: core.count(3),
+      invalid: core.count(4),
+      reason: STATUS[core.count(5)],
+      patches: patches ? core.patches() : [],
     };
   }
 
@@ -264,9 +292,11 @@ export class Document {
   }
 
   // Yields everything that a version lacks, in deltas of at most `size` bytes. `size` must be at least 32 KiB.
-  * deltas(version, size) {
-    check(this.core.with([version], (at, lengths) =>
-      this.exports.reader_create(this.handle, at[0], lengths[0])), "reader");
+  *deltas(version, size) {
+    check(
+      this.core.with([version], (at, lengths) => this.exports.reader_create(this.handle, at[0], lengths[0])),
+      "reader",
+    );
     const reader = this.core.handle();
     try {
       for (;;) {
@@ -286,8 +316,12 @@ export class Document {
 
   // Creates an Undo for an agent's future edits. It can take over the steps of another Undo, from any core.
   undo(agent, { pause = 0, steps = { all: new Uint8Array(), done: 0 } } = {}) {
-    check(this.core.with([steps.all], (at, lengths) =>
-      this.exports.undo_create(this.handle, agent, position(pause), at[0], lengths[0], steps.done)), "undo");
+    check(
+      this.core.with([steps.all], (at, lengths) =>
+        this.exports.undo_create(this.handle, agent, position(pause), at[0], lengths[0], steps.done),
+      ),
+      "undo",
+    );
     return new Undo(this, this.core.handle());
   }
 
@@ -299,13 +333,16 @@ export class Document {
   }
 
   withVersion(name, version) {
-    const at = this.core.lift(version), status = this.exports[name](this.handle, at, version.length);
+    const at = this.core.lift(version);
+    const status = this.exports[name](this.handle, at, version.length);
     this.core.lay(at);
     check(status, name);
   }
 
   records(size, read) {
-    const bytes = this.core.part(0), data = new DataView(bytes.buffer), records = [];
+    const bytes = this.core.part(0);
+    const data = new DataView(bytes.buffer);
+    const records = [];
     for (let at = 0; at < bytes.length;) {
       const [record, more] = read(data, at, bytes);
       records.push(record);
@@ -347,7 +384,8 @@ export class Undo {
   }
 
   step(redo) {
-    const { core, exports, handle } = this.document, status = exports.undo_step(this.handle, handle, redo);
+    const { core, exports, handle } = this.document;
+    const status = exports.undo_step(this.handle, handle, redo);
     if (STATUS[status] === "NOT_FOUND") return null;
     check(status, "undo");
     const delta = core.span(0).slice();

@@ -12,16 +12,24 @@ export function textAt(doc, version) {
 
 // What is in the text at one version, at the other, or at both: spans in document order.
 export function diff(doc, before, after) {
-  check(doc.core.with([before, after], (at, lengths) =>
-    doc.exports.doc_diff(doc.handle, at[0], lengths[0], lengths[1])), "diff");
+  check(
+    doc.core.with([before, after], (at, lengths) => doc.exports.doc_diff(doc.handle, at[0], lengths[0], lengths[1])),
+    "diff",
+  );
   return doc.records(40, (data, at, bytes) => {
     const size = data.getUint32(at + 36, true);
-    return [{
-      agent: data.getBigUint64(at, true), seq: data.getBigUint64(at + 8, true),
-      kind: DIFF_KINDS[data.getUint32(at + 16, true)], length: data.getUint32(at + 24, true),
-      before: data.getUint32(at + 28, true), after: data.getUint32(at + 32, true),
-      text: decoder.decode(bytes.subarray(at + 40, at + 40 + size)),
-    }, size];
+    return [
+      {
+        agent: data.getBigUint64(at, true),
+        seq: data.getBigUint64(at + 8, true),
+        kind: DIFF_KINDS[data.getUint32(at + 16, true)],
+        length: data.getUint32(at + 24, true),
+        before: data.getUint32(at + 28, true),
+        after: data.getUint32(at + 32, true),
+        text: decoder.decode(bytes.subarray(at + 40, at + 40 + size)),
+      },
+      size,
+    ];
   });
 }
 
@@ -49,8 +57,13 @@ export function restore(doc, version) {
 
 // Reads the answer of a blame call.
 export function authors(doc) {
-  return doc.records(28, (data, at) => [{
-    agent: data.getBigUint64(at, true), seq: data.getBigUint64(at + 8, true),
-    index: data.getUint32(at + 20, true), length: data.getUint32(at + 24, true),
-  }, 0]);
+  return doc.records(28, (data, at) => [
+    {
+      agent: data.getBigUint64(at, true),
+      seq: data.getBigUint64(at + 8, true),
+      index: data.getUint32(at + 20, true),
+      length: data.getUint32(at + 24, true),
+    },
+    0,
+  ]);
 }

@@ -6,7 +6,9 @@ export function canonicalJson(value) {
   const write = (each) => {
     if (typeof each !== "object" || each === null) return JSON.stringify(each);
     if (Array.isArray(each)) return `[${each.map(write)}]`;
-    return `{${Object.keys(each).sort().map((key) => `${JSON.stringify(key)}:${write(each[key])}`)}}`;
+    return `{${Object.keys(each)
+      .sort()
+      .map((key) => `${JSON.stringify(key)}:${write(each[key])}`)}}`;
   };
   const text = JSON.stringify(value) ?? "null";
   return text.includes("{") ? write(JSON.parse(text)) : text;

@@ -32,14 +32,17 @@ function formatId(agent, seq) {
 
 function parseId(id) {
   if (id === ROOT) return [0n, ROOT_SEQ];
-  const dot = id.indexOf("."), agent = id.slice(0, dot);
+  const dot = id.indexOf(".");
+  const agent = id.slice(0, dot);
   if (agent !== lastAgent.text) lastAgent = { text: agent, number: BigInt(`0x${agent}`) };
   return [lastAgent.number, BigInt(id.slice(dot + 1))];
 }
 
 function encodeValues(values) {
-  const entries = Object.entries(values).map(([key, value]) =>
-    [key, value === undefined || REFERENCES.has(key) ? value : canonicalJson(value)]);
+  const entries = Object.entries(values).map(([key, value]) => [
+    key,
+    value === undefined || REFERENCES.has(key) ? value : canonicalJson(value),
+  ]);
   const bytes = new Uint8Array(entries.reduce((size, [key, value]) => size + 24 + 3 * (key + value).length, 4));
   const data = new DataView(bytes.buffer);
   let at = 0;
@@ -85,7 +88,8 @@ class Reader {
   values() {
     const values = Object.create(null);
     for (let count = this.number(); count > 0; count--) {
-      const key = this.string(), isReference = this.number() === REF;
+      const key = this.string();
+      const isReference = this.number() === REF;
       const value = isReference ? this.id() : JSON.parse(this.string());
       if (isReference === REFERENCES.has(key) && (key !== "$type" || typeof value === "string")) values[key] = value;
     }
@@ -105,13 +109,17 @@ export class RichDocument {
 
   #list(read, name, ...rest) {
     this.#call(name, ...rest);
-    const reader = new Reader(this.core), records = [];
+    const reader = new Reader(this.core);
+    const records = [];
     while (reader.at < reader.end) records.push(read(reader));
     return records;
   }
 
   #callWithValues(name, handle, values, ...rest) {
-    check(this.core.with([encodeValues(values)], ([at]) => this.doc.exports[name](handle, at, ...rest)), name);
+    check(
+      this.core.with([encodeValues(values)], ([at]) => this.doc.exports[name](handle, at, ...rest)),
+      name,
+    );
     return formatId(this.core.number(0), this.core.number(1));
   }
 
@@ -144,10 +152,15 @@ export class RichDocument {
 
   /** The stretches of equal marks that cover a range: [{ start, end, marks }]. */
   marks(from, to) {
-    return this.#list((reader) => {
-      const start = reader.number();
-      return { start, end: start + reader.number(), marks: reader.values() };
-    }, "rich_marks", position(from), position(to - from));
+    return this.#list(
+      (reader) => {
+        const start = reader.number();
+        return { start, end: start + reader.number(), marks: reader.values() };
+      },
+      "rich_marks",
+      position(from),
+      position(to - from),
+    );
   }
 
   /**
@@ -155,27 +168,45 @@ export class RichDocument {
    * the leaf before it, or null at the start of the text.
    */
   lines(from, to) {
-    return this.#list((reader) => {
-      const kind = reader.number(), id = orNull(reader.id()), start = reader.number(), end = start + reader.number();
-      const path = [];
-      for (let depth = reader.number(); depth > 0; depth--) path.push(reader.id());
-      return { id: kind === HEADLESS ? null : id, after: kind === HEADLESS ? id : null, bare: kind === BARE, start, end,
-        path };
-    }, "rich_lines", position(from), position(to - from));
+    return this.#list(
+      (reader) => {
+        const kind = reader.number();
+        const id = orNull(reader.id());
+        const start = reader.number();
+        const end = start + reader.number();
+        const path = [];
+        for (let depth = reader.number(); depth > 0; depth--) path.push(reader.id());
+        return {
+          id: kind === HEADLESS ? null : id,
+          after: kind === HEADLESS ? id : null,
+          bare: kind === BARE,
+          start,
+          end,
+          path,
+        };
+      },
+      "rich_lines",
+      position(from),
+      position(to - from),
+    );
   }
 
   /** The top-level blocks: lines { id, after } and boxes { id, cell, children }. `cell`: its values as shown. */
   structure() {
-    const open = [[]], headless = [];
+    const open = [[]];
+    const headless = [];
     this.#list((reader) => {
-      const depth = reader.number(), kind = reader.number(), node = { id: orNull(reader.id()) };
+      const depth = reader.number();
+      const kind = reader.number();
+      const node = { id: orNull(reader.id()) };
       open[depth - 1].push(node);
       if (kind === NODE_LINE) {
         const start = reader.number();
         if (node.id === null) headless.push([node, start]);
       } else {
-        const values = reader.values(), cell = "$column" in values ? { ...values, $shape: "cell" } : null;
-        Object.assign(node, { cell, children: open[depth] = [] });
+        const values = reader.values();
+        const cell = "$column" in values ? { ...values, $shape: "cell" } : null;
+        Object.assign(node, { cell, children: (open[depth] = []) });
       }
     }, "rich_structure");
     for (const [node, start] of headless) node.after = start > 0 ? this.idAt(start - 1) : null;
@@ -189,20 +220,28 @@ export class RichDocument {
 
   /** What notes have changed since the last call: [{ kind, id, from, to }]. With `discard`, it only forgets them. */
   changes(discard = false) {
-    return this.#list((reader) => {
-      const kind = CHANGES[reader.number()], id = reader.id(), from = reader.number();
-      return { kind, id, from, to: from + reader.number() };
-    }, "rich_changes", discard);
+    return this.#list(
+      (reader) => {
+        const kind = CHANGES[reader.number()];
+        const id = reader.id();
+        const from = reader.number();
+        return { kind, id, from, to: from + reader.number() };
+      },
+      "rich_changes",
+      discard,
+    );
   }
 
   /** The runs of notes that are not comments: [{ agent, seq, end }], as BigInts. It reads the whole log. */
   noteRuns() {
     this.#call("doc_runs");
-    return this.doc.records(RUN_BYTES, (data, at) => {
-      const [agent, seq] = [at, at + 8].map((field) => data.getBigUint64(field, true));
-      const [kind, length, textBytes] = [at + 32, at + 40, at + 44].map((field) => data.getUint32(field, true));
-      return [kind === RUN_NOTES && { agent, seq, end: seq + BigInt(length) }, textBytes];
-    }).filter(Boolean);
+    return this.doc
+      .records(RUN_BYTES, (data, at) => {
+        const [agent, seq] = [at, at + 8].map((field) => data.getBigUint64(field, true));
+        const [kind, length, textBytes] = [at + 32, at + 40, at + 44].map((field) => data.getUint32(field, true));
+        return [kind === RUN_NOTES && { agent, seq, end: seq + BigInt(length) }, textBytes];
+      })
+      .filter(Boolean);
   }
 
   /** ProseMirror's JSON, as text. */
@@ -217,15 +256,31 @@ export class RichDocument {
    */
   comments() {
     const comments = this.#list((reader) => {
-      const id = reader.id(), thread = orNull(reader.id()), from = reader.number(), to = from + reader.number();
-      const resolved = reader.number() !== 0, { body, data, $author } = reader.values();
-      return { id, thread, from, to, resolved, body: typeof body === "string" ? body : "", author: $author,
-        data, bodyNote: reader.id(), resolvedNote: reader.id() };
+      const id = reader.id();
+      const thread = orNull(reader.id());
+      const from = reader.number();
+      const to = from + reader.number();
+      const resolved = reader.number() !== 0;
+      const { body, data, $author } = reader.values();
+      return {
+        id,
+        thread,
+        from,
+        to,
+        resolved,
+        body: typeof body === "string" ? body : "",
+        author: $author,
+        data,
+        bodyNote: reader.id(),
+        resolvedNote: reader.id(),
+      };
     }, "rich_comments");
     if (comments.length === 0) return comments;
     const names = new Map(people(this.doc).map(({ agent, name }) => [agent, name]));
-    for (const comment of comments) { // only comments that were carried over a renewal may name their own author
-      const [agent] = parseId(comment.id), name = names.get(agent) ?? (agent >= RESERVED ? comment.author : null);
+    for (const comment of comments) {
+      // only comments that were carried over a renewal may name their own author
+      const [agent] = parseId(comment.id);
+      const name = names.get(agent) ?? (agent >= RESERVED ? comment.author : null);
       comment.author = typeof name === "string" ? name : null;
     }
     return comments;
@@ -236,7 +291,8 @@ export class RichDocument {
   /** Commits the notes that `call` gives to its argument. Cursors are those of Document.cursorAt(). */
   write(call, { comments = false } = {}) {
     this.#call("rich_begin", comments);
-    const writer = this.core.handle(), cursor = ({ agent, seq, side }) => [agent, seq, side === "after" ? 1 : 0];
+    const writer = this.core.handle();
+    const cursor = ({ agent, seq, side }) => [agent, seq, side === "after" ? 1 : 0];
     try {
       call({
         create: (values) => this.#callWithValues("rich_new", writer, values),

@@ -21,10 +21,12 @@ const ANDROID_IDLE_MS = 1000; // Android keyboards compose whenever they are ope
 
 // Rebases steps that were made on `base` onto `doc`. Returns a Transform.
 function rebase(steps, base, doc) {
-  const mapping = new Mapping(steps.map((step) => step.getMap().invert()).reverse()), result = new Transform(doc);
+  const mapping = new Mapping(steps.map((step) => step.getMap().invert()).reverse());
+  const result = new Transform(doc);
   mapping.appendMapping(patch(new Transform(base), doc).mapping);
   steps.forEach((step, index) => {
-    const undone = steps.length - 1 - index, mapped = step.map(mapping.slice(undone + 1));
+    const undone = steps.length - 1 - index;
+    const mapped = step.map(mapping.slice(undone + 1));
     if (mapped && !result.maybeStep(mapped).failed) mapping.appendMap(mapped.getMap(), undone);
   });
   return result;
@@ -43,9 +45,16 @@ function takeChanges(state) {
 
 // Adds to ProseMirror's JSON what the core cannot know without a schema: the shape of each block.
 function withShapes(json, schema) {
-  const type = schema.nodeType(json.type), role = type.spec.tableRole?.replace("header_", "");
+  const type = schema.nodeType(json.type);
+  const role = type.spec.tableRole?.replace("header_", "");
   if (!type.isBlock) return json;
-  const shape = type.isTextblock ? (type.whitespace === "pre" ? "pre" : "line") : type.isLeaf ? "leaf" : role ?? "box";
+  const shape = type.isTextblock
+    ? type.whitespace === "pre"
+      ? "pre"
+      : "line"
+    : type.isLeaf
+      ? "leaf"
+      : (role ?? "box");
   return { ...json, shape, content: json.content?.map((child) => withShapes(child, schema)) };
 }
 
@@ -79,7 +88,11 @@ export class Binding {
     Object.assign(this, { view, doc, settings, attached: true, closed: false });
     this.#overlay = new Overlay(this);
     if (doc.richLoaded) queueMicrotask(() => this.start());
-    else doc.loadRich().then(() => this.start(), (error) => settings.failed(error));
+    else
+      doc.loadRich().then(
+        () => this.start(),
+        (error) => settings.failed(error),
+      );
   }
 
   get ready() {
@@ -92,7 +105,10 @@ export class Binding {
 
   /** Fills the editor, unless that has happened or the document is still loading. */
   start() {
-    const { doc, view: { state } } = this;
+    const {
+      doc,
+      view: { state },
+    } = this;
     if (this.#notes !== null || this.closed || doc.destroyed || !doc.richLoaded) return;
     this.#notes = doc.rich.notes;
     this.#watcher = this.#notes.watch();
@@ -103,8 +119,12 @@ export class Binding {
       this.catchUp();
       this.dispatch(this.view.state.tr);
     };
-    this.#stops = [doc.on("rich", () => this.catchUp()), doc.on("synced", begin), doc.on("access", redraw),
-      ...this.#overlay.listen()];
+    this.#stops = [
+      doc.on("rich", () => this.catchUp()),
+      doc.on("synced", begin),
+      doc.on("access", redraw),
+      ...this.#overlay.listen(),
+    ];
     this.#guard(() => this.#refresh());
     const early = pendingChanges(state); // they count only if they were made on what the document has
     if (early.length > 0 && !this.#shadow?.node.eq(early[0].before) && takeChanges(state).some(({ wanted }) => wanted))
@@ -188,11 +208,18 @@ export class Binding {
 
   // Only a node knows that a document is empty. A document that is offline on purpose has to trust its own copy.
   #addContent() {
-    const { doc, settings: { content }, view: { state: { schema } } } = this;
+    const {
+      doc,
+      settings: { content },
+      view: {
+        state: { schema },
+      },
+    } = this;
     if (!content || !this.editable || this.#notes.length > 0 || !(doc.synced || doc.offline)) return;
     this.settings = { ...this.settings, content: null };
     schema.nodeFromJSON(content).check();
-    const blocks = schema.topNodeType.inlineContent ? [{ type: "paragraph", content: content.content }]
+    const blocks = schema.topNodeType.inlineContent
+      ? [{ type: "paragraph", content: content.content }]
       : content.content?.map((block) => withShapes(block, schema));
     doc.rich.initialize({ ...content, content: blocks });
   }
@@ -213,15 +240,19 @@ export class Binding {
 
   #write(changes) {
     this.#refresh();
-    const shadow = this.#shadow, notes = this.#notes, [{ before }] = changes;
-    let steps = changes.flatMap((change) => change.steps), { doc } = this.view.state;
+    const shadow = this.#shadow;
+    const notes = this.#notes;
+    const [{ before }] = changes;
+    let steps = changes.flatMap((change) => change.steps);
+    let { doc } = this.view.state;
     if (!adopt(shadow, before)) ({ steps, doc } = rebase(steps, before, shadow.node));
     this.#selection = null;
     this.#typedAt = performance.now();
-    const edit = () => notes.edit(() => {
-      if (steps.length === 1 && writeText(notes, shadow, steps[0])) return;
-      write(notes, shadow, doc, new Mapping(steps.map((step) => step.getMap())));
-    }, this.view);
+    const edit = () =>
+      notes.edit(() => {
+        if (steps.length === 1 && writeText(notes, shadow, steps[0])) return;
+        write(notes, shadow, doc, new Mapping(steps.map((step) => step.getMap())));
+      }, this.view);
     if (changes.some(({ undoable }) => undoable)) edit();
     else this.doc.undo.ignore(edit);
   }
@@ -229,7 +260,8 @@ export class Binding {
   #show(reveal) {
     this.#refresh();
     if (this.#shadow === null) return;
-    const { state } = this.view, { node } = this.#shadow;
+    const { state } = this.view;
+    const { node } = this.#shadow;
     if (!adopt(this.#shadow, state.doc)) {
       const tr = patch(state.tr, node);
       if (!reveal && this.#mustWait(tr)) return;
@@ -248,7 +280,8 @@ export class Binding {
     const { $head } = this.view.state.selection;
     if (!this.view.composing || (this.settings.android && performance.now() - this.#typedAt > ANDROID_IDLE_MS))
       return false;
-    const { pos, deletedAcross } = tr.mapping.mapResult($head.pos), $after = tr.doc.resolve(pos);
+    const { pos, deletedAcross } = tr.mapping.mapResult($head.pos);
+    const $after = tr.doc.resolve(pos);
     if (!deletedAcross && $after.depth === $head.depth && $after.parent.eq($head.parent)) return false;
     this.#selection = null;
     clearTimeout(this.#timer);
@@ -273,7 +306,8 @@ export class Binding {
   toIndexes(doc, from, to) {
     const mapping = this.#mappingFrom(doc);
     const near = (pos, direction) => indexNear(this.#notes, this.#shadow, mapping.map(pos), direction);
-    const start = near(from, 1) ?? near(from, -1), end = from === to ? start : near(to, -1) ?? start;
+    const start = near(from, 1) ?? near(from, -1);
+    const end = from === to ? start : (near(to, -1) ?? start);
     return start === null ? null : { from: Math.min(start, end), to: Math.max(start, end) };
   }
 
@@ -301,8 +335,10 @@ export class Binding {
   // Steps say nothing about text that moved to another block, so the selection follows its characters instead.
   #restoreSelection(tr) {
     if (this.#selection?.of !== this.view.state.selection) return;
-    const { $anchor, $head } = this.#selection.of, mapped = tr.selection;
-    if (mapped.$anchor.parent === $anchor.parent && mapped.$head.parent === $head.parent) { // its lines are untouched
+    const { $anchor, $head } = this.#selection.of;
+    const mapped = tr.selection;
+    if (mapped.$anchor.parent === $anchor.parent && mapped.$head.parent === $head.parent) {
+      // its lines are untouched
       this.#selection.of = mapped;
       return;
     }

@@ -11,7 +11,8 @@ export function sameHead(a, b) {
 
 /** The same at their end, without the first `head` elements. */
 export function sameTail(a, b, head) {
-  let indexA = a.length - 1, indexB = b.length - 1;
+  let indexA = a.length - 1;
+  let indexB = b.length - 1;
   for (; indexA >= head && indexB >= head && a[indexA] === b[indexB]; indexA--) indexB--;
   return a.length - 1 - indexA;
 }
@@ -21,17 +22,21 @@ export function sameTail(a, b, head) {
  * `editsMax` insertions and deletions, everything between their common start and end is one stretch.
  */
 export function differences(a, b, equal, editsMax) {
-  let from = sameHead(a, b), toA = a.length - sameTail(a, b, from), toB = b.length - (a.length - toA);
+  let from = sameHead(a, b);
+  let toA = a.length - sameTail(a, b, from);
+  let toB = b.length - (a.length - toA);
   while (from < toA && from < toB && equal(a[from], b[from])) from++;
   while (toA > from && toB > from && equal(a[toA - 1], b[toB - 1])) [toA, toB] = [toA - 1, toB - 1];
   const whole = from < toA || from < toB ? [{ fromA: from, toA, fromB: from, toB }] : [];
   if (from === toA || from === toB) return whole;
   const rounds = []; // rounds[edits][i]: how far in `a` a path gets that has made i deletions in that many edits
   for (let edits = 0; edits <= editsMax; edits++) {
-    const last = rounds.at(-1), round = new Int32Array(edits + 1);
+    const last = rounds.at(-1);
+    const round = new Int32Array(edits + 1);
     rounds.push(round);
     for (let i = 0; i <= edits; i++) {
-      let x = edits === 0 ? from : cameByInsertion(last, i) ? last[i] : last[i - 1] + 1, y = x + edits - 2 * i;
+      let x = edits === 0 ? from : cameByInsertion(last, i) ? last[i] : last[i - 1] + 1;
+      let y = x + edits - 2 * i;
       while (x < toA && y < toB && equal(a[x], b[y])) [x, y] = [x + 1, y + 1];
       round[i] = x;
       if (x === toA && y === toB) return traceBack(rounds, i);
@@ -45,10 +50,14 @@ const cameByInsertion = (last, i) => i === 0 || (i < last.length && last[i - 1] 
 function traceBack(rounds, deletions) {
   const found = [];
   for (let edits = rounds.length - 1, i = deletions; edits > 0; edits--) {
-    const last = rounds[edits - 1], inserted = cameByInsertion(last, i);
+    const last = rounds[edits - 1];
+    const inserted = cameByInsertion(last, i);
     if (!inserted) i--;
-    const fromA = last[i], fromB = fromA + edits - 1 - 2 * i, next = found.at(-1);
-    const toA = fromA + (inserted ? 0 : 1), toB = fromB + (inserted ? 1 : 0);
+    const fromA = last[i];
+    const fromB = fromA + edits - 1 - 2 * i;
+    const next = found.at(-1);
+    const toA = fromA + (inserted ? 0 : 1);
+    const toB = fromB + (inserted ? 1 : 0);
     if (next?.fromA === toA && next.fromB === toB) Object.assign(next, { fromA, fromB });
     else found.push({ fromA, toA, fromB, toB });
   }
@@ -57,7 +66,8 @@ function traceBack(rounds, deletions) {
 
 /** Calls visit(indexA, indexB) for each pair of equal elements. found: from differences(). length: that of `a`. */
 export function forEachCommon(found, length, visit) {
-  let indexA = 0, indexB = 0;
+  let indexA = 0;
+  let indexB = 0;
   for (const { fromA, toA, toB } of [...found, { fromA: length }]) {
     while (indexA < fromA) visit(indexA++, indexB++);
     [indexA, indexB] = [toA, toB];
@@ -69,6 +79,9 @@ export function sameValue(a, b) {
   if (a === b) return true;
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
   const keys = Object.keys(a);
-  return Array.isArray(a) === Array.isArray(b) && keys.length === Object.keys(b).length &&
-    keys.every((key) => sameValue(a[key], b[key]));
+  return (
+    Array.isArray(a) === Array.isArray(b) &&
+    keys.length === Object.keys(b).length &&
+    keys.every((key) => sameValue(a[key], b[key]))
+  );
 }

@@ -36,7 +36,7 @@ export function attrsOf(type, values) {
   try {
     for (const [name, attr] of Object.entries(type.attrs)) {
       const stored = values !== null && Object.hasOwn(values, name);
-      const value = attrs[name] = stored ? values[name] : attr.hasDefault ? attr.default : null; // null is not stored
+      const value = (attrs[name] = stored ? values[name] : attr.hasDefault ? attr.default : null); // null is not stored
       attr.validate?.(value);
       if (stored && value !== null)
         isUnusual ||= typeof value === "object" || typeof value !== typeof (attr.default ?? "");
@@ -58,7 +58,8 @@ export function markOf(schema, key, value) {
 function marksOf(parent, stored) {
   let set = Mark.none;
   if (typeof stored !== "object" || stored === null) return set;
-  const marks = Object.keys(stored).map((key) => markOf(parent.schema, key, stored[key]))
+  const marks = Object.keys(stored)
+    .map((key) => markOf(parent.schema, key, stored[key]))
     .filter((mark) => mark && parent.allowsMarkType(mark.type));
   const orderOf = ({ type, attrs }) => `${type.name} ${JSON.stringify(attrs)}`;
   for (const mark of marks.sort((a, b) => (orderOf(a) < orderOf(b) ? -1 : 1))) set = mark.addToSet(set);
@@ -81,11 +82,14 @@ function embedOf(schema, match, values, marks) {
 function inlineContent(type, pieces) {
   const { schema } = type;
   let match = type.contentMatch;
-  return Fragment.fromArray(pieces.map(({ text, marks, embed }) => {
-    const set = marksOf(type, marks), node = (embed && embedOf(schema, match, embed, set)) || schema.text(text, set);
-    match = match?.matchType(node.type);
-    return node;
-  }));
+  return Fragment.fromArray(
+    pieces.map(({ text, marks, embed }) => {
+      const set = marksOf(type, marks);
+      const node = (embed && embedOf(schema, match, embed, set)) || schema.text(text, set);
+      match = match?.matchType(node.type);
+      return node;
+    }),
+  );
 }
 
 function makeShadow(node, source, children) {
@@ -95,15 +99,19 @@ function makeShadow(node, source, children) {
 }
 
 const nodesOf = (shadows) => Fragment.fromArray(shadows.map(({ node }) => node));
-const fillers = ({ content }) => content.map((node) => makeShadow(node, null, node.isTextblock ? null
-  : fillers(node.content)));
+const fillers = ({ content }) =>
+  content.map((node) => makeShadow(node, null, node.isTextblock ? null : fillers(node.content)));
 
 // Returns whether a table has valid spans, and no more holes than the core allows in a grid.
 function isCompact(rows) {
-  let cells = 0, width = 0, covered = 0;
+  let cells = 0;
+  let width = 0;
+  let covered = 0;
   for (const row of rows) {
     let columns = 0;
-    for (const { attrs: { colspan = 1, rowspan = 1 } } of row.content.content) {
+    for (const {
+      attrs: { colspan = 1, rowspan = 1 },
+    } of row.content.content) {
       if (![colspan, rowspan].every((span) => Number.isInteger(span) && span > 0)) return false;
       [cells, columns, covered] = [cells + 1, columns + colspan, covered + colspan * rowspan];
     }
@@ -113,7 +121,14 @@ function isCompact(rows) {
 }
 
 // Such a table is valid in its schema, but prosemirror-tables would fail or hang. The core has checked the grids.
-const isBadTable = ({ node: { type, content: { content: rows } }, source }) => type.spec.tableRole === "table" &&
+const isBadTable = ({
+  node: {
+    type,
+    content: { content: rows },
+  },
+  source,
+}) =>
+  type.spec.tableRole === "table" &&
   (rows.every((row) => row.childCount === 0) || (source.values.$shape !== "table" && !isCompact(rows)));
 
 // Puts a shadow into the wrappers that its place requires; null if they cannot be completed.
@@ -132,9 +147,11 @@ export class Fitter {
   #gridTypes; // by shape: the types that have this role in a table
 
   constructor(schema) {
-    const types = Object.values(schema.nodes), { paragraph } = schema.nodes;
+    const types = Object.values(schema.nodes);
+    const { paragraph } = schema.nodes;
     this.#schema = schema;
-    this.#textblocks = types.filter((type) => type.isTextblock && !type.hasRequiredAttrs())
+    this.#textblocks = types
+      .filter((type) => type.isTextblock && !type.hasRequiredAttrs())
       .sort((a, b) => (b === paragraph) - (a === paragraph));
     const withRole = (role) => [role, types.filter(({ spec }) => spec.tableRole === role)];
     this.#gridTypes = new Map(["row", "cell"].map(withRole));
@@ -147,17 +164,20 @@ export class Fitter {
     const attrs = attrsOf(type, root.values) ?? attrsOf(type, NO_VALUES);
     if (type.inlineContent) {
       const [line] = root.children;
-      return root.shadow = line.shadow = makeShadow(type.create(attrs, inlineContent(type, line.pieces)), line, null);
+      return (root.shadow = line.shadow = makeShadow(type.create(attrs, inlineContent(type, line.pieces)), line, null));
     }
     this.hidden = false;
-    return root.shadow = this.#refit(root, type, attrs, null) ?? this.#fitBox(root, type, attrs, null, true).shadow;
+    return (root.shadow = this.#refit(root, type, attrs, null) ?? this.#fitBox(root, type, attrs, null, true).shadow);
   }
 
   // Returns { shadow, rest } for a box or a leaf; see #fill(). There is no shadow if it cannot be completed.
   #fitBox(source, type, attrs, marks, isTop = false) {
-    const sources = source.children ?? [], { children, matches, complete, rest } = this.#fill(type, sources, isTop);
+    const sources = source.children ?? [];
+    const { children, matches, complete, rest } = this.#fill(type, sources, isTop);
     const shadow = (complete || isTop) && makeShadow(type.create(attrs, nodesOf(children), marks), source, children);
-    const isExact = shadow && children.length === sources.length &&
+    const isExact =
+      shadow &&
+      children.length === sources.length &&
       children.every((child, i) => child.source === sources[i] && child.within === type);
     source.fitted = isExact ? { shadow, matches, sources: sources.slice(), changed: new Set() } : null;
     return { shadow, rest };
@@ -169,15 +189,18 @@ export class Fitter {
     const { fitted, children } = source;
     if (fitted?.shadow.node.type !== type) return null;
     source.fitted = null;
-    const { shadow, matches, sources, changed } = fitted, shorter = Math.min(sources.length, children.length);
-    let from = sameHead(sources, children), tail = from === children.length && from === sources.length ? from
-      : sameTail(sources, children, 0);
+    const { shadow, matches, sources, changed } = fitted;
+    const shorter = Math.min(sources.length, children.length);
+    let from = sameHead(sources, children);
+    let tail = from === children.length && from === sources.length ? from : sameTail(sources, children, 0);
     if (changed.size > REFITTED_MAX) return null;
     for (const index of [...changed].map((child) => children.indexOf(child)).filter((index) => index >= 0))
       [from, tail] = [Math.min(from, index), Math.min(tail, children.length - 1 - index)];
     tail = Math.min(tail, shorter - from);
-    const middle = children.slice(from, children.length - tail), count = sources.length - tail - from;
-    const shadows = [], states = [];
+    const middle = children.slice(from, children.length - tail);
+    const count = sources.length - tail - from;
+    const shadows = [];
+    const states = [];
     if (middle.length > REFITTED_MAX) return null;
     for (const child of middle) {
       const match = states.at(-1) ?? matches[from];
@@ -193,8 +216,13 @@ export class Fitter {
     sources.splice(from, count, ...middle);
     matches.splice(from + 1, count, ...states);
     changed.clear();
-    shadow.node = type.create(attrs, count !== shadows.length ? nodesOf(shadow.children)
-      : shadows.reduce((content, { node }, i) => content.replaceChild(from + i, node), shadow.node.content), marks);
+    shadow.node = type.create(
+      attrs,
+      count !== shadows.length
+        ? nodesOf(shadow.children)
+        : shadows.reduce((content, { node }, i) => content.replaceChild(from + i, node), shadow.node.content),
+      marks,
+    );
     source.fitted = fitted;
     return shadow;
   }
@@ -207,29 +235,34 @@ export class Fitter {
       return fits ? [own, ...this.#textblocks] : this.#textblocks;
     }
     const types = own?.isBlock && !own.isLeaf && !own.isTextblock ? [own] : [];
-    return [...types, ...this.#gridTypes.get(values.$shape) ?? []];
+    return [...types, ...(this.#gridTypes.get(values.$shape) ?? [])];
   }
 
   // Returns the children for a node of type `parent`, and the rest of `sources`, which is left to the node around it.
   #fill(parent, sources, isTop = false) {
-    const children = [], matches = [parent.contentMatch], stack = sources.slice().reverse(), spilled = [];
+    const children = [];
+    const matches = [parent.contentMatch];
+    const stack = sources.slice().reverse();
+    const spilled = [];
     const inGrid = parent.spec.tableRole === "table" || parent.spec.tableRole === "row";
     let match = parent.contentMatch;
     while (stack.length > 0) {
-      const source = stack.pop(), { shadow } = source;
+      const source = stack.pop();
+      const { shadow } = source;
       const next = shadow?.within === parent && match.matchType(shadow.node.type);
       if (next) {
         children.push(shadow);
-        matches.push(match = next);
+        matches.push((match = next));
         continue;
       }
       const placed = this.#place(parent, match, source);
       for (const child of placed?.shadows ?? []) {
         children.push(child);
-        matches.push(match = match.matchType(child.node.type));
+        matches.push((match = match.matchType(child.node.type)));
       }
       const rest = placed?.rest ?? source.children;
-      if (placed && inGrid) for (const each of rest) spilled.push(each); // shown after the table, which stays whole
+      if (placed && inGrid)
+        for (const each of rest) spilled.push(each); // shown after the table, which stays whole
       else if (rest) for (let i = rest.length - 1; i >= 0; i--) stack.push(rest[i]);
       else if (isTop) this.hidden = true;
       else {
@@ -238,8 +271,12 @@ export class Fitter {
       }
     }
     const end = match.fillBefore(Fragment.empty, true);
-    return { children: end ? children.concat(fillers(end)) : children, matches, complete: end !== null,
-      rest: spilled.concat(stack.reverse()) };
+    return {
+      children: end ? children.concat(fillers(end)) : children,
+      matches,
+      complete: end !== null,
+      rest: spilled.concat(stack.reverse()),
+    };
   }
 
   // Returns { shadows, rest }: a source's shadow with the fillers that it needs at `match`. Null if it does not fit.
@@ -257,7 +294,7 @@ export class Fitter {
       const outer = own && !isBadTable(own) && wrapped(own, wrappers);
       if (!outer) {
         source.fitted = null;
-        source.refused = [...source.refused ?? [], type]; // or nested refusals would take exponential time
+        source.refused = [...(source.refused ?? []), type]; // or nested refusals would take exponential time
         continue;
       }
       source.shadow = own;
@@ -290,7 +327,9 @@ export function adopt(shadow, node) {
     if (!own.eq(node)) return false;
   } else {
     if (!own.sameMarkup(node) || own.childCount !== node.childCount) return false;
-    const owns = own.content.content, nodes = node.content.content, head = sameHead(owns, nodes);
+    const owns = own.content.content;
+    const nodes = node.content.content;
+    const head = sameHead(owns, nodes);
     for (let i = head, end = nodes.length - sameTail(owns, nodes, head); i < end; i++)
       if (!adopt(shadow.children[i], nodes[i])) return false;
   }
@@ -301,13 +340,21 @@ export function adopt(shadow, node) {
 // Converts a node of ProseMirror's JSON into a line or box like those of an outline.
 function sourceOf(schema, { type, attrs, marks, content = [] }) {
   const marksIn = (all = []) => Object.fromEntries(all.map((mark, i) => [`${mark.type}/${i}`, mark.attrs ?? {}]));
-  const values = { ...attrs, $type: type, $marks: marksIn(marks), ...content.length === 0 && { $shape: "leaf" } };
-  const isLine = content.length === 0 ? schema.nodes[type]?.spec.tableRole !== "row"
-    : content.some((child) => schema.nodes[child.type]?.isInline) ||
-      (schema.nodes[type]?.isTextblock && !content.some((child) => schema.nodes[child.type]));
+  const values = { ...attrs, $type: type, $marks: marksIn(marks), ...(content.length === 0 && { $shape: "leaf" }) };
+  const isLine =
+    content.length === 0
+      ? schema.nodes[type]?.spec.tableRole !== "row"
+      : content.some((child) => schema.nodes[child.type]?.isInline) ||
+        (schema.nodes[type]?.isTextblock && !content.some((child) => schema.nodes[child.type]));
   if (!isLine) return { values, children: content.map((child) => sourceOf(schema, child)) };
-  return { values, pieces: content.map((child) => ({ text: child.text ?? EMBED, marks: marksIn(child.marks),
-    embed: child.text ? null : { ...child.attrs, $type: child.type, $content: child.content } })) };
+  return {
+    values,
+    pieces: content.map((child) => ({
+      text: child.text ?? EMBED,
+      marks: marksIn(child.marks),
+      embed: child.text ? null : { ...child.attrs, $type: child.type, $content: child.content },
+    })),
+  };
 }
 
 /** Returns a valid document for the JSON of doc.rich.toJSON() or of a node, which may not fit the schema. */

@@ -11,17 +11,22 @@ function hashOf(text) {
 }
 
 /** The key under which a mark is stored. Marks of one type that may overlap need different keys. */
-export const markKey = (mark) => (mark.type.excludes(mark.type) ? mark.type.name
-  : `${mark.type.name}/${hashOf(canonicalJson(markValue(mark)))}`);
+export const markKey = (mark) =>
+  mark.type.excludes(mark.type) ? mark.type.name : `${mark.type.name}/${hashOf(canonicalJson(markValue(mark)))}`;
 
 /** The value that is stored for a mark. Attributes that are null by default and now are left out. */
-export const markValue = ({ type, attrs }) => Object.fromEntries(Object.entries(attrs).filter(([name, value]) =>
-  value !== undefined && (value !== null || (type.attrs[name].default ?? null) !== null)));
+export const markValue = ({ type, attrs }) =>
+  Object.fromEntries(
+    Object.entries(attrs).filter(
+      ([name, value]) => value !== undefined && (value !== null || (type.attrs[name].default ?? null) !== null),
+    ),
+  );
 
 // What turns stored marks into wanted ones: [{ key, type, mark }], without `mark` to remove one. Marks that the schema
 // doesn't know stay.
 function changesOf(schema, stored, wanted) {
-  const changes = [], have = [];
+  const changes = [];
+  const have = [];
   for (const [key, value] of Object.entries(stored)) {
     const mark = markOf(schema, key, value);
     if (mark?.isInSet(wanted)) have.push(mark);
@@ -39,7 +44,8 @@ function changesOf(schema, stored, wanted) {
  * @param typed whether the spans are one typed key. Its marks always grow, or each further key would need a note.
  */
 export function writeMarks(notes, schema, spans, typed) {
-  const runs = [], open = new Map();
+  const runs = [];
+  const open = new Map();
   for (const span of spans) {
     if (span.marks === null) {
       for (const run of open.values()) if (run.reach === span.from) run.reach = span.to;
@@ -49,14 +55,20 @@ export function writeMarks(notes, schema, spans, typed) {
       for (const change of changesOf(schema, marks, span.marks)) {
         let run = open.get(change.key);
         if (run?.reach !== start || (run.mark && change.mark ? !run.mark.eq(change.mark) : run.mark !== change.mark))
-          open.set(change.key, run = runs[runs.push({ ...change, from: start }) - 1]);
+          open.set(change.key, (run = runs[runs.push({ ...change, from: start }) - 1]));
         run.to = run.reach = end;
       }
     }
   }
   for (const { key, type, mark, from, to } of runs) {
     const tight = type.spec.inclusive === false;
-    notes.mark(key, mark ? markValue(mark) : undefined, from, tight && !mark ? "after" : "before",
-      to, tight && mark && !typed ? "after" : "before");
+    notes.mark(
+      key,
+      mark ? markValue(mark) : undefined,
+      from,
+      tight && !mark ? "after" : "before",
+      to,
+      tight && mark && !typed ? "after" : "before",
+    );
   }
 }

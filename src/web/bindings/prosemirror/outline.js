@@ -22,7 +22,7 @@ export const keyOf = ({ id, after }) => id ?? `after ${after}`;
 /** Where the text of a line begins now. */
 export function startOf(notes, line) {
   const id = line.id ?? line.after;
-  return id ? notes.indexOf(id) + 1 : line.offset ?? 0;
+  return id ? notes.indexOf(id) + 1 : (line.offset ?? 0);
 }
 
 const samePath = (a, b) => a.path.length === b.path.length && sameHead(a.path, b.path) === a.path.length;
@@ -45,7 +45,8 @@ function makeBox(id, values, children) {
 
 // Merges the children on both sides of `index` if they are the same box, and so on inside.
 function joinAt(parent, index) {
-  const left = parent.children[index - 1], right = parent.children[index];
+  const left = parent.children[index - 1];
+  const right = parent.children[index];
   if (!left?.children || !right?.children || left.id !== right.id) return;
   const seam = left.children.length;
   for (const child of right.children) child.parent = left;
@@ -60,7 +61,8 @@ function joinAt(parent, index) {
 function detach(line) {
   let node = line;
   while (node.parent.parent && node.parent.children.length === 1) node = node.parent;
-  const { parent } = node, index = parent.children.indexOf(node);
+  const { parent } = node;
+  const index = parent.children.indexOf(node);
   parent.children.splice(index, 1);
   invalidate(parent);
   joinAt(parent, index);
@@ -70,7 +72,9 @@ function detach(line) {
 // values of a U+FFFC.
 function readContent(notes, found) {
   if (found.length === 0) return [];
-  const first = found[0].start, last = found.at(-1).end, text = notes.read(first, last);
+  const first = found[0].start;
+  const last = found.at(-1).end;
+  const text = notes.read(first, last);
   const stretches = notes.marks(first, last);
   let next = 0;
   return found.map(({ id, after, offset, bare, path, start, end }) => {
@@ -85,8 +89,21 @@ function readContent(notes, found) {
       }
     }
     const values = id === null || bare ? NO_VALUES : notes.values(id);
-    return { id, after, offset, bare, path, values, pieces, length: end - start,
-      previous: null, next: null, parent: null, shadow: null, refused: null };
+    return {
+      id,
+      after,
+      offset,
+      bare,
+      path,
+      values,
+      pieces,
+      length: end - start,
+      previous: null,
+      next: null,
+      parent: null,
+      shadow: null,
+      refused: null,
+    };
   });
 }
 
@@ -128,10 +145,12 @@ export class Outline {
   }
 
   #readAll() {
-    const notes = this.#notes, { length } = notes;
+    const notes = this.#notes;
+    const { length } = notes;
     const structure = notes.structure(); // first, because it throws if the lines repeat too many large values
     const offset = this.#flat && length > 0 && notes.lines(0, 0).length === 0 ? 1 : 0; // skip a leading "\n"
-    const found = this.#flat ? [{ id: null, after: null, offset, path: [], start: offset, end: length }]
+    const found = this.#flat
+      ? [{ id: null, after: null, offset, path: [], start: offset, end: length }]
       : notes.lines(0, length);
     const lines = readContent(notes, found);
     this.#lines.clear();
@@ -159,19 +178,24 @@ export class Outline {
 
   // Builds all boxes anew from the core's structure. The lines and their shadows stay.
   #regroup(structure = this.#notes.structure()) {
-    const fragile = this.#fragile = new Set();
+    const fragile = (this.#fragile = new Set());
     const build = ({ id, after, cell, children }, parent) => {
       if (!children) return this.#lines.get(keyOf({ id, after }));
       const values = id === null ? NO_VALUES : this.#valuesOf(id);
       const axis = cell?.$column ? this.#valuesOf(cell.$column) : values.$shape === "row" ? values : null;
       if (axis && axis.$shown !== true) fragile.add(cell ? axis.$parent : parent);
-      return makeBox(id, cell ? { ...values, ...cell } : values, children.map((child) => build(child, id)));
+      return makeBox(
+        id,
+        cell ? { ...values, ...cell } : values,
+        children.map((child) => build(child, id)),
+      );
     };
     for (let line = this.#head.next; line; line = line.next) line.parent = null;
     const children = structure.map((child) => build(child, null));
     this.root = makeBox("root", this.#notes.values("root"), children);
     for (let line = this.#head.next; line; line = line.next) {
-      let node = line.parent, depth = line.path.length;
+      let node = line.parent;
+      let depth = line.path.length;
       while (depth > 0 && node?.id === line.path[depth - 1]) [node, depth] = [node.parent, depth - 1];
       if (node === this.root && depth === 0) continue;
       for (const id of line.path) if (TABLE_SHAPES.has(this.#valuesOf(id).$shape)) fragile.add(id);
@@ -180,9 +204,12 @@ export class Outline {
 
   // Rereads the values of boxes. Returns the ranges of the lines whose paths may have changed.
   #updateBoxes(ids, work) {
-    const changed = new Set(), moved = new Set(), ranges = [];
+    const changed = new Set();
+    const moved = new Set();
+    const ranges = [];
     for (const id of ids) {
-      const before = this.#boxes.get(id), values = this.#notes.values(id);
+      const before = this.#boxes.get(id);
+      const values = this.#notes.values(id);
       if (TABLE_SHAPES.has(values.$shape) || TABLE_SHAPES.has(before?.$shape)) work.regroup = true;
       if (before === undefined) continue;
       this.#boxes.set(id, values);
@@ -208,14 +235,17 @@ export class Outline {
 
   // Finds the lines from the one that contains `from` up to the first one after `to` that is still in its place.
   #window(from, to) {
-    const notes = this.#notes, { length } = notes;
+    const notes = this.#notes;
+    const { length } = notes;
     const isStable = (line) => {
       const known = line.id !== null && line.start > to && this.#lines.get(line.id);
       return known && known.bare === line.bare && samePath(known, line);
     };
     for (let reach = Math.min(to + 1, length); ;) {
-      const found = notes.lines(from, reach), stable = found.findIndex(isStable);
-      if (found[0]?.id === null && found[0].start > 0) from = found[0].start - 1; // include the leaf before it
+      const found = notes.lines(from, reach);
+      const stable = found.findIndex(isStable);
+      if (found[0]?.id === null && found[0].start > 0)
+        from = found[0].start - 1; // include the leaf before it
       else if (stable >= 0) return { from, found: found.slice(0, stable), stable: found[stable] };
       else if (reach === length) return { from, found, stable: null };
       else reach = Math.min(length, Math.max((found.at(-1)?.end ?? 0) + 1, 2 * reach - from));
@@ -223,9 +253,13 @@ export class Outline {
   }
 
   #reread(start, end, work) {
-    const { from, found, stable } = this.#window(start, end), next = stable && this.#lines.get(stable.id);
+    const { from, found, stable } = this.#window(start, end);
+    const next = stable && this.#lines.get(stable.id);
     const first = from === 0 || found[0].id === null ? this.#head.next : this.#lines.get(found[0].id);
-    let olds = [], news = readContent(this.#notes, found), previous = first?.previous ?? this.#head, after = next;
+    let olds = [];
+    let news = readContent(this.#notes, found);
+    let previous = first?.previous ?? this.#head;
+    let after = next;
     for (let line = first; line !== next; line = line.next) olds.push(line);
     work.covered = stable ? stable.start - 1 : Infinity;
     const flips = (old, line) => hasContent(old) !== hasContent(line) && this.#isFragile(old);
@@ -236,7 +270,8 @@ export class Outline {
       return old;
     };
     const shorter = Math.min(olds.length, news.length);
-    let left = 0, right = 0;
+    let left = 0;
+    let right = 0;
     for (; left < shorter && samePlace(olds[left], news[left]); left++) previous = keep(olds[left], news[left]);
     for (; left + right < shorter && samePlace(olds.at(-1 - right), news.at(-1 - right)); right++)
       after = keep(olds.at(-1 - right), news.at(-1 - right));
@@ -262,7 +297,8 @@ export class Outline {
   }
 
   #canSplice(previous, olds, news, next) {
-    const lines = [...olds, ...news], scope = this.#scopeOf(lines[0]);
+    const lines = [...olds, ...news];
+    const scope = this.#scopeOf(lines[0]);
     const inScope = (line) => line !== null && this.#scopeOf(line) === scope;
     if (lines.length > SPLICED_LINES_MAX || !lines.every(inScope) || this.#isFragile(lines[0])) return false;
     if (this.#fragile.size > 0 && !(inScope(previous) && (next === null || inScope(next)))) return false;
@@ -275,7 +311,8 @@ export class Outline {
     const shared = sameHead(anchor.path, line.path);
     let node = anchor;
     for (let depth = anchor.path.length; depth > shared; depth--) {
-      const box = node.parent, rest = box.children.splice(box.children.indexOf(node) + 1);
+      const box = node.parent;
+      const rest = box.children.splice(box.children.indexOf(node) + 1);
       if (rest.length > 0) {
         const half = Object.assign(makeBox(box.id, box.values, rest), { parent: box.parent });
         box.parent.children.splice(box.parent.children.indexOf(box) + 1, 0, half);
@@ -283,7 +320,8 @@ export class Outline {
       }
       node = box;
     }
-    const parent = node.parent ?? this.root, index = parent.children.indexOf(node) + 1;
+    const parent = node.parent ?? this.root;
+    const index = parent.children.indexOf(node) + 1;
     const child = line.path.slice(shared).reduceRight((inner, id) => makeBox(id, this.#valuesOf(id), [inner]), line);
     child.parent = parent;
     parent.children.splice(index, 0, child);

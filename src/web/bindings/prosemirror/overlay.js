@@ -21,8 +21,10 @@ const STYLES = {
 };
 
 const hyphenated = (name) => name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-const cssOf = (rules) => Object.entries(rules).map(([name, value]) =>
-  (typeof value === "object" ? `${name}{${cssOf(value)}}` : `${hyphenated(name)}:${value};`)).join("");
+const cssOf = (rules) =>
+  Object.entries(rules)
+    .map(([name, value]) => (typeof value === "object" ? `${name}{${cssOf(value)}}` : `${hyphenated(name)}:${value};`))
+    .join("");
 
 export class Overlay {
   #binding;
@@ -41,13 +43,18 @@ export class Overlay {
   listen() {
     const { doc, view } = this.#binding;
     this.#shared = view.state.selection;
-    const reshare = () => this.#shared = null; // after a renewal, the same text has new ids
+    const reshare = () => (this.#shared = null); // after a renewal, the same text has new ids
     return [doc.on("presence", () => this.draw()), doc.on("comments", () => this.draw(true)), doc.on("epoch", reshare)];
   }
 
   /** Call this after each update of the view. changed: whether its text changed. */
   follow(changed) {
-    const { doc, settings, view: { state } } = this.#binding, { selection } = state;
+    const {
+      doc,
+      settings,
+      view: { state },
+    } = this.#binding;
+    const { selection } = state;
     if (changed && this.#drawn !== "[]") {
       this.#drawn = null;
       this.#drawLater();
@@ -68,17 +75,26 @@ export class Overlay {
 
   /** Places the decorations. force: dispatch even if there are none, so that the view updates. */
   draw(commentsChanged = false, force = false) {
-    const binding = this.#binding, { doc, settings, view } = binding;
+    const binding = this.#binding;
+    const { doc, settings, view } = binding;
     binding.catchUp();
     if (!binding.ready || !binding.attached) return;
     if (!binding.current || view.composing) return this.#drawLater();
     const positionOf = binding.positionsIn(view.state.doc);
     if (settings.highlightComments && (commentsChanged || this.#drawn === null))
-      this.#comments = binding.threads().filter(({ resolved }) => !resolved)
+      this.#comments = binding
+        .threads()
+        .filter(({ resolved }) => !resolved)
         .map(({ id, from, to }) => ({ id, from: positionOf(from), to: positionOf(to) }));
-    const people = (settings.cursors ? doc.presence.others : []).filter(({ cursor }) => cursor)
-      .map(({ id, name = "", color = "gray", cursor: { anchor, head } }) =>
-        ({ id, name: name.slice(0, NAME_MAX), color, anchor: positionOf(anchor), head: positionOf(head) }))
+    const people = (settings.cursors ? doc.presence.others : [])
+      .filter(({ cursor }) => cursor)
+      .map(({ id, name = "", color = "gray", cursor: { anchor, head } }) => ({
+        id,
+        name: name.slice(0, NAME_MAX),
+        color,
+        anchor: positionOf(anchor),
+        head: positionOf(head),
+      }))
       .filter(({ anchor, head }) => anchor !== null && head !== null);
     const drawn = JSON.stringify([...this.#comments, ...people]);
     if (drawn === this.#drawn && !force) return;
@@ -119,8 +135,15 @@ export class Overlay {
       };
       this.#carets.get(id)?.show(person);
       const caret = Decoration.widget(head, place, { key: `weft ${id}`, side: 1, ignoreSelection: true });
-      return anchor === head ? [caret] : [caret, Decoration.inline(Math.min(anchor, head), Math.max(anchor, head),
-        { class: "weft-selected", style: `--weft-color: ${color}` })];
+      return anchor === head
+        ? [caret]
+        : [
+            caret,
+            Decoration.inline(Math.min(anchor, head), Math.max(anchor, head), {
+              class: "weft-selected",
+              style: `--weft-color: ${color}`,
+            }),
+          ];
     });
   }
 

@@ -25,8 +25,17 @@ function join(old, made) {
   made.partner = old;
 }
 
-const makeItem = (node, pos, parent, shadow) =>
-  ({ node, pos, parent, shadow, partner: null, closed: false, children: null, tokens: null, id: null });
+const makeItem = (node, pos, parent, shadow) => ({
+  node,
+  pos,
+  parent,
+  shadow,
+  partner: null,
+  closed: false,
+  children: null,
+  tokens: null,
+  id: null,
+});
 
 function tokensOf(item) {
   const tokens = [{ text: LINE, size: 1, pos: item.pos, item, node: null, partner: null, index: null }];
@@ -37,7 +46,7 @@ function tokensOf(item) {
       pos += text.length;
     }
   });
-  return item.tokens = tokens;
+  return (item.tokens = tokens);
 }
 
 // Gives the tokens of an old line their indexes. A filler has none, and some lines have no "\n".
@@ -55,18 +64,32 @@ const itemsOf = (nodes, shadows, pos, parent) =>
 
 // Lists the children of a box. On each side of the range [from, to], all but the nearest one become a single run.
 function childrenOf(item, from = -Infinity, to = Infinity) {
-  const nodes = item.node.content.content, shadows = item.shadow?.children;
-  const start = item.pos + 1, end = start + item.node.content.size;
-  let first = 0, last = nodes.length, left = start, right = end;
+  const nodes = item.node.content.content;
+  const shadows = item.shadow?.children;
+  const start = item.pos + 1;
+  const end = start + item.node.content.size;
+  let first = 0;
+  let last = nodes.length;
+  let left = start;
+  let right = end;
   while (first + 1 < last && left + nodes[first].nodeSize + nodes[first + 1].nodeSize <= from)
     left += nodes[first++].nodeSize;
   while (last - 1 > first && right - nodes[last - 1].nodeSize - nodes[last - 2].nodeSize >= to)
     right -= nodes[--last].nodeSize;
-  const runOf = (index, stop, pos, nodeSize) => (index === stop ? [] : [{ run: nodes.slice(index, stop),
-    ...makeItem({ nodeSize }, pos, item, shadows && { source: null, children: shadows.slice(index, stop) }) }]);
-  return item.children = [...runOf(0, first, start, left - start),
+  const runOf = (index, stop, pos, nodeSize) =>
+    index === stop
+      ? []
+      : [
+          {
+            run: nodes.slice(index, stop),
+            ...makeItem({ nodeSize }, pos, item, shadows && { source: null, children: shadows.slice(index, stop) }),
+          },
+        ];
+  return (item.children = [
+    ...runOf(0, first, start, left - start),
     ...itemsOf(nodes.slice(first, last), shadows?.slice(first, last), left, item),
-    ...runOf(last, nodes.length, right, end - right)];
+    ...runOf(last, nodes.length, right, end - right),
+  ]);
 }
 
 function joinClosed(olds, items) {
@@ -78,9 +101,15 @@ function joinClosed(olds, items) {
 }
 
 /** Returns items of the new document, with each run replaced by its members. */
-export const withoutRuns = (items) => items.flatMap((item) => (!item.run ? [item] : joinClosed(
-  itemsOf(item.partner.run, item.partner.shadow.children, item.partner.pos, item.partner.parent),
-  itemsOf(item.run, null, item.pos, item.parent))));
+export const withoutRuns = (items) =>
+  items.flatMap((item) =>
+    !item.run
+      ? [item]
+      : joinClosed(
+          itemsOf(item.partner.run, item.partner.shadow.children, item.partner.pos, item.partner.parent),
+          itemsOf(item.run, null, item.pos, item.parent),
+        ),
+  );
 
 /** Looks one level into a closed item of the new document, and into its partner. It must not be a run. */
 export function open(notes, item) {
@@ -98,7 +127,8 @@ export function open(notes, item) {
 
 // Returns how much at the start and at the end of the documents is equal, and was not touched by any step.
 function untouched(old, doc, mapping) {
-  let head = old.content.findDiffStart(doc.content) ?? Infinity, { size } = old.content;
+  let head = old.content.findDiffStart(doc.content) ?? Infinity;
+  let { size } = old.content;
   let tail = size - (old.content.findDiffEnd(doc.content)?.a ?? -Infinity);
   for (const map of mapping.maps) {
     const before = size;
@@ -115,7 +145,8 @@ function finder(doc) {
   const stack = [{ node: doc, index: 0, pos: 0 }];
   return (wanted) => {
     for (;;) {
-      const top = stack.at(-1), child = top.node.maybeChild(top.index);
+      const top = stack.at(-1);
+      const child = top.node.maybeChild(top.index);
       if (child === null && stack.length === 1) return null;
       if (child === null) stack.pop();
       else if (top.pos >= wanted) return top.pos === wanted ? child : null;
@@ -131,7 +162,8 @@ function finder(doc) {
 
 // Lists the tokens and boxes below `root`. closes(item) says whether an item did not change.
 function flatten(root, { head, tail }, closes) {
-  const tokens = [], boxes = [];
+  const tokens = [];
+  const boxes = [];
   const walk = (item) => {
     item.closed = item !== root && closes(item);
     if (item.closed) tokens.push({ text: CLOSED, pos: item.pos, item, partner: null });
@@ -152,8 +184,11 @@ export function pair(notes, shadow, doc, mapping) {
     const result = mapping.mapResult(pos, 1);
     return result.deleted ? null : result.pos;
   };
-  const oldRoot = makeItem(shadow.node, -1, null, shadow), root = makeItem(doc, -1, null, null);
-  const nodeAt = finder(doc), unchanged = new Map(), ends = untouched(shadow.node, doc, mapping);
+  const oldRoot = makeItem(shadow.node, -1, null, shadow);
+  const root = makeItem(doc, -1, null, null);
+  const nodeAt = finder(doc);
+  const unchanged = new Map();
+  const ends = untouched(shadow.node, doc, mapping);
   const before = flatten(oldRoot, ends, (old) => {
     const pos = kept(old.pos);
     if (pos === null || !(old.run || nodeAt(pos) === old.node)) return false;
@@ -170,9 +205,12 @@ export function pair(notes, shadow, doc, mapping) {
   copyWhatMoved(olds, after.tokens);
   join(oldRoot, root);
   const boxAt = new Map(after.boxes.map((box) => [box.pos, box]));
-  for (const old of before.boxes.slice(1)) { // its opening token was kept, or replaced by one around the same content
-    const retyped = boxAt.get(mapping.map(old.pos, -1)), inside = retyped?.pos + 1;
-    const box = boxAt.get(kept(old.pos)) ??
+  for (const old of before.boxes.slice(1)) {
+    // its opening token was kept, or replaced by one around the same content
+    const retyped = boxAt.get(mapping.map(old.pos, -1));
+    const inside = retyped?.pos + 1;
+    const box =
+      boxAt.get(kept(old.pos)) ??
       (mapping.map(old.pos + 1, -1) === inside && kept(old.pos + 1) === inside ? retyped : null);
     if (box && !box.partner) join(old, box);
   }
@@ -181,7 +219,9 @@ export function pair(notes, shadow, doc, mapping) {
 
 // Pairs the tokens that the mapping keeps, and then whatever is equal in the gaps between them.
 function pairTokens(olds, news, kept) {
-  let oldFrom = 0, newFrom = 0, next = 0;
+  let oldFrom = 0;
+  let newFrom = 0;
+  let next = 0;
   olds.forEach((old, i) => {
     const pos = kept(old.pos);
     if (pos === null) return;
@@ -222,7 +262,8 @@ function linesOf(words) {
 }
 
 function pairEqual(olds, news) {
-  if (olds.length === 1 && (olds[0].text === LINE || olds[0].text === EMBED)) { // it got another type or attribute
+  if (olds.length === 1 && (olds[0].text === LINE || olds[0].text === EMBED)) {
+    // it got another type or attribute
     const token = news.filter((other) => sameToken(olds[0], other)).at(-1);
     if (token) join(olds[0], token);
     return;
@@ -231,9 +272,12 @@ function pairEqual(olds, news) {
   if (!hasLine(olds) || !hasLine(news)) return; // text was typed or pasted over other text
   // Whole blocks were replaced. Keep the equal lines, and the equal words in the others.
   const sameKey = (a, b) => a.key === b.key;
-  const pairWords = (a, b) => forEachCommon(differences(a, b, sameKey, WORD_EDITS_MAX), a.length, (i, j) =>
-    a[i].tokens.forEach((old, k) => join(old, b[j].tokens[k])));
-  const a = linesOf(wordsOf(olds)), b = linesOf(wordsOf(news));
+  const pairWords = (a, b) =>
+    forEachCommon(differences(a, b, sameKey, WORD_EDITS_MAX), a.length, (i, j) =>
+      a[i].tokens.forEach((old, k) => join(old, b[j].tokens[k])),
+    );
+  const a = linesOf(wordsOf(olds));
+  const b = linesOf(wordsOf(news));
   const found = differences(a, b, (x, y) => x.words.length > 1 && sameKey(x, y), WORD_EDITS_MAX);
   forEachCommon(found, a.length, (i, j) => pairWords(a[i].words, b[j].words));
   const wordsIn = (lines, from, to) => lines.slice(from, to).flatMap(({ words }) => words);

@@ -36,8 +36,10 @@ export function patch(tr, doc) {
 // pos: where the content of `old` begins.
 function patchContent(tr, old, node, pos) {
   if (old.inlineContent) return patchInline(tr, old.content, node.content, pos);
-  const olds = old.content.content, news = node.content.content;
-  let index = olds.length, end = pos + old.content.size;
+  const olds = old.content.content;
+  const news = node.content.content;
+  let index = olds.length;
+  let end = pos + old.content.size;
   for (const { fromA, toA, fromB, toB } of differences(olds, news, sameNode, EDITS_MAX).reverse()) {
     end -= sizeOf(olds, fromA, index);
     index = fromA;
@@ -48,7 +50,7 @@ function patchContent(tr, old, node, pos) {
 function patchBlocks(tr, olds, news, pos) {
   if (olds.length === news.length && olds.every((old, i) => old.type === news[i].type)) {
     for (let i = olds.length - 1, at = pos + sizeOf(olds, 0, olds.length); i >= 0; i--)
-      patchNode(tr, olds[i], news[i], at -= olds[i].nodeSize);
+      patchNode(tr, olds[i], news[i], (at -= olds[i].nodeSize));
   } else if (!rewrap(tr, olds, news, pos)) replaceBetween(tr, Fragment.from(olds), Fragment.from(news), pos);
 }
 
@@ -70,11 +72,14 @@ function rewrap(tr, olds, news, pos) {
       layers.push(layers.at(-1).firstChild.content);
     return layers;
   };
-  const before = layersOf(olds), after = layersOf(news), end = pos + before[0].size;
+  const before = layersOf(olds);
+  const after = layersOf(news);
+  const end = pos + before[0].size;
   return before.some((inner, removed) => {
     const added = inner.size > 0 ? after.findIndex((other) => other.eq(inner)) : -1;
     if (added < 0) return false;
-    const wrappers = after.slice(0, added)
+    const wrappers = after
+      .slice(0, added)
       .reduceRight((content, layer) => Fragment.from(layer.firstChild.copy(content)), Fragment.empty);
     return attempt(tr, new ReplaceAroundStep(pos, end, pos + removed, end - removed, new Slice(wrappers, 0, 0), added));
   });
@@ -84,10 +89,12 @@ function rewrap(tr, olds, news, pos) {
 function replaceBetween(tr, old, content, pos) {
   const start = old.findDiffStart(content);
   if (start === null) return;
-  const { a, b } = old.findDiffEnd(content), overlap = Math.max(0, start - Math.min(a, b));
+  const { a, b } = old.findDiffEnd(content);
+  const overlap = Math.max(0, start - Math.min(a, b));
   const slice = tr.doc.copy(content).slice(start, b + overlap);
   if (attempt(tr, new ReplaceStep(pos + start, pos + a + overlap, slice))) {
-    const $pos = tr.doc.resolve(pos), from = $pos.parentOffset;
+    const $pos = tr.doc.resolve(pos);
+    const from = $pos.parentOffset;
     if (!$pos.parent.content.cut(from, Math.min(from + content.size, $pos.parent.content.size)).eq(content))
       attempt(tr, new ReplaceStep(pos, pos + content.size, new Slice(content, 0, 0)));
   } else attempt(tr, new ReplaceStep(pos, pos + old.size, new Slice(content, 0, 0)));
@@ -110,15 +117,20 @@ function unitsOf(content, from, to) {
 function patchInline(tr, old, content, pos) {
   const start = old.findDiffStart(content);
   if (start === null) return;
-  const { a, b } = old.findDiffEnd(content), nested = (node) => !node.isLeaf;
+  const { a, b } = old.findDiffEnd(content);
+  const nested = (node) => !node.isLeaf;
   if (Math.min(a, b) <= start || old.content.some(nested) || content.content.some(nested))
     return replaceBetween(tr, old, content, pos);
-  const olds = unitsOf(old, start, a), news = unitsOf(content, start, b);
-  const equal = (x, y) => x.value === y.value || (x.value.type && y.value.type && x.value.hasMarkup(y.value.type,
-    y.value.attrs, x.marks));
-  const found = differences(olds, news, equal, EDITS_MAX), stretches = [];
+  const olds = unitsOf(old, start, a);
+  const news = unitsOf(content, start, b);
+  const equal = (x, y) =>
+    x.value === y.value || (x.value.type && y.value.type && x.value.hasMarkup(y.value.type, y.value.attrs, x.marks));
+  const found = differences(olds, news, equal, EDITS_MAX);
+  const stretches = [];
   forEachCommon(found, olds.length, (i, j) => {
-    const { at, marks } = olds[i], to = olds[i + 1]?.at ?? a, last = stretches.at(-1);
+    const { at, marks } = olds[i];
+    const to = olds[i + 1]?.at ?? a;
+    const last = stretches.at(-1);
     if (last?.to === at && last.before === marks && last.after === news[j].marks) last.to = to;
     else stretches.push({ from: at, to, before: marks, after: news[j].marks });
   });

@@ -23,9 +23,12 @@ const wellFormed = (text) => text.replace(LONE_SURROGATE, "\ufffd");
 
 /** Writes a step that only edits the text of one stored line, such as a key. Returns false for any other step. */
 export function writeText(notes, shadow, step) {
-  const { slice } = step, doc = shadow.node;
+  const { slice } = step;
+  const doc = shadow.node;
   if (!(step instanceof ReplaceStep) || slice.openStart > 0 || slice.content.childCount > 1) return false;
-  const $from = doc.resolve(step.from), $to = doc.resolve(step.to), node = slice.content.firstChild;
+  const $from = doc.resolve(step.from);
+  const $to = doc.resolve(step.to);
+  const node = slice.content.firstChild;
   if (!$from.sameParent($to) || (node && !node.isText)) return false;
   const line = $from.parent.inlineContent && shadowAt(shadow, $from, $from.depth)?.source;
   if (!line || line.id === null || (node?.text.includes("\n") && line.values.$shape !== "pre")) return false;
@@ -42,7 +45,8 @@ export function writeText(notes, shadow, step) {
 
 /** Writes the change from the document of `shadow` to `doc`. mapping: that of the steps between them. */
 export function write(notes, shadow, doc, mapping) {
-  const { root, deleted, boxes } = pair(notes, shadow, doc, mapping), writer = new Writer(notes, shadow);
+  const { root, deleted, boxes } = pair(notes, shadow, doc, mapping);
+  const writer = new Writer(notes, shadow);
   writer.prepare(root);
   const ranges = [];
   for (const { index, size } of deleted.sort((a, b) => b.index - a.index)) {
@@ -53,7 +57,9 @@ export function write(notes, shadow, doc, mapping) {
   for (const { index, size } of ranges) notes.delete(index, size);
   if (root.tokens) writer.writeField(root);
   else writer.writeChildren(root, []);
-  for (const { shadow: { source } } of boxes)
+  for (const {
+    shadow: { source },
+  } of boxes)
     if (source?.values.$shape === "table" && !writer.used.has(source.id)) hideTable(notes, source.id);
   if (!doc.sameMarkup(shadow.node)) notes.set("root", attrChanges(notes.values("root"), doc, shadow.node));
   writeMarks(notes, doc.type.schema, writer.spans(), writer.inserted === 1);
@@ -75,7 +81,8 @@ function attrChanges(stored, node, shown) {
 
 // The values to set so that a line, box or embed becomes `node`. shown: what the user saw, if anything.
 function changes(stored, node, shown, reserved) {
-  const retyped = shown?.type !== node.type || stored.$type === undefined, values = { ...reserved };
+  const retyped = shown?.type !== node.type || stored.$type === undefined;
+  const values = { ...reserved };
   if (retyped) {
     for (const name in shown?.attrs) if (!(name in node.attrs)) values[name] = undefined;
     values.$type = node.type.name;
@@ -89,7 +96,7 @@ function changes(stored, node, shown, reserved) {
 }
 
 // The id of the box around an old item, as the editor showed it.
-const shownParent = ({ parent }) => (parent.parent ? parent.shadow.source?.id ?? FILLER : undefined);
+const shownParent = ({ parent }) => (parent.parent ? (parent.shadow.source?.id ?? FILLER) : undefined);
 
 // The parent to store. If the editor shows the same parent as before, boxes in between that it does not show are kept.
 function parentFor(old, path) {
@@ -128,9 +135,13 @@ class Writer {
    */
   prepare(item) {
     if (item.tokens) return this.#anchor(item);
-    const { children } = item, olds = item.partner?.children;
-    const follows = (before, after) => before.closed && after.closed &&
-      before.partner.parent === after.partner.parent && before.partner.pos + before.node.nodeSize === after.partner.pos;
+    const { children } = item;
+    const olds = item.partner?.children;
+    const follows = (before, after) =>
+      before.closed &&
+      after.closed &&
+      before.partner.parent === after.partner.parent &&
+      before.partner.pos + before.node.nodeSize === after.partner.pos;
     const opened = children.filter(({ closed, run, partner }, i) => {
       if (!closed || run) return false;
       const { source } = partner.shadow;
@@ -174,11 +185,12 @@ class Writer {
 
   writeChildren(box, path) {
     const moves = ({ run, partner }) => run && shownParent(partner) !== path.at(-1);
-    const children = box.children = box.children.some(moves) ? withoutRuns(box.children) : box.children;
+    const children = (box.children = box.children.some(moves) ? withoutRuns(box.children) : box.children);
     children.forEach((item, i) => {
       const previous = children[i - 1];
       if (item.closed) {
-        const { source } = item.partner.shadow, id = source?.children ? source.id : null;
+        const { source } = item.partner.shadow;
+        const id = source?.children ? source.id : null;
         const merges = id !== null && id === previous?.id;
         if (shownParent(item.partner) === path.at(-1) && !merges) {
           item.id = id;
@@ -216,8 +228,12 @@ class Writer {
       if (stored.$shape !== shape) continue;
       const values = changes(stored, item.node, old.node, { $parent: parentFor(old, path), ...reserved });
       const taken = this.used.has(id) || (old.partner !== null && old.partner !== item);
-      if (shape ? taken || (shape !== "table" && "$parent" in values)
-        : Object.keys(values).length > 0 && (taken || this.#isShownTwice(id))) continue;
+      if (
+        shape
+          ? taken || (shape !== "table" && "$parent" in values)
+          : Object.keys(values).length > 0 && (taken || this.#isShownTwice(id))
+      )
+        continue;
       this.notes.set(id, values);
       this.used.add(id);
       return id;
@@ -231,7 +247,7 @@ class Writer {
 
   #isShownTwice(id) {
     if (this.#counts === null) {
-      const counts = this.#counts = new Map();
+      const counts = (this.#counts = new Map());
       const count = (box) => {
         counts.set(box.id, (counts.get(box.id) ?? 0) + 1);
         for (const child of box.children) if (child.children) count(child);
@@ -273,11 +289,12 @@ class Writer {
   // The ranges of the text that the lines take up in a written item, or in a source of the outline.
   #extents(block) {
     if (block.closed) {
-      const inShadow = ({ source, children }) => (source ? this.#extents(source) : children?.flatMap(inShadow) ?? []);
+      const inShadow = ({ source, children }) => (source ? this.#extents(source) : (children?.flatMap(inShadow) ?? []));
       return inShadow(block.partner.shadow);
     }
     if (block.children) return block.children.flatMap((child) => this.#extents(child));
-    const line = block.written ?? block, start = startOf(this.notes, line);
+    const line = block.written ?? block;
+    const start = startOf(this.notes, line);
     return [{ from: line.id === null ? start : start - 1, to: start + line.length }];
   }
 
@@ -309,17 +326,20 @@ class Writer {
     });
     for (const { node, index, partner } of tokens) {
       if (node === null || node.isText || node === partner?.node) continue;
-      const id = notes.idAt(index), same = partner?.node.content.eq(node.content);
+      const id = notes.idAt(index);
+      const same = partner?.node.content.eq(node.content);
       const reserved = same ? {} : { $content: node.content.toJSON() ?? undefined };
       notes.set(id, changes(notes.values(id), node, partner?.node, reserved));
     }
   }
 
   #writeLine(item, $parent) {
-    const { notes } = this, { node, tokens } = item;
+    const { notes } = this;
+    const { node, tokens } = item;
     this.#moveTo(item.anchor ? notes.indexOf(item.anchor) : this.#nextIndex());
     this.#writeTokens(tokens);
-    const id = notes.idAt(tokens[0].index), isPre = node.type.whitespace === "pre" || node.textContent.includes("\n");
+    const id = notes.idAt(tokens[0].index);
+    const isPre = node.type.whitespace === "pre" || node.textContent.includes("\n");
     const $shape = !node.isTextblock ? "leaf" : isPre ? "pre" : undefined;
     notes.set(id, changes(notes.values(id), node, tokens[0].partner?.item.node, { $shape, $parent }));
     item.written = { id, length: this.#at - tokens[0].index - 1 };
@@ -340,7 +360,9 @@ class Writer {
     for (const { tokens, type, start } of this.#lines) {
       let index = start();
       for (const { node, size, partner } of tokens) {
-        const from = index, marks = node?.marks ?? null, last = spans.at(-1);
+        const from = index;
+        const marks = node?.marks ?? null;
+        const last = spans.at(-1);
         index += size;
         if (node && partner?.item.node.type === type && Mark.sameSet(partner.node.marks, marks)) continue;
         if (last?.to === from && last.marks === marks) last.to = index;

@@ -10,7 +10,8 @@ export const mayWrite = (access) => access === "write" || access === "manage";
  * document is in the trash, so nobody edits it.
  */
 export function showAccess(access, shut, isTrashed) {
-  const writes = mayWrite(access) && !isTrashed, wasShut = !$("shut").hidden;
+  const writes = mayWrite(access) && !isTrashed;
+  const wasShut = !$("shut").hidden;
   $("shut").hidden = !shut;
   if (shut || wasShut) $("paper").hidden = shut;
   $("history").disabled = access === "view" || !$("gone").hidden;

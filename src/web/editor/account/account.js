@@ -31,23 +31,32 @@ const enter = () => signIn(true).catch(() => notice("login", "Can't reach the si
 /** For someone who is signed in but has no access: what to do, and what a manager needs to know. Otherwise null. */
 export function explainAccount() {
   if (whoIsIn() === null) return null;
-  const { name, groups = [] } = whoIsIn(), more = groups.length - GROUPS_SHOWN;
+  const { name, groups = [] } = whoIsIn();
+  const more = groups.length - GROUPS_SHOWN;
   const list = groups.slice(0, GROUPS_SHOWN).join(", ") + (more > 0 ? `, and ${more} more` : "");
-  return `You're signed in${name ? ` as ${name}` : ""}. Ask your administrator for access. ` +
-    (groups.length > 0 ? `Your groups: ${list}.` : "Your account isn't in any groups.");
+  return (
+    `You're signed in${name ? ` as ${name}` : ""}. Ask your administrator for access. ` +
+    (groups.length > 0 ? `Your groups: ${list}.` : "Your account isn't in any groups.")
+  );
 }
 
 /** Updates the account's controls in the menu, the list of documents, and the message that replaces a document. */
 export async function showAccount() {
   const show = () => {
-    const name = myName(), isKnown = name !== null || whoIsIn() !== null, isGuest = login && !isKnown && hasPasses();
+    const name = myName();
+    const isKnown = name !== null || whoIsIn() !== null;
+    const isGuest = login && !isKnown && hasPasses();
     $("signed_in").hidden = !isKnown && !isGuest;
     $("signed_in").firstElementChild.textContent = isGuest ? "Guest" : name ? `Signed in as ${name}` : "Signed in";
     for (const button of document.querySelectorAll(".sign_in")) button.hidden = !login || whoIsIn() !== null;
     for (const button of document.querySelectorAll(".sign_out")) button.hidden = $("signed_in").hidden;
-    $("shut_title").textContent = whoIsIn() ? "You don't have access to this document"
-      : login ? "Sign in to open this document" : "You need a link to open this document";
-    $("shut_text").textContent = explainAccount() ??
+    $("shut_title").textContent = whoIsIn()
+      ? "You don't have access to this document"
+      : login
+        ? "Sign in to open this document"
+        : "You need a link to open this document";
+    $("shut_text").textContent =
+      explainAccount() ??
       (login ? "If you have no account, ask for a link." : "Ask the person who shared it with you.");
     if (!hadLinkTo(nameOf(location))) return;
     $("shut_title").textContent = "This link no longer works.";

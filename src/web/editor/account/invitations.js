@@ -10,9 +10,11 @@ const OFFERED = ["write", "comment", "view", "manage"];
 
 // Resolves to the node's answer. The message of an error is a sentence for the user.
 async function request(path, fields) {
-  const headers = { ...await authorization(true), "Content-Type": "application/json" };
-  const response = await fetch(path, fields ? { method: "POST", headers, body: JSON.stringify(fields) } : { headers })
-    .catch(() => Promise.reject(new Error("That didn't work. Try again when you're online.")));
+  const headers = { ...(await authorization(true)), "Content-Type": "application/json" };
+  const response = await fetch(
+    path,
+    fields ? { method: "POST", headers, body: JSON.stringify(fields) } : { headers },
+  ).catch(() => Promise.reject(new Error("That didn't work. Try again when you're online.")));
   const answer = await response.json().catch(() => ({}));
   if (!response.ok) throw new Error(`That didn't work: ${answer.detail ?? `error ${response.status}`}.`);
   return answer;
@@ -25,12 +27,20 @@ function describe({ right, pattern, expires }) {
 
 class People {
   #name = element("input", { id: "invited_name", required: true, maxLength: 40, autocomplete: "off", dir: "auto" });
-  #right = element("select", { "aria-label": "Right" },
-    ...OFFERED.map((value) => element("option", { value }, RIGHTS[value])));
+  #right = element(
+    "select",
+    { "aria-label": "Right" },
+    ...OFFERED.map((value) => element("option", { value }, RIGHTS[value])),
+  );
   #link = element("input", { id: "invited_link", readOnly: true, onfocus: () => this.#link.select() });
   #linkLabel = element("label", { htmlFor: this.#link.id });
-  #result = element("div", { className: "fields", hidden: true }, this.#linkLabel, this.#link,
-    button("Copy link", ({ target }) => copyLink(this.#link, target)));
+  #result = element(
+    "div",
+    { className: "fields", hidden: true },
+    this.#linkLabel,
+    this.#link,
+    button("Copy link", ({ target }) => copyLink(this.#link, target)),
+  );
   #wrong = element("p", { className: "bad small", role: "alert" });
   #list = element("ul", { "aria-label": "Invited people" });
   #names = [];
@@ -40,12 +50,23 @@ class People {
       event.preventDefault();
       this.#attempt(() => this.#invite());
     };
-    showOnce("People", { id: "invitations" },
+    showOnce(
+      "People",
+      { id: "invitations" },
       element("p", { className: "quiet" }, "The people you invite can open all documents. They don't need an account."),
-      element("form", { className: "fields", onsubmit }, element("label", { htmlFor: this.#name.id }, "Name"),
-        this.#name, this.#right, element("button", { className: "main" }, "Invite someone")),
-      this.#result, this.#wrong, this.#list,
-      element("form", { method: "dialog", className: "row" }, element("button", {}, "Done")));
+      element(
+        "form",
+        { className: "fields", onsubmit },
+        element("label", { htmlFor: this.#name.id }, "Name"),
+        this.#name,
+        this.#right,
+        element("button", { className: "main" }, "Invite someone"),
+      ),
+      this.#result,
+      this.#wrong,
+      this.#list,
+      element("form", { method: "dialog", className: "row" }, element("button", {}, "Done")),
+    );
     this.#attempt(() => {});
   }
 
@@ -65,16 +86,25 @@ class People {
   #rowOf(name, people) {
     const rights = new Set(people.filter((each) => each.name === name).map(describe));
     const remove = button("Remove…", () => this.#attempt(() => this.#remove(name)), { "aria-description": name });
-    return element("li", {}, element("bdi", {}, name), element("small", {}, [...rights].join("; ")),
-      name === myName() ? element("small", {}, "You") : remove);
+    return element(
+      "li",
+      {},
+      element("bdi", {}, name),
+      element("small", {}, [...rights].join("; ")),
+      name === myName() ? element("small", {}, "You") : remove,
+    );
   }
 
   async #invite() {
     const name = this.#name.value.trim();
-    const again = "The new link signs in as the same person, and the earlier one keeps working. " +
+    const again =
+      "The new link signs in as the same person, and the earlier one keeps working. " +
       "If this is someone else, cancel and choose another name.";
     if (name === "") throw new Error("Enter the person's name.");
-    if (this.#names.includes(name) && !await showQuestion(`Invite ${name} again?`, [element("p", {}, again)], "Invite"))
+    if (
+      this.#names.includes(name) &&
+      !(await showQuestion(`Invite ${name} again?`, [element("p", {}, again)], "Invite"))
+    )
       return;
     const { url } = await request("v1/links", { document: "*", right: this.#right.value, name });
     this.#name.value = "";
@@ -86,7 +116,7 @@ class People {
 
   async #remove(name) {
     const text = `${name} loses access at once. The links that ${name} made for others stop working, too.`;
-    if (!await showQuestion(`Remove ${name}?`, [element("p", {}, text)], "Remove", { isDangerous: true })) return;
+    if (!(await showQuestion(`Remove ${name}?`, [element("p", {}, text)], "Remove", { isDangerous: true }))) return;
     const { in_force: done, of: all } = await request("v1/access/revoke", { who: name });
     this.#result.hidden = true;
     this.#name.focus();

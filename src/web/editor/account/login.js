@@ -10,10 +10,14 @@ import { notice } from "../shell/notices.js";
 
 const REQUEST_MS = 10000;
 const LEFT_MS = 30000; // renew a token when it has this much time left
-const RETRIES = 10, RETRY_MS = 500;
+const RETRIES = 10;
+const RETRY_MS = 500;
 
-const encode = (bytes) => btoa(String.fromCharCode(...new Uint8Array(bytes)))
-  .replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+const encode = (bytes) =>
+  btoa(String.fromCharCode(...new Uint8Array(bytes)))
+    .replaceAll("+", "-")
+    .replaceAll("/", "_")
+    .replaceAll("=", "");
 const draw = () => encode(crypto.getRandomValues(new Uint8Array(32)));
 const home = `${ownNode()}/`;
 
@@ -38,10 +42,11 @@ async function fetchPass(id, retries = RETRIES) {
   }
 }
 
-const loadSettings = () => (settings ??= fetchJson("v1/login").catch(() => {
-  settings = null; // the node may be down
-  return {};
-}));
+const loadSettings = () =>
+  (settings ??= fetchJson("v1/login").catch(() => {
+    settings = null; // the node may be down
+    return {};
+  }));
 
 /** Whether the node has a login provider. */
 export const hasLogin = async () => Boolean((await loadSettings()).issuer);
@@ -52,10 +57,13 @@ const fresh = () => (session()?.until > Date.now() + LEFT_MS ? session().id : nu
 
 // Gets an ID token, and the cookie that lets the node include the text in its first response.
 async function take({ endpoint, client, end }, fields) {
-  const { id_token: id, refresh_token: refresh = fields.refresh_token } =
-    await fetchJson(endpoint, new URLSearchParams({ client_id: client, ...fields }));
+  const { id_token: id, refresh_token: refresh = fields.refresh_token } = await fetchJson(
+    endpoint,
+    new URLSearchParams({ client_id: client, ...fields }),
+  );
   const { iat, exp } = JSON.parse(atob(id.split(".")[1].replaceAll("-", "+").replaceAll("_", "/")));
-  const { pass, person, name, groups = [] } = await fetchPass(id), until = Date.now() + 1000 * (exp - iat);
+  const { pass, person, name, groups = [] } = await fetchPass(id);
+  const until = Date.now() + 1000 * (exp - iat);
   remember("login", { id, pass, refresh, endpoint, client, end, person, name, groups, until });
   return id;
 }
@@ -85,12 +93,24 @@ export async function signIn(clicked = false) {
   if (!clicked && (refused || fresh())) return;
   const { issuer, client, scopes = "openid profile email" } = await loadSettings();
   if (!issuer) return;
-  const { authorization_endpoint: authorizationEndpoint, token_endpoint: tokenEndpoint, end_session_endpoint: end } =
-    await fetchJson(`${issuer.replace(/\/$/, "")}/.well-known/openid-configuration`);
-  const state = draw(), verifier = draw(), url = new URL(authorizationEndpoint);
+  const {
+    authorization_endpoint: authorizationEndpoint,
+    token_endpoint: tokenEndpoint,
+    end_session_endpoint: end,
+  } = await fetchJson(`${issuer.replace(/\/$/, "")}/.well-known/openid-configuration`);
+  const state = draw();
+  const verifier = draw();
+  const url = new URL(authorizationEndpoint);
   const hash = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(verifier));
-  const fields = { response_type: "code", client_id: client, redirect_uri: home, scope: scopes, state,
-    code_challenge: encode(hash), code_challenge_method: "S256" };
+  const fields = {
+    response_type: "code",
+    client_id: client,
+    redirect_uri: home,
+    scope: scopes,
+    state,
+    code_challenge: encode(hash),
+    code_challenge_method: "S256",
+  };
   for (const [name, value] of Object.entries(fields)) url.searchParams.set(name, value);
   const back = location.pathname + location.search;
   remember("signing_in", { state, verifier, client, endpoint: tokenEndpoint, end, back });
@@ -107,20 +127,26 @@ export function signOut() {
 }
 
 async function comeBack() {
-  const query = new URLSearchParams(location.search), begun = remembered("signing_in", null);
+  const query = new URLSearchParams(location.search);
+  const begun = remembered("signing_in", null);
   if (!query.has("state") || query.get("state") !== begun?.state) return;
   remember("signing_in", null);
   try {
-    await take(begun, { grant_type: "authorization_code", code: query.get("code") ?? "", redirect_uri: home,
-      code_verifier: begun.verifier });
+    await take(begun, {
+      grant_type: "authorization_code",
+      code: query.get("code") ?? "",
+      redirect_uri: home,
+      code_verifier: begun.verifier,
+    });
     location.replace(begun.back);
     await new Promise(() => {}); // this page ends here
   } catch ({ detail }) {
     const why = query.get("error_description") ?? (detail && `The server says: ${detail}.`);
     refused = true;
     history.replaceState(history.state, "", begun.back);
-    notice("login", `Couldn't sign you in. ${why ?? "Reload the page to try again."}`,
-      { actions: { Reload: () => location.reload() } });
+    notice("login", `Couldn't sign you in. ${why ?? "Reload the page to try again."}`, {
+      actions: { Reload: () => location.reload() },
+    });
   }
 }
 

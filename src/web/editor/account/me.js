@@ -47,7 +47,12 @@ export function takeOwnName() {
 }
 
 // The user's other tabs share the colour, so they don't count.
-const takenBy = (others) => new Set(peopleOf(me, others).flat().map(({ color }) => color));
+const takenBy = (others) =>
+  new Set(
+    peopleOf(me, others)
+      .flat()
+      .map(({ color }) => color),
+  );
 
 /** Switches to a colour that nobody else has, unless the user picked one. Returns whether the colour changed. */
 export function takeFreeColor(others) {
@@ -100,18 +105,20 @@ function closeQuestion() {
 }
 
 function save(others) {
-  const name = $("me_name").value.trim(), color = $("me_colors").querySelector(":checked")?.value ?? me.color;
+  const name = $("me_name").value.trim();
+  const color = $("me_colors").querySelector(":checked")?.value ?? me.color;
   const isOther = name !== (isNamed() ? me.name : "");
-  if (color !== me.color) remember("colored", chosen = true);
-  if (isOther) remember("device", me.device = newWord());
-  if (isOther) remember("former", former = [me.author, ...former].slice(0, FORMER_MAX));
+  if (color !== me.color) remember("colored", (chosen = true));
+  if (isOther) remember("device", (me.device = newWord()));
+  if (isOther) remember("former", (former = [me.author, ...former].slice(0, FORMER_MAX)));
   become({ name: isOther ? name : me.author, color: chosen || !isOther ? color : colorOf(name, takenBy(others)) });
 }
 
 /** Sets up the dialog. others() returns who is here; changed() is called when the name or colour changes. */
 export function offerMe(others, changed) {
   const card = $("me_card");
-  addEventListener("storage", ({ key }) => { // another tab of this browser changed it
+  addEventListener("storage", ({ key }) => {
+    // another tab of this browser changed it
     if (key !== storageKey("me")) return;
     chosen = remembered("colored", false);
     former = remembered("former", []);
@@ -119,8 +126,21 @@ export function offerMe(others, changed) {
     become(remembered("me", {}));
     changed();
   });
-  $("me_colors").append(...COLORS.map(([name, color]) => element("label", { title: name },
-    element("input", { type: "radio", name: "color", value: color, "aria-label": name, style: `--color: ${color}` }))));
+  $("me_colors").append(
+    ...COLORS.map(([name, color]) =>
+      element(
+        "label",
+        { title: name },
+        element("input", {
+          type: "radio",
+          name: "color",
+          value: color,
+          "aria-label": name,
+          style: `--color: ${color}`,
+        }),
+      ),
+    ),
+  );
   for (const id of ["people", "people_card"])
     $(id).addEventListener("click", ({ target }) => {
       if (target.closest(".you") === null) return;

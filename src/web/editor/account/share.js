@@ -32,10 +32,13 @@ async function linkTo(doc, right, seconds) {
 export async function copyLink(field, pressed) {
   field.select();
   // Only https pages have navigator.clipboard.
-  const isCopied = await navigator.clipboard?.writeText(field.value).then(() => true, () => false) ||
-    document.execCommand("copy");
+  const isCopied =
+    (await navigator.clipboard?.writeText(field.value).then(
+      () => true,
+      () => false,
+    )) || document.execCommand("copy");
   if (!isCopied) return; // the link stays selected
-  speak(pressed.textContent = "Copied");
+  speak((pressed.textContent = "Copied"));
   setTimeout(() => (pressed.textContent = "Copy link"), COPIED_MS);
 }
 
@@ -44,10 +47,14 @@ function createRow(right, [name, meaning]) {
   const field = element("input", { id: `link_${right}`, readOnly: true, onfocus: () => field.select() });
   const send = () => navigator.share({ title: $("name").textContent, url: field.value }).catch(() => {}); // cancelled
   const described = { "aria-describedby": `label_${right}` };
-  return element("li", {},
-    element("label", { id: `label_${right}`, htmlFor: field.id }, name, " ", element("small", {}, meaning)), field,
+  return element(
+    "li",
+    {},
+    element("label", { id: `label_${right}`, htmlFor: field.id }, name, " ", element("small", {}, meaning)),
+    field,
     button("Send", send, { ...described, hidden: !canSend }),
-    button("Copy link", ({ target }) => copyLink(field, target), { ...described, id: `share_${right}` }));
+    button("Copy link", ({ target }) => copyLink(field, target), { ...described, id: `share_${right}` }),
+  );
 }
 
 // links: one for each right, in order; the rows of the others are hidden. null: there are no links yet.
@@ -60,7 +67,8 @@ function showLinks(links) {
 }
 
 async function makeLinks(doc) {
-  const mine = ++requests, seconds = Number($("share_for").value) || undefined;
+  const mine = ++requests;
+  const seconds = Number($("share_for").value) || undefined;
   $("share_wrong").textContent = "";
   showLinks(null);
   const links = await Promise.all(Object.keys(RIGHTS).map((right) => linkTo(doc, right, seconds))).catch(() => null);
@@ -70,10 +78,12 @@ async function makeLinks(doc) {
     $("share_text").textContent = "Anyone who can reach this server can open and edit this document.";
     showLinks([{ url: new URL(addressOf(doc.name), location).href }]);
   } else if (doc.name.endsWith("*")) {
-    $("share_wrong").textContent = "You can't share a document whose name ends in an asterisk (*). " +
+    $("share_wrong").textContent =
+      "You can't share a document whose name ends in an asterisk (*). " +
       "In a link, * is a wildcard, so the link would also give access to other documents.";
   } else {
-    const { expires } = links[0], isShort = expires < Date.now() / 1000 + (seconds ?? Infinity) - EARLY_S;
+    const { expires } = links[0];
+    const isShort = expires < Date.now() / 1000 + (seconds ?? Infinity) - EARLY_S;
     const end = isShort ? ` These links end with your own access, on ${date(expires)}.` : "";
     $("share_text").textContent = `Anyone with a link can open this document. They don't need an account.${end}`;
     $("share_lasting").hidden = false;
@@ -83,10 +93,11 @@ async function makeLinks(doc) {
 }
 
 async function stopSharing(doc) {
-  const text = "All links to this document stop working, even for people who have it open now. " +
+  const text =
+    "All links to this document stop working, even for people who have it open now. " +
     "They keep what is already on their devices.";
   hide($("sharing"));
-  if (!await showQuestion("Stop sharing?", [element("p", {}, text)], "Stop sharing", { isDangerous: true })) return;
+  if (!(await showQuestion("Stop sharing?", [element("p", {}, text)], "Stop sharing", { isDangerous: true }))) return;
   const { ok } = await post(doc, "/v1/access/revoke", { pattern: doc.name }).catch(() => ({}));
   if (ok) notice("unshared", "Sharing is off. The old links no longer work.");
   else notice("unshared", "The links still work. Try again when you're online.", { tone: "bad" });
@@ -96,7 +107,8 @@ async function stopSharing(doc) {
 export function offerShare(current) {
   $("share_links").append(...Object.entries(RIGHTS).map(([right, words]) => createRow(right, words)));
   $("share").addEventListener("click", () => {
-    const doc = current(), forever = $("share_for").lastElementChild;
+    const doc = current();
+    const forever = $("share_for").lastElementChild;
     $("share_title").textContent = `Share “${$("name").textContent}”`;
     $("share_stop").hidden = $("share_lasting").hidden = true;
     $("share_for").selectedIndex = 0;

@@ -55,9 +55,15 @@ export function beginBar(sheet) {
   // These two stand above a phone's toolbar. If the text lost the focus, they would move away in the middle of a tap.
   for (const id of ["notices", "me_card"])
     $(id).addEventListener("mousedown", (event) => event.target.closest("button") && event.preventDefault());
-  $("paper").addEventListener("scroll", ({ target }) => $("sheet").classList.toggle("scrolled", target.scrollTop > 0),
-    { capture: true, passive: true });
-  for (const [id, card] of [["state", "saved_card"], ["crowd", "people_card"], ["menu", "menu_card"]])
+  $("paper").addEventListener("scroll", ({ target }) => $("sheet").classList.toggle("scrolled", target.scrollTop > 0), {
+    capture: true,
+    passive: true,
+  });
+  for (const [id, card] of [
+    ["state", "saved_card"],
+    ["crowd", "people_card"],
+    ["menu", "menu_card"],
+  ])
     $(id).addEventListener("click", () => show($(card), $(id)));
   $("menu").addEventListener("click", () => {
     $("menu_history").disabled = $("history").disabled;

@@ -8,6 +8,7 @@ const wordsIn = (text) => text.match(WORD)?.length ?? 0;
 
 /** Returns "120 words", or "7 of 120 words" if some are selected. */
 export function wordCount(text, selected) {
-  const all = wordsIn(text), some = wordsIn(selected);
+  const all = wordsIn(text);
+  const some = wordsIn(selected);
   return `${some > 0 ? `${some.toLocaleString("en")} of ` : ""}${all.toLocaleString("en")} word${all === 1 ? "" : "s"}`;
 }

@@ -9,10 +9,11 @@ const NO_NODE = "You need to be online to delete a document.";
 const NOTIFY_MS = 200; // time for the others to learn who is deleting it
 const OVER_MS = 2000; // time for the deletion to reach this device, which then saves a recovery copy
 
-const isOver = (doc) => new Promise((done) => {
-  doc.on("epoch", done);
-  setTimeout(done, OVER_MS);
-});
+const isOver = (doc) =>
+  new Promise((done) => {
+    doc.on("epoch", done);
+    setTimeout(done, OVER_MS);
+  });
 
 // Returns the reason for a failure, or "".
 async function remove(doc) {
@@ -56,7 +57,8 @@ export function offerDeletion(current) {
   });
   $("deletion").addEventListener("close", () => stop());
   $("deletion_do").addEventListener("click", async () => {
-    const doc = current(), title = $("name").textContent;
+    const doc = current();
+    const title = $("name").textContent;
     stop(); // from here on, the dialog shows the result
     $("deletion_do").disabled = true;
     const wrong = await remove(doc);

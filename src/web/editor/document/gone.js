@@ -15,7 +15,8 @@ export function showDeleter(who) {
 
 /** Explains what restoring brings back. Offline, that is only the text. */
 export function showRestorable(connected) {
-  $("gone_way").textContent = connected ? "Restore brings the document and its history back for everyone."
+  $("gone_way").textContent = connected
+    ? "Restore brings the document and its history back for everyone."
     : "You're offline, so if you restore it now, you get only the text. If you want the history too, don't " +
       "restore it until you're back online.";
 }
@@ -33,7 +34,8 @@ export function showGone(who, { restoreCopy, startOver }) {
   };
   $("gone_start").onclick = startOver;
   change(true);
-  if (writing) $("gone_title").focus(); // not a button: the user may still be typing
+  if (writing)
+    $("gone_title").focus(); // not a button: the user may still be typing
   else speak($("gone_title").textContent);
 }
 

@@ -26,7 +26,10 @@ export class Heading {
     Object.assign(this, { doc, changed, done });
     const { signal } = this.#closed;
     const listen = (target, event, listener) => target.addEventListener(event, listener, { signal });
-    signal.addEventListener("abort", doc.on("data", () => this.#read()));
+    signal.addEventListener(
+      "abort",
+      doc.on("data", () => this.#read()),
+    );
     for (const field of fields()) {
       listen(field, "focus", () => (this.#before = field.value));
       listen(field, "input", () => this.#rename(field.value.replaceAll("\n", " ")));
@@ -68,7 +71,10 @@ export class Heading {
   }
 
   async #load() {
-    const isLoaded = await this.doc.loadRich().then(() => true, () => false);
+    const isLoaded = await this.doc.loadRich().then(
+      () => true,
+      () => false,
+    );
     if (this.#closed.signal.aborted) return;
     if (!isLoaded) addEventListener("online", () => this.#load(), { once: true, signal: this.#closed.signal });
     else if (this.#typed !== null) this.#rename(this.#typed);
@@ -84,7 +90,10 @@ export class Heading {
   async #poll() {
     this.#timer = setTimeout(() => this.#poll(), POLL_MS);
     if (document.hidden) return;
-    const data = await this.doc.http("data").then((response) => (response.ok ? response.json() : {})).catch(() => null);
+    const data = await this.doc
+      .http("data")
+      .then((response) => (response.ok ? response.json() : {}))
+      .catch(() => null);
     if (data !== null && this.#timer !== null) this.#take(data);
   }
 
@@ -106,7 +115,8 @@ export class Heading {
   #show() {
     // The first frame has a title, which stays until the document is loaded.
     if ($("early") !== null && !("title" in this.#data) && $("headline").firstElementChild.textContent) return;
-    const { doc, title, trashed } = this, writes = mayWrite(doc.access) && this.#timer === null;
+    const { doc, title, trashed } = this;
+    const writes = mayWrite(doc.access) && this.#timer === null;
     const isUntitled = title === UNTITLED && isRandomName(doc.name) && !(this.#typed ?? this.#data.title);
     for (const field of fields()) {
       if (field !== document.activeElement || !writes) field.value = isUntitled ? "" : title;
@@ -132,11 +142,14 @@ export class Heading {
   }
 
   #onKey(event) {
-    const { key, target: { selectionStart, value } } = event;
+    const {
+      key,
+      target: { selectionStart, value },
+    } = event;
     const goesDown = key === "ArrowDown" && selectionStart === value.length;
     if (event.isComposing || !(goesDown || key === "Enter" || key === "Escape")) return;
     event.preventDefault();
-    if (key === "Escape") this.#rename(event.target.value = this.#before);
+    if (key === "Escape") this.#rename((event.target.value = this.#before));
     this.done();
   }
 

@@ -40,7 +40,7 @@ export async function addImage(doc, file) {
     const scale = isStill ? Math.min(1, SIDE_MAX_PX / Math.max(bitmap.width, bitmap.height)) : 1;
     const [width, height] = [bitmap.width, bitmap.height].map((side) => Math.max(1, Math.round(side * scale)));
     const mayHavePlace = async () => METADATA.test(new TextDecoder("latin1").decode(await file.arrayBuffer()));
-    const isRedrawn = scale < 1 || (isStill && !isLarge && await mayHavePlace());
+    const isRedrawn = scale < 1 || (isStill && !isLarge && (await mayHavePlace()));
     const blob = isRedrawn ? await redraw(bitmap, width, height, type) : file;
     if (blob === null || blob.size > FILE_BYTES_MAX) throw tooLarge();
     return { src: `files/${await doc.files.add(blob)}`, width, height };
@@ -66,14 +66,17 @@ function download(src) {
 
 // Resolves to new attributes for an image, which are empty if it stays on its server. copy: from download().
 async function adopt(doc, { src, width, height }, find, copy) {
-  const [, path, hash] = NODE_FILE.exec(src) ?? [], isHere = path && src.startsWith(location.origin);
+  const [, path, hash] = NODE_FILE.exec(src) ?? [];
+  const isHere = path && src.startsWith(location.origin);
   if (isHere && path.endsWith(`/${encodeURIComponent(doc.name)}`)) return { src: `files/${hash}` };
   if (!isHere && !copy && /^https?:\/\//i.test(src)) return {};
-  const blob = isHere ? await (await doc.http(`${path}/files/${hash}`)).blob()
-    : src.startsWith("data:") ? new Blob([Uint8Array.from(atob(src.split(",")[1]), (byte) => byte.charCodeAt(0))])
-      : copy ?? find(src);
+  const blob = isHere
+    ? await (await doc.http(`${path}/files/${hash}`)).blob()
+    : src.startsWith("data:")
+      ? new Blob([Uint8Array.from(atob(src.split(",")[1]), (byte) => byte.charCodeAt(0))])
+      : (copy ?? find(src));
   const added = await addImage(doc, blob);
-  return width ? { ...added, width, height: height ?? Math.round(width * added.height / added.width) } : added;
+  return width ? { ...added, width, height: height ?? Math.round((width * added.height) / added.width) } : added;
 }
 
 /**
@@ -82,7 +85,8 @@ async function adopt(doc, { src, width, height }, find, copy) {
  * relative address.
  */
 export async function adoptImages(doc, json, find = () => null) {
-  const lost = new Set(), images = imagesIn(json);
+  const lost = new Set();
+  const images = imagesIn(json);
   const copies = await Promise.all(images.map(({ attrs: { src } }) => (isAtGoogle(src) ? download(src) : null)));
   for (const [index, image] of images.entries()) {
     const attrs = await adopt(doc, image.attrs, find, copies[index]).catch(() => void lost.add(image));
@@ -91,8 +95,11 @@ export async function adoptImages(doc, json, find = () => null) {
   remove(json, lost);
   const { length } = imagesIn(json).filter(({ attrs }) => isAtGoogle(attrs.src));
   if (length > 0) {
-    notice("google", `${plural(length, "image")} couldn't be copied from Google, and may disappear. ` +
-      "Save images to your device, then add them here.");
+    notice(
+      "google",
+      `${plural(length, "image")} couldn't be copied from Google, and may disappear. ` +
+        "Save images to your device, then add them here.",
+    );
   }
   return lost.size;
 }
@@ -100,13 +107,16 @@ export async function adoptImages(doc, json, find = () => null) {
 /** Takes an image that the server has refused out of the text, since nobody else would ever see it. */
 export function removeRefused(doc, hash) {
   if (doc.destroyed || !mayWrite(doc)) return;
-  const json = doc.rich.toJSON(), refused = imagesIn(json).filter(({ attrs }) => attrs?.src === `files/${hash}`);
+  const json = doc.rich.toJSON();
+  const refused = imagesIn(json).filter(({ attrs }) => attrs?.src === `files/${hash}`);
   if (refused.length === 0) return;
   remove(json, new Set(refused));
   doc.undo.ignore(() => doc.rich.replace(json));
   const Download = () => doc.files.get(hash).then((blob) => saveFile("Image", extensionOf(blob), blob));
-  notice(`refused ${hash}`, "The server refused an image, so it was removed from the text. Try a smaller one.",
-    { tone: "bad", actions: { Download } });
+  notice(`refused ${hash}`, "The server refused an image, so it was removed from the text. Try a smaller one.", {
+    tone: "bad",
+    actions: { Download },
+  });
 }
 
 /** Adds the files that a document shows to its copy. Resolves to the number of those that could not be read. */
@@ -114,6 +124,9 @@ export async function copyFiles(from, to) {
   const hashes = imagesIn(from.rich.toJSON()).flatMap(({ attrs }) => NODE_FILE.exec(attrs?.src)?.[2] ?? []);
   let lost = 0;
   for (const hash of new Set(hashes))
-    await from.files.get(hash).then((blob) => to.files.add(blob)).catch(() => lost++);
+    await from.files
+      .get(hash)
+      .then((blob) => to.files.add(blob))
+      .catch(() => lost++);
   return lost;
 }

@@ -4,7 +4,7 @@ import { isRandomName } from "../shell/titles.js";
 
 /** A document with plain text is never edited as a rich one, because a program may depend on every byte. */
 export const kindOf = (doc) =>
-  (doc.rich.isRich || (doc.text.length === 0 && isRandomName(doc.name)) ? "rich" : "plain");
+  doc.rich.isRich || (doc.text.length === 0 && isRandomName(doc.name)) ? "rich" : "plain";
 
 /** The modules that have been loaded, by kind. Each has an Editor and a Reader, as plain.js describes them. */
 export const loaded = {};

@@ -47,26 +47,59 @@ const button = (properties, ...inside) => element("button", { type: "button", ..
 
 /** Shows the user and the others. go(ids, name) jumps to the cursor of the person with these presence ids. */
 export function showPeople(me, others, go) {
-  const people = peopleOf(me, others).map((tabs) =>
-    ({ ...personOf(tabs[0]), go: (name) => go(tabs.map(({ id }) => id), name) }));
-  const all = [...people, me], description = people.length === 0 ? "Only you" : `${all.length} people here`;
-  const more = people.length - SHOWN, few = people.slice(0, SHOWN_TOGETHER), rest = people.length - few.length;
-  $("people").replaceChildren(...[
-    ...people.slice(0, SHOWN).map((person) => {
-      const title = `${person.name}: go to their cursor`;
-      return button({ title, "aria-label": title, onclick: () => person.go(person.name) }, disc(person, all));
-    }),
-    ...(more > 0 ? [button({ "aria-label": `${more} more`, "aria-haspopup": "dialog",
-      onclick: ({ currentTarget }) => show($("people_card"), currentTarget) }, shown(`+${more}`))] : []),
-    button({ className: "you", "aria-label": `You: ${me.name}`, "aria-haspopup": "dialog" }, disc(me, all), "You"),
-  ].map((each) => element("li", {}, each)));
+  const people = peopleOf(me, others).map((tabs) => ({
+    ...personOf(tabs[0]),
+    go: (name) =>
+      go(
+        tabs.map(({ id }) => id),
+        name,
+      ),
+  }));
+  const all = [...people, me];
+  const description = people.length === 0 ? "Only you" : `${all.length} people here`;
+  const more = people.length - SHOWN;
+  const few = people.slice(0, SHOWN_TOGETHER);
+  const rest = people.length - few.length;
+  $("people").replaceChildren(
+    ...[
+      ...people.slice(0, SHOWN).map((person) => {
+        const title = `${person.name}: go to their cursor`;
+        return button({ title, "aria-label": title, onclick: () => person.go(person.name) }, disc(person, all));
+      }),
+      ...(more > 0
+        ? [
+            button(
+              {
+                "aria-label": `${more} more`,
+                "aria-haspopup": "dialog",
+                onclick: ({ currentTarget }) => show($("people_card"), currentTarget),
+              },
+              shown(`+${more}`),
+            ),
+          ]
+        : []),
+      button({ className: "you", "aria-label": `You: ${me.name}`, "aria-haspopup": "dialog" }, disc(me, all), "You"),
+    ].map((each) => element("li", {}, each)),
+  );
   $("people").setAttribute("aria-label", description);
-  $("crowd").replaceChildren(...(few.length > 0 ? few : [me]).map((person) => disc(person, all)),
-    shown(rest > 0 ? `+${rest}` : ""));
+  $("crowd").replaceChildren(
+    ...(few.length > 0 ? few : [me]).map((person) => disc(person, all)),
+    shown(rest > 0 ? `+${rest}` : ""),
+  );
   $("crowd").setAttribute("aria-label", description);
-  $("people_card").replaceChildren(...people.map((person) => button({ onclick: () => {
-    hide($("people_card"), { elsewhere: true });
-    person.go(person.name);
-  } }, disc(person, all), element("span", {}, person.name))),
-  button({ className: "you" }, disc(me, all), element("span", {}, me.name), element("small", {}, "You")));
+  $("people_card").replaceChildren(
+    ...people.map((person) =>
+      button(
+        {
+          onclick: () => {
+            hide($("people_card"), { elsewhere: true });
+            person.go(person.name);
+          },
+        },
+        disc(person, all),
+        element("span", {}, person.name),
+      ),
+    ),
+    button({ className: "you" }, disc(me, all), element("span", {}, me.name), element("small", {}, "You")),
+  );
 }

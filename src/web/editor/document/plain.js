@@ -3,8 +3,14 @@
 // move with the text. It is loaded only for those. rich/editor.js has the same two classes for rich documents.
 import { defaultKeymap, indentLess, insertTab } from "@codemirror/commands";
 import { indentUnit } from "@codemirror/language";
-import { getSearchQuery, openSearchPanel, search, searchKeymap, searchPanelOpen, setSearchQuery }
-  from "@codemirror/search";
+import {
+  getSearchQuery,
+  openSearchPanel,
+  search,
+  searchKeymap,
+  searchPanelOpen,
+  setSearchQuery,
+} from "@codemirror/search";
 import { Compartment, EditorState, Prec, StateEffect, StateField } from "@codemirror/state";
 import { Decoration, EditorView, dropCursor, keymap, placeholder, ViewPlugin } from "@codemirror/view";
 import { catchUp, shownAt, weft } from "../../bindings/codemirror.js";
@@ -26,17 +32,19 @@ const marks = StateField.define({
 
 // ranges: [{ index, length, attributes }], in order.
 function markRanges(view, ranges) {
-  const made = ranges.filter(({ length }) => length > 0).map(({ index, length, attributes }) =>
-    Decoration.mark({ attributes }).range(index, index + length));
+  const made = ranges
+    .filter(({ length }) => length > 0)
+    .map(({ index, length, attributes }) => Decoration.mark({ attributes }).range(index, index + length));
   view.dispatch({ effects: setMarks.of(Decoration.set(made)) });
 }
 
 // CodeMirror's search lacks this message.
 function showNoResults(view) {
-  const panel = view.dom.querySelector(".cm-search"), query = getSearchQuery(view.state);
+  const panel = view.dom.querySelector(".cm-search");
+  const query = getSearchQuery(view.state);
   if (panel === null) return;
   let status = panel.querySelector("[role=status]");
-  if (status === null) panel.querySelector("[name=search]").after(status = element("span", { role: "status" }));
+  if (status === null) panel.querySelector("[name=search]").after((status = element("span", { role: "status" })));
   const text = query.valid && query.getCursor(view.state).next().done ? "No results" : "";
   if (status.textContent !== text) status.textContent = text;
 }
@@ -46,7 +54,7 @@ const noResults = ViewPlugin.define((view) => {
   return {
     update({ docChanged, state, transactions }) {
       const queryChanged = transactions.some(({ effects }) => effects.some((effect) => effect.is(setSearchQuery)));
-      if (!searchPanelOpen(state) || !queryChanged && !docChanged) return;
+      if (!searchPanelOpen(state) || (!queryChanged && !docChanged)) return;
       clearTimeout(timer);
       timer = setTimeout(showNoResults, PAUSE_MS, view);
     },
@@ -55,12 +63,22 @@ const noResults = ViewPlugin.define((view) => {
 });
 
 const phrases = EditorState.phrases.of({
-  next: "Next", previous: "Previous", replace: "Replace", "replace all": "Replace all", "match case": "Match case",
+  next: "Next",
+  previous: "Previous",
+  replace: "Replace",
+  "replace all": "Replace all",
+  "match case": "Match case",
 });
 
 const common = [
-  phrases, marks, EditorView.lineWrapping, EditorView.perLineTextDirection.of(true), search({ top: true }), noResults,
-  keymap.of(searchKeymap), EditorState.lineSeparator.of("\n"),
+  phrases,
+  marks,
+  EditorView.lineWrapping,
+  EditorView.perLineTextDirection.of(true),
+  search({ top: true }),
+  noResults,
+  keymap.of(searchKeymap),
+  EditorState.lineSeparator.of("\n"),
 ];
 
 // Without this, the browser puts the caret at the start of the text, and the view follows it if it has not yet noticed
@@ -76,15 +94,24 @@ class Text {
   kind = "plain";
 
   constructor(label, text, extensions) {
-    const view = new EditorView({ parent: $("paper"), doc: shown(text), extensions: [extensions, common,
-      EditorView.contentAttributes.of({ "aria-label": label, lang: "", tabindex: "0" })] });
+    const view = new EditorView({
+      parent: $("paper"),
+      doc: shown(text),
+      extensions: [
+        extensions,
+        common,
+        EditorView.contentAttributes.of({ "aria-label": label, lang: "", tabindex: "0" }),
+      ],
+    });
     Object.assign(this, { view, dom: view.dom });
     returnFocusWith(view.contentDOM, () => refocus(view));
   }
 
   /** Scrolls to where the reader was in the first frame: { line, below }, see early_text.js. */
   scrollTo({ line, below }) {
-    const { view } = this, { doc } = view.state, { from } = doc.line(Math.min(line + 1, doc.lines));
+    const { view } = this;
+    const { doc } = view.state;
+    const { from } = doc.line(Math.min(line + 1, doc.lines));
     view.dispatch({ effects: EditorView.scrollIntoView(from, { y: "start" }) });
     view.coordsAtPos(from); // makes the view measure the lines that it scrolled to
     const now = view.lineBlockAt(from).top + view.documentTop - view.scrollDOM.getBoundingClientRect().top;
@@ -108,13 +135,21 @@ export class Editor extends Text {
   #lock;
 
   constructor(sheet) {
-    const { doc } = sheet, lock = new Compartment();
+    const { doc } = sheet;
+    const lock = new Compartment();
     super("Text", doc.text.toString(), [
-      weft(doc, { names: "beside", failed: () => sheet.onEditFailed() }), Prec.highest(lock.of([])),
-      dropCursor(), placeholder("Start writing."), indentUnit.of("\t"),
+      weft(doc, { names: "beside", failed: () => sheet.onEditFailed() }),
+      Prec.highest(lock.of([])),
+      dropCursor(),
+      placeholder("Start writing."),
+      indentUnit.of("\t"),
       keymap.of([{ key: "Tab", run: insertTab, shift: indentLess }, ...defaultKeymap]),
-      EditorView.contentAttributes.of({ spellcheck: "true", autocorrect: "on", autocapitalize: "sentences",
-        "aria-description": LEAVING }),
+      EditorView.contentAttributes.of({
+        spellcheck: "true",
+        autocorrect: "on",
+        autocapitalize: "sentences",
+        "aria-description": LEAVING,
+      }),
     ]);
     this.#lock = lock;
   }
@@ -152,15 +187,19 @@ export class Editor extends Text {
   /** Highlights ranges of the document's text, each { index, length }, instead of those so far. */
   highlight(ranges) {
     catchUp(this.view);
-    markRanges(this.view, ranges.map(({ index, length }) => {
-      const [from, to] = [index, index + length].map((position) => shownAt(this.view, position));
-      return { index: from, length: to - from, attributes: { class: "merged" } };
-    }));
+    markRanges(
+      this.view,
+      ranges.map(({ index, length }) => {
+        const [from, to] = [index, index + length].map((position) => shownAt(this.view, position));
+        return { index: from, length: to - from, attributes: { class: "merged" } };
+      }),
+    );
   }
 
   /** Moves the caret to a highlight. After the last one, numbers start over. */
   goToHighlight(number) {
-    const { state } = this.view, starts = [];
+    const { state } = this.view;
+    const starts = [];
     state.field(marks).between(0, state.doc.length, (from) => void starts.push(from));
     if (starts.length > 0) this.#select(starts[number % starts.length]);
   }
@@ -182,18 +221,28 @@ export class Reader extends Text {
   /** content: { text }. A rich reader also takes `json`. */
   show({ text }) {
     this.#ends = new LineEnds(text);
-    this.view.dispatch({ changes: difference(this.view.state.doc.toString(), shown(text)).map((change) =>
-      ({ from: change.index, to: change.index + change.deleted, insert: change.text })) });
+    this.view.dispatch({
+      changes: difference(this.view.state.doc.toString(), shown(text)).map((change) => ({
+        from: change.index,
+        to: change.index + change.deleted,
+        insert: change.text,
+      })),
+    });
   }
 
   /** Marks pieces of the text, each { index, length, attributes }. */
   mark(pieces) {
-    markRanges(this.view, pieces.map((piece) => ({ ...piece, ...this.#ends.rangeToShown(piece) })));
+    markRanges(
+      this.view,
+      pieces.map((piece) => ({ ...piece, ...this.#ends.rangeToShown(piece) })),
+    );
   }
 
   /** Scrolls to the first of the marks. */
   reveal() {
-    const { view } = this, { value, from } = view.state.field(marks).iter(), yMargin = view.scrollDOM.clientHeight / 4;
+    const { view } = this;
+    const { value, from } = view.state.field(marks).iter();
+    const yMargin = view.scrollDOM.clientHeight / 4;
     if (value !== null) view.dispatch({ effects: EditorView.scrollIntoView(from, { yMargin }) });
   }
 }

@@ -16,8 +16,17 @@ export class Recovery {
   // doc: the client's document. begin() and end() create and remove the editor. restore(copy, caret): restores a copy.
   // replaced(): called when the document has been replaced.
   constructor(doc, { begin, end, restore, replaced }) {
-    Object.assign(this, { doc, begin, end, restore, replaced, gone: null, asked: false, endOffer: () => {},
-      deleter: { name: "", at: -Infinity } });
+    Object.assign(this, {
+      doc,
+      begin,
+      end,
+      restore,
+      replaced,
+      gone: null,
+      asked: false,
+      endOffer: () => {},
+      deleter: { name: "", at: -Infinity },
+    });
     this.listening = [
       doc.on("change", () => this.gone !== null && doc.text.length > 0 && queueMicrotask(() => this.comeBack())),
       doc.on("status", (status) => showRestorable(status === "connected")),
@@ -56,7 +65,8 @@ export class Recovery {
       unnotice("epoch");
     };
     const { text, presence, synced } = this.doc;
-    if (recovery.reason === "cluster") { // nobody deleted it
+    if (recovery.reason === "cluster") {
+      // nobody deleted it
       this.asked = true;
       look(synced);
       return;
@@ -75,8 +85,10 @@ export class Recovery {
 
   // The user wrote offline, and has since lost the right to write.
   showRefused({ text }) {
-    notice("refused", "You can't edit this document any more. What you wrote offline is saved on this device.",
-      { tone: "bad", actions: { Download: () => download(this.doc.name, text) } });
+    notice("refused", "You can't edit this document any more. What you wrote offline is saved on this device.", {
+      tone: "bad",
+      actions: { Download: () => download(this.doc.name, text) },
+    });
   }
 
   /** Also offers to restore a document that was deleted while it was closed here, if nobody has written in it since. */
@@ -125,32 +137,48 @@ export class Recovery {
   // A copy from another cluster may be from another project at this address, or from a server that lost its data.
   offer(recovery, done) {
     const { name, text } = this.doc;
-    const what = recovery.reason !== "cluster" ? "This document was deleted or replaced."
-      : text.length === 0 ? `This server doesn't have “${name}”.`
-        : `This server has a different document named “${name}”.`;
+    const what =
+      recovery.reason !== "cluster"
+        ? "This document was deleted or replaced."
+        : text.length === 0
+          ? `This server doesn't have “${name}”.`
+          : `This server has a different document named “${name}”.`;
     notice("epoch", `${what} Your copy is saved on this device.`, {
-      tone: "bad", done, actions: {
+      tone: "bad",
+      done,
+      actions: {
         Download: () => download(name, recovery.text),
         "Restore my copy": (close) => {
           close();
           this.restore(recovery);
         },
-      } });
+      },
+    });
   }
 
   /** Lists the copies in the menu. */
   async showCopies() {
-    const { doc } = this, copies = await doc.copies().catch(() => []);
+    const { doc } = this;
+    const copies = await doc.copies().catch(() => []);
     $("copies").hidden = copies.length === 0;
     if (copies.length === 0) $("copies_card").close();
-    $("copies_card").querySelector("ul").replaceChildren(...copies.reverse().map((copy) =>
-      element("li", {}, element("span", {}, `${moment(copy.at)}, ${plural(copy.text.length, "character")}`),
-        button("Download", () => download(doc.name, copy.text)),
-        button("Restore", () => {
-          hide($("copies_card"), { elsewhere: true });
-          if (doc.text.toString().includes(copy.text)) notice("there", "This text is already in the document.");
-          this.restore(copy);
-        }),
-        button("Delete copy", () => doc.forgetCopy(copy.key).then(() => this.showCopies())))));
+    $("copies_card")
+      .querySelector("ul")
+      .replaceChildren(
+        ...copies.reverse().map((copy) =>
+          element(
+            "li",
+            {},
+            element("span", {}, `${moment(copy.at)}, ${plural(copy.text.length, "character")}`),
+            button("Download", () => download(doc.name, copy.text)),
+            button("Restore", () => {
+              hide($("copies_card"), { elsewhere: true });
+              if (doc.text.toString().includes(copy.text)) notice("there", "This text is already in the document.");
+              this.restore(copy);
+            }),
+            button("Delete copy", () => doc.forgetCopy(copy.key).then(() => this.showCopies())),
+          ),
+        ),
+      );
   }
 }

@@ -34,7 +34,8 @@ function arrival(doc, isThere, over = null) {
       done();
     };
     const look = () => isThere() && end();
-    const stop = doc.on("change", look), timer = over === null ? setTimeout(end, COME_MS) : 0;
+    const stop = doc.on("change", look);
+    const timer = over === null ? setTimeout(end, COME_MS) : 0;
     over?.then(end);
     look();
   });
@@ -44,7 +45,9 @@ const gapIn = (text) => (text.includes("\r\n") ? "\r\n\r\n" : "\n\n");
 
 // Keeps newer text on separate lines from the restored text.
 function setApart(text, at, length) {
-  const all = text.toString(), end = at + length, isEnd = (index) => /[\r\n]/.test(all[index]);
+  const all = text.toString();
+  const end = at + length;
+  const isEnd = (index) => /[\r\n]/.test(all[index]);
   if (end < all.length && !isEnd(end - 1) && !isEnd(end)) text.insert(end, gapIn(all));
   if (at > 0 && !isEnd(at - 1)) text.insert(at, gapIn(all));
 }
@@ -61,7 +64,8 @@ function richContentOf(doc, copy) {
 
 // Adds a copy at the end, as a separate undo step.
 function append(doc, copy) {
-  const { length } = doc.text, json = richContentOf(doc, copy);
+  const { length } = doc.text;
+  const json = richContentOf(doc, copy);
   const isLine = ["", "\n"].includes(doc.text.toString().slice(-1));
   doc.undo.stop();
   if (json === null) doc.text.insert(length, isLine ? copy.text : gapIn(copy.text) + copy.text);
@@ -76,7 +80,7 @@ export async function restoreCopy(doc, copy) {
   const isThere = () => doc.destroyed || place() >= 0;
   // The text may arrive before the answer. Don't wait then, or the caret would jump after the user has resumed typing.
   const requested = doc.status === "connected" && requestRestore(doc, copy);
-  const done = requested && await Promise.race([requested, arrival(doc, isThere, requested).then(() => null)]);
+  const done = requested && (await Promise.race([requested, arrival(doc, isThere, requested).then(() => null)]));
   if (done !== false) await arrival(doc, isThere);
   if (doc.destroyed) return 0;
   if (place() < 0 && !done) append(doc, copy);

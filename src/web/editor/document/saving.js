@@ -15,9 +15,23 @@ const isNew = (doc) => doc.text.length === 0 && readVersion(doc.version()).size 
 export class Saving {
   // doc: the client's document. count: the number of nodes.
   constructor(doc, count) {
-    Object.assign(this, { doc, count, full: false, shown: {}, announced: "good", timer: 0, refreshTimer: null,
-      waits: null, changedMs: 0, loaded: false, blocked: false });
-    doc.ready.then(() => (this.loaded = true), () => {});
+    Object.assign(this, {
+      doc,
+      count,
+      full: false,
+      shown: {},
+      announced: "good",
+      timer: 0,
+      refreshTimer: null,
+      waits: null,
+      changedMs: 0,
+      loaded: false,
+      blocked: false,
+    });
+    doc.ready.then(
+      () => (this.loaded = true),
+      () => {},
+    );
     $("state").hidden = true;
     $("state").textContent = "";
     this.patience = new Patience();
@@ -45,16 +59,29 @@ export class Saving {
   refresh(settled = false) {
     const { doc, count: nodes, full, shown } = this;
     const { status, offline, synced, loading, pending, persisted } = doc;
-    const patienceMs = this.patience.ms, left = pending.oldestMs + patienceMs - Date.now();
-    const now = whereEdits({ status, offline, synced, pending, persisted, nodes, full, cutOff: isCutOff(), patienceMs,
-      loading, changedMs: this.changedMs, blocked: this.blocked });
+    const patienceMs = this.patience.ms;
+    const left = pending.oldestMs + patienceMs - Date.now();
+    const now = whereEdits({
+      status,
+      offline,
+      synced,
+      pending,
+      persisted,
+      nodes,
+      full,
+      cutOff: isCutOff(),
+      patienceMs,
+      loading,
+      changedMs: this.changedMs,
+      blocked: this.blocked,
+    });
     now.isHidden = now.tone === "good" && (!this.loaded || isNew(doc)); // there was nothing to save yet
     clearTimeout(this.timer);
     if (pending.count > 0 && left > 0) this.timer = setTimeout(() => this.refresh(), left);
     clearTimeout(this.refreshTimer);
     this.refreshTimer = null;
     const waits = pending.count > 0 && (alarming(now) || this.waits);
-    if (persisted !== null && waits !== this.waits) noteUnsent(doc.name, this.waits = waits);
+    if (persisted !== null && waits !== this.waits) noteUnsent(doc.name, (this.waits = waits));
     if (["text", "detail", "isHidden"].every((part) => now[part] === shown[part])) return;
     // While a document is opening, there is usually nothing to report.
     const waitsFor = now.tone === "good" ? shown.tone === "busy" : now.tone === "busy" && shown.tone === undefined;
@@ -95,6 +122,6 @@ export class Saving {
 
   /** Records whether there are unsent edits, since the page may be about to close. */
   noteUnsent() {
-    noteUnsent(this.doc.name, this.waits = this.doc.pending.count > 0);
+    noteUnsent(this.doc.name, (this.waits = this.doc.pending.count > 0));
   }
 }

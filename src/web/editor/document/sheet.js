@@ -29,18 +29,32 @@ import { adviceOn, BLOCKED, isDangerous, remedyFor } from "../shell/words.js";
 
 const ARRIVAL_MS = 3000; // after syncing; people who appear within this time were here first, and keep their colour
 
-
 /** The state of a browser history entry that shows the document's history. */
 export const PAST = "past";
 
 export class Sheet {
   // urls: the nodes' URLs. count: the number of nodes. offline: start without connecting.
   constructor(name, { urls, count, offline }) {
-    const doc = connect(urls, name,
-      { replicas: count, author: me.author, connect: !offline, ...credentialsFor(name) });
-    Object.assign(this, { name, doc, editor: null, begun: null, turn: 0, past: null, who: "", arrived: Infinity,
-      looked: false, stranger: false, shut: false, viewer: null, views: null, expectsView: onlyViews(),
-      caret: Infinity, blocked: false, match: takeMatch() });
+    const doc = connect(urls, name, { replicas: count, author: me.author, connect: !offline, ...credentialsFor(name) });
+    Object.assign(this, {
+      name,
+      doc,
+      editor: null,
+      begun: null,
+      turn: 0,
+      past: null,
+      who: "",
+      arrived: Infinity,
+      looked: false,
+      stranger: false,
+      shut: false,
+      viewer: null,
+      views: null,
+      expectsView: onlyViews(),
+      caret: Infinity,
+      blocked: false,
+      match: takeMatch(),
+    });
     if ($("early") === null) $("sheet").dataset.kind = isRandomName(name) ? "rich" : ""; // a guess, for now
     this.saving = new Saving(doc, count);
     this.heading = new Heading(doc, { changed: () => this.updateAccess(), done: () => this.focus() });
@@ -55,7 +69,8 @@ export class Sheet {
       },
     });
     this.listening = [
-      doc.on("change", () => { // runs before the editor updates, so the caret is still where it was before a deletion
+      doc.on("change", () => {
+        // runs before the editor updates, so the caret is still where it was before a deletion
         if (doc.text.length === 0 && this.editor !== null) this.caret = this.editor.caret;
       }),
       doc.on("rich", () => queueMicrotask(() => this.followKind())), // after the editor's own listener
@@ -106,7 +121,8 @@ export class Sheet {
 
   // Goes to a word that the list's search has found, once, and marks it until the user does something.
   showMatch() {
-    const { match: word, viewer } = this, editor = viewer?.reader ?? this.editor;
+    const { match: word, viewer } = this;
+    const editor = viewer?.reader ?? this.editor;
     this.match = null;
     const index = word ? this.text.indexOf(word) : -1;
     if (index < 0 || editor === null) return;
@@ -125,17 +141,19 @@ export class Sheet {
   // Creates the editor for the document's kind, which replaces one for the other kind. If its code is loaded, that
   // happens at once, because a phone opens its keyboard only during a tap. writes: focus it, even on a phone.
   begin(writes = false) {
-    return this.begun = this.createEditor(++this.turn, writes);
+    return (this.begun = this.createEditor(++this.turn, writes));
   }
 
   async createEditor(turn, writes) {
-    const kind = kindOf(this.doc), { Editor } = loaded[kind] ?? await loadKind(kind);
+    const kind = kindOf(this.doc);
+    const { Editor } = loaded[kind] ?? (await loadKind(kind));
     if (turn !== this.turn || this.doc.destroyed) return;
     if (kind !== kindOf(this.doc)) return this.begin(writes);
-    const place = endEarly(), hadFocus = this.editor?.dom.contains(document.activeElement);
+    const place = endEarly();
+    const hadFocus = this.editor?.dom.contains(document.activeElement);
     this.showPast(false);
     this.editor?.destroy();
-    const editor = this.editor = new Editor(this);
+    const editor = (this.editor = new Editor(this));
     editor.dom.addEventListener("click", () => this.promptForName());
     $("sheet").dataset.kind = kind;
     this.updateAccess();
@@ -207,7 +225,8 @@ export class Sheet {
 
   // Without a valid pass, the user can still work on what this device has saved.
   updateAccess() {
-    const { doc, editor, stranger, views } = this, { access } = doc;
+    const { doc, editor, stranger, views } = this;
+    const { access } = doc;
     const isEmpty = editor === null || doc.text.length === 0;
     const shut = access === "none" || (stranger && isEmpty) || (this.blocked && doc.pending.count === 0);
     if (shut !== this.shut) this.look(shut);
@@ -228,16 +247,19 @@ export class Sheet {
   look(way) {
     this.viewer?.close();
     this.views = null; // not known yet
-    this.viewer = way ? new Viewer(this.doc, (views) => {
-      this.views = views;
-      this.updateAccess();
-      if (views) this.showMatch();
-    }) : null;
+    this.viewer = way
+      ? new Viewer(this.doc, (views) => {
+          this.views = views;
+          this.updateAccess();
+          if (views) this.showMatch();
+        })
+      : null;
   }
 
   // Without a node, a text that is empty here may have content that others wrote.
   updateKnown() {
-    const { doc, editor } = this, { status } = doc;
+    const { doc, editor } = this;
+    const { status } = doc;
     $("paper").classList.toggle("known", status !== "connecting" && !doc.loading); // an empty text is really empty
     if (status === "connected") unnotice("unseen");
     if (doc.loading) this.looked = true; // being connected is not enough: the node may redirect the document
@@ -262,8 +284,12 @@ export class Sheet {
   }
 
   onEditFailed(error) {
-    notice("edit", error?.tooComplex ? "This document's formatting or comments are too large to be shown."
-      : "Something went wrong. Your change was undone.");
+    notice(
+      "edit",
+      error?.tooComplex
+        ? "This document's formatting or comments are too large to be shown."
+        : "Something went wrong. Your change was undone.",
+    );
   }
 
   onError(error) {
@@ -278,7 +304,8 @@ export class Sheet {
       this.updateAccess();
     }
     if (this.shut) return;
-    const advice = adviceOn(error), remedy = remedyFor(error);
+    const advice = adviceOn(error);
+    const remedy = remedyFor(error);
     const act = { Reload: () => location.reload(), Download: () => this.download() }[remedy];
     if (advice !== null)
       notice(reason, advice, { tone: isDangerous(error) ? "bad" : "", actions: act ? { [remedy]: act } : {} });
@@ -315,9 +342,10 @@ export class Sheet {
   async download() {
     const { shown } = this.past ?? {};
     const { title } = this.heading;
-    const name = shown ? `${title}, ${shown.when}` : title, { visible } = this;
+    const name = shown ? `${title}, ${shown.when}` : title;
+    const { visible } = this;
     // If the formats cannot be loaded, the words can still be saved.
-    const formats = visible?.kind === "rich" && await import("../rich/export.js").catch(() => null);
+    const formats = visible?.kind === "rich" && (await import("../rich/export.js").catch(() => null));
     if (formats) formats.openDownloadDialog(this.doc, name, visible.editor);
     else download(name, this.text);
   }
@@ -333,7 +361,8 @@ export class Sheet {
 
   /** Renders the text for printing, if its editor cannot. That of a plain text has only the lines near the screen. */
   layOut() {
-    const { visible } = this, lineOf = (line) => element("div", {}, line || element("br"));
+    const { visible } = this;
+    const lineOf = (line) => element("div", {}, line || element("br"));
     const content = visible?.kind === "plain" ? shown(this.text).split("\n").map(lineOf) : visible?.printed;
     $("printed")?.remove();
     if (content) $("paper").append(element("div", { id: "printed" }, ...[content].flat()));

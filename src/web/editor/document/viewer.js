@@ -22,9 +22,11 @@ export class Viewer {
 
   async request() {
     const response = await this.doc.http("", { headers: this.tag ? { "If-None-Match": this.tag } : {} });
-    const text = response.ok ? await response.text() : "", { status } = response;
+    const text = response.ok ? await response.text() : "";
+    const { status } = response;
     if (this.ended || status === 304) return;
-    if (response.ok || status === 404) await this.show(text, response.headers.get("ETag")); // 404: it is empty
+    if (response.ok || status === 404)
+      await this.show(text, response.headers.get("ETag")); // 404: it is empty
     else if (status === 401 || status === 403) {
       this.close();
       this.seen(false);
@@ -34,10 +36,12 @@ export class Viewer {
   // A rich text begins with a line end. A plain one that does so, too, is shown as paragraphs.
   async show(text, tag) {
     const rich = text.startsWith("\n") ? await this.doc.http("", { headers: { Accept: RICH_JSON } }) : null;
-    const json = rich?.ok ? await rich.json() : null, kind = json === null ? "plain" : "rich";
+    const json = rich?.ok ? await rich.json() : null;
+    const kind = json === null ? "plain" : "rich";
     const { Reader } = await loadKind(kind);
     if (this.ended) return;
-    const isFirst = this.reader === null, place = endEarly();
+    const isFirst = this.reader === null;
+    const place = endEarly();
     if (this.reader?.kind !== kind) {
       this.reader?.destroy();
       this.reader = new Reader("Text", this.doc);

@@ -13,7 +13,8 @@ function fit(before, text) {
 // If the same characters come before and after a change, its position is ambiguous. Shifts it to where a person would
 // have made it, and returns the three texts.
 function slide(before, text, behind) {
-  let best = [before, text, behind], score = fit(before, text);
+  let best = [before, text, behind];
+  let score = fit(before, text);
   const consider = (...texts) => {
     const found = fit(...texts);
     if (found > score) [best, score] = [texts, found];
@@ -42,7 +43,9 @@ export function changesOf(spans) {
     if (around.map(({ kind }) => kind === "kept").join() !== "true,false,true") continue;
     slide(...around.map(({ text }) => text)).forEach((text, index) => (around[index].text = text));
   }
-  const pieces = [], texts = [], inserted = [];
+  const pieces = [];
+  const texts = [];
+  const inserted = [];
   let index = 0;
   const add = ({ kind, text, agent }) => {
     const last = pieces.at(-1);

@@ -24,7 +24,9 @@ async function rename(doc, version, name) {
 
 /** Asks for a version's name. named(name) is called once it is saved, and resolves when the name is shown. */
 export function openNamingDialog(doc, version, named) {
-  const dialog = $("naming"), field = $("naming_name"), note = $("naming_note");
+  const dialog = $("naming");
+  const field = $("naming_name");
+  const note = $("naming_note");
   const showStatus = (text, wrong) => {
     note.textContent = text;
     note.classList.toggle("bad", wrong);

@@ -17,7 +17,7 @@ const NOTHING = Uint8Array.of(0); // the version before the first
 const leaves = ({ key, target, defaultPrevented }) =>
   key === "Escape" && !defaultPrevented && !target.closest?.("dialog");
 
-const whenOf = ({ time, label }) => (time === null ? label ?? "earlier" : moment(time));
+const whenOf = ({ time, label }) => (time === null ? (label ?? "earlier") : moment(time));
 
 export class Past {
   // doc: the client's document. kind: see kinds.js. here: the people present, { name, color }. restored(when, changed):
@@ -39,7 +39,8 @@ export class Past {
   }
 
   async open() {
-    const { doc } = this, loading = setTimeout(() => this.showNote("Loading history…"), LOADING_MS);
+    const { doc } = this;
+    const loading = setTimeout(() => this.showNote("Loading history…"), LOADING_MS);
     this.list.show([]);
     this.appear(true);
     this.showTitle(null);
@@ -60,12 +61,18 @@ export class Past {
 
   // name: the label of the version to show. Default: the latest version.
   async load(name = null) {
-    const { history } = this.doc, versions = await history.moments({ pauseMs: PAUSE_MS });
+    const { history } = this.doc;
+    const versions = await history.moments({ pauseMs: PAUSE_MS });
     this.who = await history.authors();
     if (this.reader === null) return;
     this.colors = colorsOf(this.who.values(), this.here);
-    this.showNote(versions.length === 0 ? "No history yet. Versions appear here as people write."
-      : versions.every(({ time }) => time === null) ? "You're offline, so versions are shown without dates." : "");
+    this.showNote(
+      versions.length === 0
+        ? "No history yet. Versions appear here as people write."
+        : versions.every(({ time }) => time === null)
+          ? "You're offline, so versions are shown without dates."
+          : "",
+    );
     let last = null;
     for (const version of versions) {
       this.before.set(version, last);
@@ -109,9 +116,12 @@ export class Past {
 
   // Shows a version's details in the bar.
   showTitle(version) {
-    const isLatest = version === null || this.isLatest(version), { time = null, label = null } = version ?? {};
-    $("past_when").textContent = label ?? (version === null ? "History" : time === null ? "Date unknown"
-      : `${day(time)}, ${clock(time)}`) + (this.place.get(version) ?? "");
+    const isLatest = version === null || this.isLatest(version);
+    const { time = null, label = null } = version ?? {};
+    $("past_when").textContent =
+      label ??
+      (version === null ? "History" : time === null ? "Date unknown" : `${day(time)}, ${clock(time)}`) +
+        (this.place.get(version) ?? "");
     $("past_by").firstElementChild.textContent = isLatest && version !== null ? "Latest version" : "";
     this.showAuthors(isLatest ? [] : version.people);
     $("past_restore").hidden = isLatest;
@@ -122,9 +132,20 @@ export class Past {
   // Hovering over an author highlights their text.
   showAuthors(names) {
     const more = names.length - AUTHORS_SHOWN;
-    $("past_authors").replaceChildren(...names.slice(0, AUTHORS_SHOWN).map((name) => element("li", {
-      style: `--color: ${this.colors.get(name)}`, onpointerenter: () => this.mark(name),
-      onpointerleave: () => this.mark() }, name)), ...(more > 0 ? [element("li", {}, `and ${more} more`)] : []));
+    $("past_authors").replaceChildren(
+      ...names.slice(0, AUTHORS_SHOWN).map((name) =>
+        element(
+          "li",
+          {
+            style: `--color: ${this.colors.get(name)}`,
+            onpointerenter: () => this.mark(name),
+            onpointerleave: () => this.mark(),
+          },
+          name,
+        ),
+      ),
+      ...(more > 0 ? [element("li", {}, `and ${more} more`)] : []),
+    );
   }
 
   // The authors of the text on screen, sorted by how much they wrote.
@@ -139,16 +160,21 @@ export class Past {
 
   // Shows a version. If calls come in quick succession, the last one wins.
   async show(version) {
-    const mine = ++this.wanted, { history } = this.doc;
+    const mine = ++this.wanted;
+    const { history } = this.doc;
     this.showTitle(version);
     await new Promise((done) => setTimeout(done)); // a held key repeats faster than a long text is drawn
     if (mine !== this.wanted) return;
-    const before = this.before.get(version)?.version, spans = await history.diff(before ?? NOTHING, version.version);
+    const before = this.before.get(version)?.version;
+    const spans = await history.diff(before ?? NOTHING, version.version);
     const jsonAt = (at) => (this.kind === "rich" && at ? history.jsonAt(at) : null);
     const [json, jsonBefore] = await Promise.all([version.version, before].map(jsonAt));
     if (mine !== this.wanted || this.reader === null) return;
     const { text, pieces } = changesOf(spans);
-    const kept = spans.filter(({ kind }) => kind !== "deleted").map((span) => span.text).join("");
+    const kept = spans
+      .filter(({ kind }) => kind !== "deleted")
+      .map((span) => span.text)
+      .join("");
     this.shown = { when: whenOf(version), text: kept, json };
     this.pieces = pieces;
     this.reader.show({ text, json, before: jsonBefore });
@@ -159,19 +185,27 @@ export class Past {
 
   // Marks inserted and deleted text, and everything by the named author.
   mark(name = null) {
-    const color = this.colors.get(name), isFirst = this.pieces.every(({ kind }) => kind === "inserted");
-    this.reader.mark(this.pieces.map(({ index, length, kind, agent }) => {
-      const isTheirs = kind !== "deleted" && name !== null && this.who.get(agent) === name;
-      const changed = isFirst || kind === "kept" ? "" : kind; // the first version would be all marked
-      const attributes = isTheirs ? { class: `${changed} written`, title: name, style: `--color: ${color}` }
-        : { class: changed };
-      return { index, length, kind, attributes };
-    }).filter(({ attributes }) => attributes.class !== ""));
+    const color = this.colors.get(name);
+    const isFirst = this.pieces.every(({ kind }) => kind === "inserted");
+    this.reader.mark(
+      this.pieces
+        .map(({ index, length, kind, agent }) => {
+          const isTheirs = kind !== "deleted" && name !== null && this.who.get(agent) === name;
+          const changed = isFirst || kind === "kept" ? "" : kind; // the first version would be all marked
+          const attributes = isTheirs
+            ? { class: `${changed} written`, title: name, style: `--color: ${color}` }
+            : { class: changed };
+          return { index, length, kind, attributes };
+        })
+        .filter(({ attributes }) => attributes.class !== ""),
+    );
   }
 
   async restore() {
     const { chosen } = this.list;
-    const { doc } = this, contentOf = () => JSON.stringify(doc.rich.toJSON()), before = contentOf();
+    const { doc } = this;
+    const contentOf = () => JSON.stringify(doc.rich.toJSON());
+    const before = contentOf();
     await doc.history.restore(chosen.version);
     const changed = contentOf() !== before;
     this.close();

@@ -8,12 +8,20 @@ const KEYS = { ArrowUp: -1, ArrowDown: 1, Home: -Infinity, End: Infinity };
 
 function countOf({ added, removed, offline, formatting }) {
   if (formatting) return element("small", {}, element("i", {}, "Formatting"));
-  const words = [[added, "+", "more"], [removed, "−", "less"]].filter(([count]) => count > 0);
+  const words = [
+    [added, "+", "more"],
+    [removed, "−", "less"],
+  ].filter(([count]) => count > 0);
   const description = `${plural(added, "word")} added, ${removed.toLocaleString()} removed`;
-  return element("small", {}, ...(offline ? [element("i", {}, "offline")] : []),
+  return element(
+    "small",
+    {},
+    ...(offline ? [element("i", {}, "offline")] : []),
     element("span", { className: "spoken" }, description),
     ...words.map(([count, sign, className]) =>
-      element("b", { className, "aria-hidden": "true" }, `${sign}${count.toLocaleString()}`)));
+      element("b", { className, "aria-hidden": "true" }, `${sign}${count.toLocaleString()}`),
+    ),
+  );
 }
 
 const ruleOf = (open) => (open === null ? {} : { "aria-expanded": String(open) });
@@ -23,10 +31,14 @@ export class PastList {
   constructor(choose, signal) {
     Object.assign(this, { choose, versions: [], chosen: null, opened: new Set(), rows: new Map(), named: false });
     $("past_list").addEventListener("keydown", (event) => this.onKey(event), { signal });
-    $("past_named").addEventListener("click", () => {
-      this.named = !this.named;
-      this.draw();
-    }, { signal });
+    $("past_named").addEventListener(
+      "click",
+      () => {
+        this.named = !this.named;
+        this.draw();
+      },
+      { signal },
+    );
   }
 
   /** versions: of doc.history.moments(), oldest first. */
@@ -36,27 +48,42 @@ export class PastList {
   }
 
   draw() {
-    const { versions, named, rows } = this, shown = versions.filter(({ label }) => !named || label !== null);
-    const dayOf = ({ time }) => (time === null ? "Date unknown" : day(time)), days = new Map(shown.map((version) =>
-      [dayOf(version), []]));
+    const { versions, named, rows } = this;
+    const shown = versions.filter(({ label }) => !named || label !== null);
+    const dayOf = ({ time }) => (time === null ? "Date unknown" : day(time));
+    const days = new Map(shown.map((version) => [dayOf(version), []]));
     for (const version of shown) days.get(dayOf(version)).push(version);
     $("past_named").hidden = !named && versions.every(({ label }) => label === null);
     $("past_named").setAttribute("aria-pressed", named);
     rows.clear();
-    $("past_list").replaceChildren(...[...days].flatMap(([name, of]) =>
-      [element("h3", {}, name), element("ul", {}, ...of.map((version) => this.row(version)))]));
+    $("past_list").replaceChildren(
+      ...[...days].flatMap(([name, of]) => [
+        element("h3", {}, name),
+        element("ul", {}, ...of.map((version) => this.row(version))),
+      ]),
+    );
     this.mark();
   }
 
   row(version) {
-    const { time, people, label, parts = [] } = version, many = parts.length > 1, isOpen = this.opened.has(version);
+    const { time, people, label, parts = [] } = version;
+    const many = parts.length > 1;
+    const isOpen = this.opened.has(version);
     const who = element("span", { className: "names" }, people.join(", "));
-    const button = element("button", { type: "button", onclick: () => this.press(version),
-      ...ruleOf(many ? isOpen : null) }, element("time", {}, time === null ? "" : clock(time)),
-    ...(label === null ? [who] : [element("strong", {}, label), who]), countOf(version));
+    const button = element(
+      "button",
+      { type: "button", onclick: () => this.press(version), ...ruleOf(many ? isOpen : null) },
+      element("time", {}, time === null ? "" : clock(time)),
+      ...(label === null ? [who] : [element("strong", {}, label), who]),
+      countOf(version),
+    );
     this.rows.set(version, button);
-    return element("li", {}, button,
-      ...(many && isOpen ? [element("ul", {}, ...[...parts].reverse().map((part) => this.row(part)))] : []));
+    return element(
+      "li",
+      {},
+      button,
+      ...(many && isOpen ? [element("ul", {}, ...[...parts].reverse().map((part) => this.row(part)))] : []),
+    );
   }
 
   press(version) {
@@ -90,7 +117,9 @@ export class PastList {
   }
 
   onKey(event) {
-    const { key, target } = event, rows = [...this.rows], at = rows.findIndex(([, row]) => row === target);
+    const { key, target } = event;
+    const rows = [...this.rows];
+    const at = rows.findIndex(([, row]) => row === target);
     if (at < 0 || event.altKey || event.ctrlKey || event.metaKey) return;
     if (key in KEYS) {
       const [version, row] = rows[Math.min(Math.max(at + KEYS[key], 0), rows.length - 1)];

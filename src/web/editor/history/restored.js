@@ -25,14 +25,20 @@ export class Restored {
   showOthers(others) {
     const found = others.find(({ id, restored }) => restored && !this.known.has(`${id} ${restored.at}`));
     if (found === undefined) return;
-    const { id, restored: { at, when } } = found;
+    const {
+      id,
+      restored: { at, when },
+    } = found;
     this.known.add(`${id} ${at}`);
-    const who = personOf(found).name, what = String(when).slice(0, 100);
+    const who = personOf(found).name;
+    const what = String(when).slice(0, 100);
     notice("gone_back", `${who} restored the version from ${what}. Later changes are still in the history.`, {
-      actions: { "Open history": (close) => {
-        close();
-        this.openHistory();
-      } },
+      actions: {
+        "Open history": (close) => {
+          close();
+          this.openHistory();
+        },
+      },
     });
   }
 

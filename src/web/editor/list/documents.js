@@ -32,15 +32,21 @@ const SYSTEM = ".weft/"; // documents of the nodes themselves, such as the acces
 const lister = new Lister({ url: ownNode(), get: fetchAny });
 
 async function request(search, count, inTrash) {
-  const { documents, more, incomplete, missing } = await lister.list({ sort: "changed", limit: count + 1,
-    trashed: Number(inTrash), search: [...search].slice(0, SEARCH_CHARACTERS).join(""),
-    keep: ({ name }) => !name.startsWith(SYSTEM), pagesMax: Math.max(count, PAGES_MAX) });
+  const { documents, more, incomplete, missing } = await lister.list({
+    sort: "changed",
+    limit: count + 1,
+    trashed: Number(inTrash),
+    search: [...search].slice(0, SEARCH_CHARACTERS).join(""),
+    keep: ({ name }) => !name.startsWith(SYSTEM),
+    pagesMax: Math.max(count, PAGES_MAX),
+  });
   return { rows: documents, more, gap: incomplete, missing };
 }
 
 // Remembers rows for the offline list. They replace earlier ones of the same documents.
 function rememberRows(rows) {
-  const before = remembered("listed", []), names = new Set(rows.map(({ name }) => name));
+  const before = remembered("listed", []);
+  const names = new Set(rows.map(({ name }) => name));
   const brief = rows.map(({ here, excerpt, epoch, digest, ...row }) => row);
   remember("listed", [...brief, ...before.filter(({ name }) => !names.has(name))].slice(0, REMEMBERED));
 }
@@ -48,7 +54,8 @@ function rememberRows(rows) {
 /** Remembers an open document's title, and whether it is in the trash. No node may know that yet. */
 export function rememberHeading({ name, data }) {
   const row = remembered("listed", []).find((each) => each.name === name) ?? { name };
-  const title = data.get("title"), trashed = data.get("trashed") === true || undefined;
+  const title = data.get("title");
+  const trashed = data.get("trashed") === true || undefined;
   if (row.title !== title || row.trashed !== trashed) rememberRows([{ ...row, title, trashed }]);
 }
 
@@ -79,14 +86,19 @@ async function savedNames() {
  */
 export async function findDocuments(search, count, inTrash = false) {
   const unsentBefore = unsentRows(); // these edits may reach the node only after it has answered
-  const answer = remembered("offline", false) ? null
+  const answer = remembered("offline", false)
+    ? null
     : await request(search, count, inTrash).catch((error) => (isRefusal(error) ? { rows: [] } : null));
-  const offline = answer === null, names = offline ? await savedNames() : [];
+  const offline = answer === null;
+  const names = offline ? await savedNames() : [];
   const unsent = new Map([...unsentBefore, ...unsentRows()].map((row) => [row.name, row]));
   const isSent = ({ name }) => !unsent.has(name);
   const matches = ({ name, title }) => hasWords(`${titleOf(name, title)} ${isRandomName(name) ? "" : name}`, search);
-  const listed = answer?.rows ?? rememberedRows(names.sort()).filter(matches)
-    .sort((a, b) => (b.changed_ms ?? 0) - (a.changed_ms ?? 0));
+  const listed =
+    answer?.rows ??
+    rememberedRows(names.sort())
+      .filter(matches)
+      .sort((a, b) => (b.changed_ms ?? 0) - (a.changed_ms ?? 0));
   const first = [...unsent.values()].flatMap(({ name, title, trashed }) => {
     const row = listed.find((each) => each.name === name);
     return row || matches({ name, title }) ? [{ ...row, name, title, trashed }] : [];
@@ -101,7 +113,9 @@ export async function findDocuments(search, count, inTrash = false) {
 export async function isManager() {
   const headers = await authorization(true);
   if (!headers.Authorization || remembered("offline", false)) return false;
-  const { right } = await fetch("v1/access/*", { headers }).then((response) => response.json()).catch(() => ({}));
+  const { right } = await fetch("v1/access/*", { headers })
+    .then((response) => response.json())
+    .catch(() => ({}));
   return right === "manage";
 }
 
@@ -116,7 +130,8 @@ export async function isStranger() {
  * stream. Browsers allow too few connections for one stream from each shard, so the list relies on its polling then.
  */
 export function followDocuments(changed) {
-  let source = null, over = false;
+  let source = null;
+  let over = false;
   entered.then(async () => {
     await credentialsFor("").token(); // renews the cookie, too; a pass in the address would end up in logs
     if (over) return;

@@ -4,8 +4,10 @@ import { $ } from "../shell/dom.js";
 import { notice } from "../shell/notices.js";
 
 function begin(files) {
-  import("../rich/import.js").then(({ importFiles }) => importFiles(files),
-    () => notice("import", "Couldn't start the import. Try again when you're online."));
+  import("../rich/import.js").then(
+    ({ importFiles }) => importFiles(files),
+    () => notice("import", "Couldn't start the import. Try again when you're online."),
+  );
 }
 
 export function offerImport() {

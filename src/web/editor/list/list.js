@@ -42,11 +42,14 @@ let creates = true; // the user may create documents
 
 function putHere(here) {
   const all = here.map(personOf);
-  const people = all.filter((one, at) => all.findIndex(({ name, color }) =>
-    name === one.name && color === one.color) === at); // once per person, not per tab
+  const people = all.filter(
+    (one, at) => all.findIndex(({ name, color }) => name === one.name && color === one.color) === at,
+  ); // once per person, not per tab
   if (people.length === 0) return [];
-  return [...people.slice(0, DISCS).map((one) => disc(one, people)),
-    element("span", { className: "spoken" }, `${people.map(({ name }) => name).join(", ")} here now`)];
+  return [
+    ...people.slice(0, DISCS).map((one) => disc(one, people)),
+    element("span", { className: "spoken" }, `${people.map(({ name }) => name).join(", ")} here now`),
+  ];
 }
 
 // Programs that give no name are named after their node, which is no help here. Neither are guests' numbers.
@@ -60,8 +63,8 @@ function whenOf({ name, damaged, changed_ms: changed = 0, changed_by: by = "" })
 }
 
 // Strips Markdown marks, which are only noise here.
-const plain = (line) => line.replace(/^(#{1,6}|>|[-*+]( \[[ xX]\])?|\d+[.)]) +/, "")
-  .replace(/(\*\*|~~|`)(.+?)\1/g, "$2");
+const plain = (line) =>
+  line.replace(/^(#{1,6}|>|[-*+]( \[[ xX]\])?|\d+[.)]) +/, "").replace(/(\*\*|~~|`)(.+?)\1/g, "$2");
 
 // Imports a module that is loaded on first use.
 const loadPart = (module, use) =>
@@ -69,29 +72,59 @@ const loadPart = (module, use) =>
 
 function createItem(name) {
   const part = (className, tag = "span") => element(tag, { className });
-  const menu = element("button", { type: "button", className: "icon", "aria-haspopup": "dialog", onclick: () =>
-    loadPart(import("./list_menu.js"), ({ openRowMenu }) => openRowMenu(menu, item.row, found.offline, reload)) },
-  icon(ellipsis));
-  const item = element("li", { "data-name": name }, element("a", {}, icon(fileText), part("name", "bdi"),
-    part("line", "bdi"), element("span", { className: "facts" }, part("here"), part("comments"), part("when"))), menu);
+  const menu = element(
+    "button",
+    {
+      type: "button",
+      className: "icon",
+      "aria-haspopup": "dialog",
+      onclick: () =>
+        loadPart(import("./list_menu.js"), ({ openRowMenu }) => openRowMenu(menu, item.row, found.offline, reload)),
+    },
+    icon(ellipsis),
+  );
+  const item = element(
+    "li",
+    { "data-name": name },
+    element(
+      "a",
+      {},
+      icon(fileText),
+      part("name", "bdi"),
+      part("line", "bdi"),
+      element("span", { className: "facts" }, part("here"), part("comments"), part("when")),
+    ),
+    menu,
+  );
   return item;
 }
 
 // Updates only what has changed, so that selections and screen readers are not disturbed.
 function fill(item, row) {
-  const { name, here = [], comments = 0, excerpt, first_line: line = "" } = item.row = row, { search } = found;
-  const title = titleOf(name, row.title), text = excerpt ?? (row.kind === "rich" ? line : plain(line));
-  const when = whenOf(row), match = firstMatch(excerpt ?? "", search);
+  const { name, here = [], comments = 0, excerpt, first_line: line = "" } = (item.row = row);
+  const { search } = found;
+  const title = titleOf(name, row.title);
+  const text = excerpt ?? (row.kind === "rich" ? line : plain(line));
+  const when = whenOf(row);
+  const match = firstMatch(excerpt ?? "", search);
   const put = (selector, values, create) => {
-    const part = item.querySelector(selector), key = JSON.stringify(values);
+    const part = item.querySelector(selector);
+    const key = JSON.stringify(values);
     if (part.key !== key) part.replaceChildren(...create());
     part.key = key;
   };
   put(".name", [title, search], () => withMarks(title, search));
   put(".line", [text, search], () => withMarks(text.replaceAll("\ufffc", ""), search));
   put(".here", here, () => putHere(here));
-  put(".comments", comments, () => (comments === 0 ? [] : [icon(messageSquare), String(comments),
-    element("span", { className: "spoken" }, comments === 1 ? " open comment" : " open comments")]));
+  put(".comments", comments, () =>
+    comments === 0
+      ? []
+      : [
+          icon(messageSquare),
+          String(comments),
+          element("span", { className: "spoken" }, comments === 1 ? " open comment" : " open comments"),
+        ],
+  );
   put(".when", when, () => [when]);
   item.querySelector(".when").classList.toggle("unsent", when === UNSENT);
   item.firstChild.href = addressOf(name) + (match === null ? "" : `&find=${encodeURIComponent(match)}`);
@@ -133,8 +166,12 @@ function explainGap({ gap, missing }) {
 
 function showNote({ search, offline, gap, missing, rows }) {
   const isChosen = remembered("offline", false);
-  const here = search !== "" ? " Only titles on this device are searched."
-    : rows.length > 0 ? " These documents are saved on this device." : "";
+  const here =
+    search !== ""
+      ? " Only titles on this device are searched."
+      : rows.length > 0
+        ? " These documents are saved on this device."
+        : "";
   const state = isChosen && search === "" ? "You're working offline." : "You're offline.";
   say("list_note", offline ? state + here : explainGap({ gap, missing }));
   $("list_online").hidden = !isChosen;
@@ -143,17 +180,22 @@ function showNote({ search, offline, gap, missing, rows }) {
 // The title and the text that replace an empty list.
 function explainNone({ search, offline, gap, stranger }) {
   if (stranger) {
-    return ["Nothing has been shared with you yet",
-      explainAccount() ?? "You need a link to open a document. Ask someone to send you one."];
+    return [
+      "Nothing has been shared with you yet",
+      explainAccount() ?? "You need a link to open a document. Ask someone to send you one.",
+    ];
   }
   if (gap === "unfinished") return ["Nothing found yet", "Only the most recent documents were checked."];
   if (gap === "unreachable" || gap === "moving") return ["Nothing found yet", "This page will keep trying."];
   const nothing = gap === "indexing" ? "Nothing found yet" : "Nothing found";
-  const advice = wordsOf(search).length > 0 ? "Check the spelling, or try fewer words."
-    : "Search finds words and numbers, but no symbols or emoji.";
+  const advice =
+    wordsOf(search).length > 0
+      ? "Check the spelling, or try fewer words."
+      : "Search finds words and numbers, but no symbols or emoji.";
   if (search !== "") return [`${nothing} for “${search}”`, advice];
   if (inTrash) return ["The trash is empty", "Documents stay in the trash until a manager deletes them forever."];
-  return offline ? ["No documents on this device", "You can start one now. It will be sent when you're back online."]
+  return offline
+    ? ["No documents on this device", "You can start one now. It will be sent when you're back online."]
     : ["No documents yet", "Write notes and plans with other people. Your documents will appear here."];
 }
 
@@ -170,8 +212,14 @@ function show(still) {
   $("create").hidden = $("import").hidden = stranger || !creates;
   $("find").hidden = $("list_tabs").hidden = stranger;
   $("list_count").setAttribute("aria-live", search === "" ? "off" : "polite");
-  say("list_count", more && gap !== "unfinished" ? `More than ${count} documents`
-    : count > 0 || search !== "" ? plural(count, "document") : "");
+  say(
+    "list_count",
+    more && gap !== "unfinished"
+      ? `More than ${count} documents`
+      : count > 0 || search !== ""
+        ? plural(count, "document")
+        : "",
+  );
   showNote(found);
   [$("none_title").textContent, $("none_text").textContent] = explainNone(found);
 }
@@ -182,18 +230,19 @@ function showLoading() {
   $("documents").hidden = false;
 }
 
-const isPointedAt = () => $("documents").matches(":hover, :focus-within") ||
-  document.querySelector("dialog:modal") !== null;
+const isPointedAt = () =>
+  $("documents").matches(":hover, :focus-within") || document.querySelector("dialog:modal") !== null;
 
 /** `byUser`: the user asked for different rows, as opposed to a background refresh. */
 async function load(byUser) {
-  const mine = ++requests, search = $("wanted").value.trim();
+  const mine = ++requests;
+  const search = $("wanted").value.trim();
   const patience = found === null ? setTimeout(showLoading, PATIENCE_MS) : 0;
   underWay++;
   const now = await findDocuments(search, limit, inTrash);
   underWay--;
   clearTimeout(patience);
-  const stranger = now.rows.length === 0 && search === "" && !now.offline && await isStranger();
+  const stranger = now.rows.length === 0 && search === "" && !now.offline && (await isStranger());
   if (mine !== requests) return;
   found = { search, stranger, ...now };
   show(!byUser && isPointedAt());
@@ -235,7 +284,10 @@ function chooseTab(isTrash) {
 }
 
 function offerTabs() {
-  for (const [tab, other] of [[$("tab_all"), $("tab_trash")], [$("tab_trash"), $("tab_all")]]) {
+  for (const [tab, other] of [
+    [$("tab_all"), $("tab_trash")],
+    [$("tab_trash"), $("tab_all")],
+  ]) {
     tab.addEventListener("click", () => chooseTab(tab === $("tab_trash")));
     tab.addEventListener("keydown", ({ key }) => {
       if (key !== "ArrowLeft" && key !== "ArrowRight") return;
@@ -277,7 +329,9 @@ export function beginList() {
   });
   $("find").addEventListener("submit", open);
   $("create").addEventListener("click", newDocument);
-  $("invite").addEventListener("click", () => loadPart(import("../account/invitations.js"), ({ showPeople }) => showPeople()));
+  $("invite").addEventListener("click", () =>
+    loadPart(import("../account/invitations.js"), ({ showPeople }) => showPeople()),
+  );
   offerTabs();
   $("list_online").addEventListener("click", () => $("offline").click());
   $("offline").addEventListener("change", () => renew());

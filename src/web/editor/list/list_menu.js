@@ -28,20 +28,25 @@ const SEND_MS = 2000; // after this, the list shows the edit as not sent yet
 const wait = (ms) => new Promise((done) => setTimeout(done, ms));
 
 // Resolves to whether the replica has what its node has.
-const isSynced = (doc) => new Promise((done) => {
-  const check = () => (doc.synced || doc.access === "none") && done(doc.synced);
-  for (const event of ["synced", "access"]) doc.on(event, check);
-  setTimeout(done, OPEN_MS, false);
-  check();
-});
+const isSynced = (doc) =>
+  new Promise((done) => {
+    const check = () => (doc.synced || doc.access === "none") && done(doc.synced);
+    for (const event of ["synced", "access"]) doc.on(event, check);
+    setTimeout(done, OPEN_MS, false);
+    check();
+  });
 
 // Calls work(doc) with a replica that is up to date, or with what this device has if the list is offline.
 async function withDocument(name, isOffline, work) {
-  const doc = connect((await nodes()).urls, name,
-    { rich: true, author: me.author, connect: !remembered("offline", false), ...credentialsFor(name) });
+  const doc = connect((await nodes()).urls, name, {
+    rich: true,
+    author: me.author,
+    connect: !remembered("offline", false),
+    ...credentialsFor(name),
+  });
   try {
     await doc.ready;
-    if (!isOffline && !await isSynced(doc)) {
+    if (!isOffline && !(await isSynced(doc))) {
       notice("row", doc.access === "none" ? "You can only view this document." : "Couldn't open the document.");
       return;
     }
@@ -54,16 +59,21 @@ async function withDocument(name, isOffline, work) {
 
 async function rename(doc) {
   const before = doc.data.get("title");
-  const field = element("input", { id: "new_title", value: titleOf(doc.name, before), dir: "auto",
-    autocomplete: "off" });
+  const field = element("input", {
+    id: "new_title",
+    value: titleOf(doc.name, before),
+    dir: "auto",
+    autocomplete: "off",
+  });
   const answer = showQuestion("Rename", [element("label", { htmlFor: field.id }, "Title"), field], "Rename");
   field.select();
-  const title = await answer && field.value.trim();
+  const title = (await answer) && field.value.trim();
   if (title !== false) doc.data.set("title", title === doc.name ? undefined : title || undefined);
 }
 
 async function copy(from, isOffline) {
-  const name = await newName(), title = `Copy of ${titleOf(from.name, from.data.get("title"))}`;
+  const name = await newName();
+  const title = `Copy of ${titleOf(from.name, from.data.get("title"))}`;
   let lost = 0;
   if (name === null) return;
   notice("row", "Making a copy…");
@@ -79,7 +89,8 @@ async function copy(from, isOffline) {
       unnotice("row");
       go(name);
     };
-    const gaps = (from.comments.list().length > 0 ? " Comments stay with the original." : "") +
+    const gaps =
+      (from.comments.list().length > 0 ? " Comments stay with the original." : "") +
       (lost > 0 ? ` ${plural(lost, "image")} couldn't be copied.` : "");
     notice("row", `“${title}” was created.${gaps}`, { actions: { Open } });
   });
@@ -95,8 +106,14 @@ export function openRowMenu(button, { name, title, trashed }, isOffline, changed
     setTrashed(doc, true);
     announceTrashed(titleOf(name, title), restore);
   });
-  openMenu(button, trashed ? [{ label: "Restore", icon: undoIcon, run: restore }] : [
-    { label: "Rename", icon: pencil, run: edit(rename) },
-    { label: "Make a copy", icon: copyIcon, run: use((doc) => copy(doc, isOffline)) },
-    { label: "Move to trash", icon: trashIcon, run: trash }]);
+  openMenu(
+    button,
+    trashed
+      ? [{ label: "Restore", icon: undoIcon, run: restore }]
+      : [
+          { label: "Rename", icon: pencil, run: edit(rename) },
+          { label: "Make a copy", icon: copyIcon, run: use((doc) => copy(doc, isOffline)) },
+          { label: "Move to trash", icon: trashIcon, run: trash },
+        ],
+  );
 }

@@ -14,7 +14,8 @@ let started = null; // the name of the document that the user has just started
 
 // The pattern under which the user may create documents, or null. Offline, the node's last answer counts.
 async function findPattern() {
-  const last = remembered("writable", "*"), linked = writablePattern();
+  const last = remembered("writable", "*");
+  const linked = writablePattern();
   if (linked !== null || remembered("offline", false)) return linked ?? last;
   try {
     const { right, writable = null } = await requestAny("v1/access/*");
@@ -27,7 +28,7 @@ async function findPattern() {
 }
 
 /** Resolves to whether the user may create documents. */
-export const mayCreate = async () => await findPattern() !== null;
+export const mayCreate = async () => (await findPattern()) !== null;
 
 /** Resolves to an unused name that the user may write to. If there is none, it says so and resolves to null. */
 export async function newName() {
@@ -50,8 +51,11 @@ export async function newDocument() {
 export async function createDocument(title, json, addFiles = () => {}) {
   const name = await newName();
   if (name === null) return null;
-  const doc = connect((await nodes()).urls, name,
-    { author: me.author, connect: !remembered("offline", false), ...credentialsFor(name) });
+  const doc = connect((await nodes()).urls, name, {
+    author: me.author,
+    connect: !remembered("offline", false),
+    ...credentialsFor(name),
+  });
   try {
     await doc.ready;
     await addFiles(doc);

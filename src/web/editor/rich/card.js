@@ -15,8 +15,16 @@ export const shorten = (text) => (text.length > SHOWN_MAX ? `${text.slice(0, SHO
 
 // A field with its buttons. send(text) returns whether it worked.
 function createForm({ label, action, value = "", send, cancel }) {
-  const field = element("textarea", { placeholder: label, "aria-label": label, dir: "auto", rows: 1, value,
-    maxLength: BODY_MAX, required: true, oninput: fit });
+  const field = element("textarea", {
+    placeholder: label,
+    "aria-label": label,
+    dir: "auto",
+    rows: 1,
+    value,
+    maxLength: BODY_MAX,
+    required: true,
+    oninput: fit,
+  });
   function fit() {
     field.style.height = "";
     if (field.value !== "") field.style.height = `${field.scrollHeight + 2}px`;
@@ -25,23 +33,33 @@ function createForm({ label, action, value = "", send, cancel }) {
     field.value = "";
     fit();
   };
-  const form = element("form", {
-    onsubmit(event) {
-      event.preventDefault();
-      if (field.value.trim() !== "" && send(field.value.trim())) clear();
+  const form = element(
+    "form",
+    {
+      onsubmit(event) {
+        event.preventDefault();
+        if (field.value.trim() !== "" && send(field.value.trim())) clear();
+      },
+      onkeydown: ({ key, ctrlKey, metaKey }) => void (key === "Enter" && (ctrlKey || metaKey) && form.requestSubmit()),
+      onreset() {
+        clear();
+        cancel();
+      },
     },
-    onkeydown: ({ key, ctrlKey, metaKey }) => void (key === "Enter" && (ctrlKey || metaKey) && form.requestSubmit()),
-    onreset() {
-      clear();
-      cancel();
-    },
-  }, field, element("div", {}, element("button", { type: "reset" }, "Cancel"),
-    element("button", { className: "main" }, action)));
+    field,
+    element(
+      "div",
+      {},
+      element("button", { type: "reset" }, "Cancel"),
+      element("button", { className: "main" }, action),
+    ),
+  );
   return Object.assign(form, { field, fit });
 }
 
 function describe({ insertion, deletion }) {
-  const added = element("ins", {}, shorten(insertion)), deleted = element("del", {}, shorten(deletion));
+  const added = element("ins", {}, shorten(insertion));
+  const deleted = element("del", {}, shorten(deletion));
   return !deletion ? ["Add ", added] : !insertion ? ["Delete ", deleted] : ["Replace ", deleted, " with ", added];
 }
 
@@ -54,10 +72,18 @@ export class Card {
   constructor(review, item, listed = false) {
     Object.assign(this, { review, item, listed });
     const action = item.isDraft ? "Comment" : "Reply";
-    this.form = createForm({ label: item.isDraft ? "Add a comment" : "Reply", action,
-      send: (body) => review.send(this.item, body), cancel: () => review.cancel(this.item) });
-    this.element = element("article", { className: item.isDraft ? "card draft" : "card", tabIndex: 0 }, this.#content,
-      this.form);
+    this.form = createForm({
+      label: item.isDraft ? "Add a comment" : "Reply",
+      action,
+      send: (body) => review.send(this.item, body),
+      cancel: () => review.cancel(this.item),
+    });
+    this.element = element(
+      "article",
+      { className: item.isDraft ? "card draft" : "card", tabIndex: 0 },
+      this.#content,
+      this.form,
+    );
     if (!listed) this.element.id = `card_${item.id}`;
   }
 
@@ -68,7 +94,8 @@ export class Card {
 
   /** Shows the item's current state. What the user is writing stays. */
   update(item = this.item) {
-    const { review, element: card } = this, { mayComment, mayDecide } = review;
+    const { review, element: card } = this;
+    const { mayComment, mayDecide } = review;
     const hasFocus = this.#content.contains(document.activeElement);
     const headers = [item, ...item.messages].map(({ author, time }) => [review.personOf(author), time && ago(time)]);
     const shown = JSON.stringify([{ ...item, from: 0, to: 0 }, mayComment, mayDecide, headers]);
@@ -77,23 +104,36 @@ export class Card {
     if (shown === this.#shown || this.#editor !== null) return;
     this.#shown = shown;
     card.setAttribute("aria-label", item.label);
-    this.#content.replaceChildren(...this.#quote(), ...this.#opening(),
-      ...item.messages.flatMap((message, index) => this.#message(message, index === 0 && !item.suggestion)));
+    this.#content.replaceChildren(
+      ...this.#quote(),
+      ...this.#opening(),
+      ...item.messages.flatMap((message, index) => this.#message(message, index === 0 && !item.suggestion)),
+    );
     if (hasFocus) card.focus({ preventScroll: true });
   }
 
   #quote() {
-    const { item, review } = this, quote = element("bdi", {}, item.quote);
+    const { item, review } = this;
+    const quote = element("bdi", {}, item.quote);
     if (!this.listed) return [];
     if (item.isOrphan) return [element("p", { className: "quote" }, quote, element("em", {}, "The text was deleted."))];
-    return [item.resolved ? element("p", { className: "quote" }, quote)
-      : button(item.suggestion ? "Show in the text" : quote, () => review.reveal(item.id), { className: "quote" })];
+    return [
+      item.resolved
+        ? element("p", { className: "quote" }, quote)
+        : button(item.suggestion ? "Show in the text" : quote, () => review.reveal(item.id), { className: "quote" }),
+    ];
   }
 
   #header({ author, time }, ...controls) {
     const person = this.review.personOf(author);
-    return element("header", {}, disc(person, []), element("b", { dir: "auto" }, person.name),
-      element("small", {}, time ? ago(time) : ""), ...controls);
+    return element(
+      "header",
+      {},
+      disc(person, []),
+      element("b", { dir: "auto" }, person.name),
+      element("small", {}, time ? ago(time) : ""),
+      ...controls,
+    );
   }
 
   #menu(rows) {
@@ -111,17 +151,26 @@ export class Card {
     if (item.isDraft) return [this.#header(item)];
     if (!item.suggestion) return [];
     const choices = element("div", { className: "choices" }, choice("Accept", true, check), choice("Reject", false, x));
-    return [this.#header(item, ...this.#menu([this.#linkRow()])), element("p", {}, ...describe(item.suggestion)),
-      ...(review.mayDecide ? [choices] : [])];
+    return [
+      this.#header(item, ...this.#menu([this.#linkRow()])),
+      element("p", {}, ...describe(item.suggestion)),
+      ...(review.mayDecide ? [choices] : []),
+    ];
   }
 
   #message(message, isFirst) {
-    const { item, review } = this, body = element("p", { dir: "auto", comment: message.id }, message.body);
-    const own = [{ label: "Edit", run: () => this.#edit(message) },
-      { label: "Delete", run: () => review.remove(item, message) }];
+    const { item, review } = this;
+    const body = element("p", { dir: "auto", comment: message.id }, message.body);
+    const own = [
+      { label: "Edit", run: () => this.#edit(message) },
+      { label: "Delete", run: () => review.remove(item, message) },
+    ];
     const rows = [...(review.mayComment && review.isMine(message) ? own : []), ...(isFirst ? [this.#linkRow()] : [])];
-    const resolve = button(item.resolved ? "Reopen" : [icon(check), "Resolve"],
-      () => review.resolve(this.item, !item.resolved), { className: "resolve" });
+    const resolve = button(
+      item.resolved ? "Reopen" : [icon(check), "Resolve"],
+      () => review.resolve(this.item, !item.resolved),
+      { className: "resolve" },
+    );
     return [this.#header(message, ...(isFirst && review.mayComment ? [resolve] : []), ...this.#menu(rows)), body];
   }
 
@@ -137,7 +186,7 @@ export class Card {
     const send = (text) => this.review.attempt((all) => all.edit(message.id, text), message.author) && end();
     const form = createForm({ label: "Edit comment", action: "Save", value: message.body, send, cancel: end });
     this.#editor?.replaceWith(this.#editor.body);
-    body.replaceWith(this.#editor = Object.assign(form, { body, className: "editing" }));
+    body.replaceWith((this.#editor = Object.assign(form, { body, className: "editing" })));
     form.fit();
     queueMicrotask(() => form.field.focus()); // after the menu has given the focus back
   }

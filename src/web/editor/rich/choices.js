@@ -10,8 +10,14 @@ export class Choices {
   // field: the element with the focus. choose(item) is called with the user's choice.
   constructor(label, field, choose) {
     Object.assign(this, { field, choose });
-    this.element = element("div", { id: "choices", className: "menu", role: "listbox", "aria-label": label,
-      hidden: true, onmousedown: (event) => event.preventDefault() });
+    this.element = element("div", {
+      id: "choices",
+      className: "menu",
+      role: "listbox",
+      "aria-label": label,
+      hidden: true,
+      onmousedown: (event) => event.preventDefault(),
+    });
     field.setAttribute("aria-controls", "choices");
   }
 
@@ -19,13 +25,17 @@ export class Choices {
   show(items, chosen) {
     this.#items = items;
     this.element.hidden = items.length === 0;
-    this.element.replaceChildren(...items.map((item, index) => element("div",
-      { id: `choice_${index}`, role: "option", onclick: () => this.choose(item) }, ...rowOf(item))));
+    this.element.replaceChildren(
+      ...items.map((item, index) =>
+        element("div", { id: `choice_${index}`, role: "option", onclick: () => this.choose(item) }, ...rowOf(item)),
+      ),
+    );
     this.#select(chosen);
   }
 
   #select(chosen) {
-    const rows = [...this.element.children], row = rows[chosen];
+    const rows = [...this.element.children];
+    const row = rows[chosen];
     this.#chosen = row ? chosen : -1;
     for (const each of rows) each.setAttribute("aria-selected", each === row);
     if (row) this.field.setAttribute("aria-activedescendant", row.id);

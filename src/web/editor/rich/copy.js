@@ -9,7 +9,8 @@ function signOf(list, item, index) {
 const itemOf = (sign, item) => sign + textOf(item).replaceAll("\n", `\n${" ".repeat(sign.length)}`);
 
 function textOf(node) {
-  const { name } = node.type, { children } = node;
+  const { name } = node.type;
+  const { children } = node;
   if (node.isText) return node.text;
   if (name === "hardBreak") return "\n";
   if (name === "tableRow") return children.map((cell) => textOf(cell).replace(/[\t\n]/g, " ")).join("\t");

@@ -8,7 +8,8 @@
 /** Makes a decision by calling apply(). Returns the data for its comment, which must be the next operation. */
 export function recordDecision({ comments, rich: { notes } }, suggestion, accepted, apply) {
   const earlier = comments.list().filter(({ data }) => data?.suggestion === suggestion && data.round >= 0);
-  const round = earlier.filter(({ id }) => notes.certified(id)).length, step = notes.track(apply);
+  const round = earlier.filter(({ id }) => notes.certified(id)).length;
+  const step = notes.track(apply);
   notes.certify({ suggestion, accepted, round, step });
   return { suggestion, accepted, round: earlier.length };
 }
@@ -16,12 +17,21 @@ export function recordDecision({ comments, rich: { notes } }, suggestion, accept
 /** Returns the pairs { acceptance, rejection } of comments that contradict each other, if the new text is gone. */
 export function conflictsOf(items) {
   const decisions = items.filter(({ data }) => data?.round >= 0);
-  return decisions.filter(({ isOrphan, data }) => isOrphan && data.accepted).flatMap((acceptance) =>
-    decisions.filter(({ data }) => contradicts(acceptance.data, data)).map((rejection) => ({ acceptance, rejection })));
+  return decisions
+    .filter(({ isOrphan, data }) => isOrphan && data.accepted)
+    .flatMap((acceptance) =>
+      decisions
+        .filter(({ data }) => contradicts(acceptance.data, data))
+        .map((rejection) => ({ acceptance, rejection })),
+    );
 }
 
-const contradicts = (acceptance, rejection) => acceptance?.accepted && rejection && !rejection.accepted &&
-  acceptance.suggestion === rejection.suggestion && acceptance.round === rejection.round;
+const contradicts = (acceptance, rejection) =>
+  acceptance?.accepted &&
+  rejection &&
+  !rejection.accepted &&
+  acceptance.suggestion === rejection.suggestion &&
+  acceptance.round === rejection.round;
 
 /**
  * If both texts of a conflict are gone, undoes the acceptance. That revives the same characters, so any number of pages

@@ -34,8 +34,16 @@ const AROUND_PX = 64; // kept visible above and below the caret
 // The extensions that only writing needs.
 const behaviourOf = ({ doc, sheet }) => [
   Weft.configure({ document: doc, highlightComments: false, failed: (error) => sheet.onEditFailed(error) }),
-  Placeholder.configure({ placeholder: EMPTY }), Paste.configure({ doc }), Keys, FirstKeys, Slash, Links, TableHandles,
-  ImageInput, Reviewing, Suggesting,
+  Placeholder.configure({ placeholder: EMPTY }),
+  Paste.configure({ doc }),
+  Keys,
+  FirstKeys,
+  Slash,
+  Links,
+  TableHandles,
+  ImageInput,
+  Reviewing,
+  Suggesting,
 ];
 
 // Marked ranges that move with the text.
@@ -46,15 +54,26 @@ class Text {
 
   // Creates the column in #paper, and the editor in it.
   mount(label, more, editable) {
-    const parent = element("div"), attributes = { class: "text", "aria-label": label, lang: "", tabindex: "0",
-      ...(editable ? { role: "textbox", "aria-multiline": "true", "aria-description": LEAVING }
-        : { role: "document" }) };
+    const parent = element("div");
+    const attributes = {
+      class: "text",
+      "aria-label": label,
+      lang: "",
+      tabindex: "0",
+      ...(editable ? { role: "textbox", "aria-multiline": "true", "aria-description": LEAVING } : { role: "document" }),
+    };
     this.dom = $("paper").appendChild(element("div", { className: "page" }, parent));
     this.editor = new Tiptap({
-      element: parent, extensions: [...extensions, decorating(marks), Search, ...more], injectCSS: false,
+      element: parent,
+      extensions: [...extensions, decorating(marks), Search, ...more],
+      injectCSS: false,
       enablePasteRules: ["link"],
-      editorProps: { scrollMargin: AROUND_PX, scrollThreshold: AROUND_PX / 2, attributes,
-        clipboardTextSerializer: plainTextOf },
+      editorProps: {
+        scrollMargin: AROUND_PX,
+        scrollThreshold: AROUND_PX / 2,
+        attributes,
+        clipboardTextSerializer: plainTextOf,
+      },
       editable,
     });
     this.editor.storage.image.doc = this.doc;
@@ -151,7 +170,10 @@ export class Editor extends Text {
   }
 
   get selectedText() {
-    const { doc, selection: { from, to } } = this.editor.state;
+    const {
+      doc,
+      selection: { from, to },
+    } = this.editor.state;
     return doc.textBetween(from, to, "\n");
   }
 
@@ -161,13 +183,20 @@ export class Editor extends Text {
 
   highlight(ranges) {
     const positionOf = positions(this.editor.state);
-    this.setMarks(ranges.map(({ index, length }) => [positionOf(index), positionOf(index + length)])
-      .filter(([from, to]) => from !== null && from < to)
-      .map(([from, to]) => Decoration.inline(from, to, { class: "merged" })));
+    this.setMarks(
+      ranges
+        .map(({ index, length }) => [positionOf(index), positionOf(index + length)])
+        .filter(([from, to]) => from !== null && from < to)
+        .map(([from, to]) => Decoration.inline(from, to, { class: "merged" })),
+    );
   }
 
   goToHighlight(number) {
-    const starts = marks.getState(this.editor.state).find().map(({ from }) => from).sort((a, b) => a - b);
+    const starts = marks
+      .getState(this.editor.state)
+      .find()
+      .map(({ from }) => from)
+      .sort((a, b) => a - b);
     if (starts.length > 0) this.#select(starts[number % starts.length]);
   }
 
@@ -179,7 +208,8 @@ export class Editor extends Text {
 
   // A click below the text continues it. If it ends with a table or code, that takes a new paragraph.
   #onMouseDown(event) {
-    const { editor } = this, { doc } = editor.state;
+    const { editor } = this;
+    const { doc } = editor.state;
     if (event.target !== this.dom || event.clientY < editor.view.dom.getBoundingClientRect().bottom) return;
     event.preventDefault();
     if (editor.isEditable && ["table", "codeBlock", "horizontalRule"].includes(doc.lastChild.type.name))
@@ -193,10 +223,14 @@ export class Editor extends Text {
     this.#frame = 0;
     if (carets.length === 0) return this.names.draw([], 0);
     const origin = this.dom.getBoundingClientRect();
-    this.names.draw(carets.map((caret) => {
-      const { top, height } = caret.getBoundingClientRect(), color = caret.style.getPropertyValue("--weft-color");
-      return { who: { name: caret.textContent, color }, caret: { top: top - origin.top, height } };
-    }), this.names.room);
+    this.names.draw(
+      carets.map((caret) => {
+        const { top, height } = caret.getBoundingClientRect();
+        const color = caret.style.getPropertyValue("--weft-color");
+        return { who: { name: caret.textContent, color }, caret: { top: top - origin.top, height } };
+      }),
+      this.names.room,
+    );
   }
 
   destroy() {
@@ -222,7 +256,8 @@ export class Reader extends Text {
 
   /** content: { text, json }, and optionally `before`, the JSON of an earlier version, to compare the formatting. */
   show({ text, json, before }) {
-    const { schema, state, view } = this.editor, doc = fitJson(schema, json);
+    const { schema, state, view } = this.editor;
+    const doc = fitJson(schema, json);
     this.#text = text;
     this.#reformatted = before ? reformatted(fitJson(schema, before), doc) : [];
     view.updateState(state.apply(state.tr.replaceWith(0, state.doc.content.size, doc.content)));

@@ -42,7 +42,8 @@ async function relocateImages(doc, json, addressOf) {
 }
 
 async function saveMarkdown({ doc, title, json, schema }) {
-  const { writeMarkdown } = await import("./markdown_writer.js"), files = {};
+  const { writeMarkdown } = await import("./markdown_writer.js");
+  const files = {};
   await relocateImages(doc, json, async (blob) => {
     const path = `images/${Object.keys(files).length + 1}.${extensionOf(blob)}`;
     files[path] = [new Uint8Array(await blob.arrayBuffer()), { level: 0 }]; // they are compressed already
@@ -56,38 +57,59 @@ async function saveMarkdown({ doc, title, json, schema }) {
   saveFile(title, "zip", new Blob([archive], { type: "application/zip" }));
 }
 
-const dataUrlOf = (blob) => new Promise((done, fail) => Object.assign(new FileReader(),
-  { onload: ({ target }) => done(target.result), onerror: fail }).readAsDataURL(blob));
+const dataUrlOf = (blob) =>
+  new Promise((done, fail) =>
+    Object.assign(new FileReader(), { onload: ({ target }) => done(target.result), onerror: fail }).readAsDataURL(blob),
+  );
 
 async function saveWebPage({ doc, title, json, schema }) {
-  const page = document.implementation.createHTMLDocument(title), { head, body } = page;
+  const page = document.implementation.createHTMLDocument(title);
+  const { head, body } = page;
   await relocateImages(doc, json, dataUrlOf);
   body.innerHTML = getHTMLFromFragment(schema.nodeFromJSON(json).content, schema);
   body.prepend(element("h1", {}, title));
   for (const block of body.children)
     if (block.localName !== "pre" && isRightToLeft(block.textContent)) block.dir = "rtl";
-  head.insertAdjacentHTML("afterbegin",
-    `<meta charset="utf-8"><meta name="viewport" content="width=device-width"><style>${STYLE}</style>`);
+  head.insertAdjacentHTML(
+    "afterbegin",
+    `<meta charset="utf-8"><meta name="viewport" content="width=device-width"><style>${STYLE}</style>`,
+  );
   saveFile(title, "html", new Blob([`<!doctype html>\n${page.documentElement.outerHTML}\n`], { type: "text/html" }));
 }
 
 /** Asks for a format, and downloads what a Tiptap editor shows. doc: the client's document. */
 export function openDownloadDialog(doc, title, editor) {
-  const choice = (label, hint, save) => element("button", { type: "button", "aria-description": hint, async onclick() {
-    hide(dialog);
-    try {
-      const json = decide(new Transform(editor.state.doc), false).doc.toJSON();
-      await save({ doc, title, json, schema: editor.schema });
-    } catch {
-      notice("download", "The download failed. Try again, or choose another format.", { tone: "bad" });
-    }
-  } }, label, element("small", { "aria-hidden": "true" }, hint));
+  const choice = (label, hint, save) =>
+    element(
+      "button",
+      {
+        type: "button",
+        "aria-description": hint,
+        async onclick() {
+          hide(dialog);
+          try {
+            const json = decide(new Transform(editor.state.doc), false).doc.toJSON();
+            await save({ doc, title, json, schema: editor.schema });
+          } catch {
+            notice("download", "The download failed. Try again, or choose another format.", { tone: "bad" });
+          }
+        },
+      },
+      label,
+      element("small", { "aria-hidden": "true" }, hint),
+    );
   const hasFiles = imagesIn(editor.getJSON()).some(({ attrs }) => hashOf(attrs.src));
-  const dialog = showOnce("Download", {},
+  const dialog = showOnce(
+    "Download",
+    {},
     element("p", { className: "quiet" }, "Open suggestions count as rejected, and comments are left out."),
-    element("div", { className: "menu formats" },
+    element(
+      "div",
+      { className: "menu formats" },
       choice("PDF", "Choose Save as PDF in the print dialog", () => print()),
       choice("Markdown", hasFiles ? "A ZIP file with the images" : "A text file", saveMarkdown),
-      choice("Web page", "One HTML file", saveWebPage)),
-    element("form", { method: "dialog", className: "row" }, element("button", {}, "Cancel")));
+      choice("Web page", "One HTML file", saveWebPage),
+    ),
+    element("form", { method: "dialog", className: "row" }, element("button", {}, "Cancel")),
+  );
 }

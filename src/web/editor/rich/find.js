@@ -10,8 +10,8 @@ import { $, button, element, iconButton } from "../shell/dom.js";
 
 export const Search = Extension.create({ name: "search", addProseMirrorPlugins: () => [search()] });
 
-const field = (label, properties) => element("input", { placeholder: label, "aria-label": label, autocomplete: "off",
-  dir: "auto", ...properties });
+const field = (label, properties) =>
+  element("input", { placeholder: label, "aria-label": label, autocomplete: "off", dir: "auto", ...properties });
 const onEnter = (run) => (event) => {
   if (event.key === "Enter" && !event.isComposing) run(event);
 };
@@ -20,23 +20,45 @@ export class Find {
   // editor: a Tiptap editor with the extension Search.
   constructor(editor) {
     this.editor = editor;
-    this.wanted = field("Find", { enterKeyHint: "search", oninput: () => this.#look(),
-      onkeydown: onEnter(({ shiftKey }) => this.#run(shiftKey ? findPrev : findNext)) });
+    this.wanted = field("Find", {
+      enterKeyHint: "search",
+      oninput: () => this.#look(),
+      onkeydown: onEnter(({ shiftKey }) => this.#run(shiftKey ? findPrev : findNext)),
+    });
     this.replacement = field("Replace with", { onkeydown: onEnter(() => this.#replaceCurrent()) });
     this.count = element("span", { role: "status", className: "small quiet" });
     this.more = button("Replace", () => this.#showReplace(this.second.hidden));
-    this.second = element("div", {}, this.replacement, button("Replace this", () => this.#replaceCurrent()),
-      button("Replace all", () => this.#replace(this.#matches)));
-    this.element = element("div", { className: "finder", role: "search", onkeydown: (event) => this.#onKey(event) },
-      element("div", {}, this.wanted, this.count, iconButton("Previous", () => this.#run(findPrev), chevronUp),
-        iconButton("Next", () => this.#run(findNext), chevronDown), this.more,
-        iconButton("Close", () => this.#leave(), x)), this.second);
+    this.second = element(
+      "div",
+      {},
+      this.replacement,
+      button("Replace this", () => this.#replaceCurrent()),
+      button("Replace all", () => this.#replace(this.#matches)),
+    );
+    this.element = element(
+      "div",
+      { className: "finder", role: "search", onkeydown: (event) => this.#onKey(event) },
+      element(
+        "div",
+        {},
+        this.wanted,
+        this.count,
+        iconButton("Previous", () => this.#run(findPrev), chevronUp),
+        iconButton("Next", () => this.#run(findNext), chevronDown),
+        this.more,
+        iconButton("Close", () => this.#leave(), x),
+      ),
+      this.second,
+    );
     editor.on("transaction", () => this.element.isConnected && this.#update());
   }
 
   /** Shows the row, and goes to the first match of `text`. Default: the selected text, or the last search. */
   open(text = null) {
-    const { doc, selection: { $from, $to, from, to } } = this.editor.state;
+    const {
+      doc,
+      selection: { $from, $to, from, to },
+    } = this.editor.state;
     this.wanted.value = text ?? (($from.sameParent($to) && doc.textBetween(from, to)) || this.wanted.value);
     if (!this.element.isConnected) this.#showReplace(false);
     $("paper").before(this.element);
@@ -73,7 +95,9 @@ export class Find {
   }
 
   get #matches() {
-    return getMatchHighlights(this.editor.state).find().sort((a, b) => a.from - b.from);
+    return getMatchHighlights(this.editor.state)
+      .find()
+      .sort((a, b) => a.from - b.from);
   }
 
   get #current() {
@@ -83,7 +107,8 @@ export class Find {
 
   // The library's own commands would take "$1" in a replacement for a part of the match.
   #replace(matches) {
-    const { tr } = this.editor.state, { undo } = this.editor.rich.doc;
+    const { tr } = this.editor.state;
+    const { undo } = this.editor.rich.doc;
     for (const { from, to } of matches.reverse()) tr.insertText(this.replacement.value, from, to);
     undo.stop();
     this.editor.view.dispatch(tr);
@@ -98,7 +123,8 @@ export class Find {
   // Selects the first match from where the current one begins, so that typing on stays with it.
   #look() {
     this.#setQuery();
-    const { state, view } = this.editor, matches = this.#matches;
+    const { state, view } = this.editor;
+    const matches = this.#matches;
     const match = matches.find(({ from }) => from >= state.selection.from) ?? matches[0];
     if (match) view.dispatch(state.tr.setSelection(TextSelection.create(state.doc, match.from, match.to)));
     this.#reveal();
@@ -115,10 +141,18 @@ export class Find {
   }
 
   #update() {
-    const { state, isEditable } = this.editor, matches = this.#matches, isAt = this.#current.length > 0;
+    const { state, isEditable } = this.editor;
+    const matches = this.#matches;
+    const isAt = this.#current.length > 0;
     const number = matches.filter(({ from }) => from <= state.selection.from).length;
-    const text = this.wanted.value === "" ? "" : matches.length === 0 ? "No results"
-      : isAt ? `${number} of ${matches.length}` : `${matches.length} found`;
+    const text =
+      this.wanted.value === ""
+        ? ""
+        : matches.length === 0
+          ? "No results"
+          : isAt
+            ? `${number} of ${matches.length}`
+            : `${matches.length} found`;
     if (this.count.textContent !== text) this.count.textContent = text;
     this.more.hidden = !isEditable;
     this.second.hidden ||= !isEditable;

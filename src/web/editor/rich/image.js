@@ -28,10 +28,13 @@ class ImageView {
 
   constructor({ node, editor, getPos }) {
     Object.assign(this, { editor, getPos, doc: editor.storage.image.doc });
-    this.image = element("img", { referrerPolicy: "no-referrer",
-      onerror: () => this.#showBox("This image can't be shown.") });
+    this.image = element("img", {
+      referrerPolicy: "no-referrer",
+      onerror: () => this.#showBox("This image can't be shown."),
+    });
     this.#setNode(node);
-    const src = String(node.attrs.src), url = urlOf(src);
+    const src = String(node.attrs.src);
+    const url = urlOf(src);
     if (hashOf(src)) this.#loadFile(hashOf(src), RETRY_MS);
     else if (src.startsWith("data:image/") || isFileHere(url)) this.#show(src);
     else if (url?.host) this.#offer(url);
@@ -39,7 +42,9 @@ class ImageView {
   }
 
   #setNode(node) {
-    const { alt, title } = node.attrs, width = pixels(node.attrs.width), height = pixels(node.attrs.height);
+    const { alt, title } = node.attrs;
+    const width = pixels(node.attrs.width);
+    const height = pixels(node.attrs.height);
     this.node = node;
     Object.assign(this.image, { alt: alt ?? "", title: title ?? "" });
     Object.assign(this.dom.style, { width: width ? `${width}px` : "" });
@@ -62,19 +67,29 @@ class ImageView {
 
   // The edit that adds an image usually arrives before its file does.
   async #loadFile(hash, waitMs) {
-    const { doc } = this, adder = () => doc.presence.others.find(({ addsImage }) => addsImage);
+    const { doc } = this;
+    const adder = () => doc.presence.others.find(({ addsImage }) => addsImage);
     this.#stopWaiting();
     if (this.dom.firstChild === null) this.#showBox();
     try {
       this.#show(await doc.files.url(hash));
     } catch (error) {
       if (this.editor === null || doc.destroyed) return;
-      const person = adder(), retry = () => this.#loadFile(hash, RETRY_MS);
+      const person = adder();
+      const retry = () => this.#loadFile(hash, RETRY_MS);
       const timer = setTimeout(() => this.#loadFile(hash, Math.min(2 * waitMs, RETRY_MAX_MS)), waitMs);
-      this.#showBox(!error.reason ? "You'll see this image once you're online."
-        : person ? `${personOf(person).name} is adding an image…` : "This image hasn't arrived yet.");
-      this.#stops = [() => clearTimeout(timer), doc.on("status", retry),
-        doc.on("presence", () => adder()?.id !== person?.id && retry())];
+      this.#showBox(
+        !error.reason
+          ? "You'll see this image once you're online."
+          : person
+            ? `${personOf(person).name} is adding an image…`
+            : "This image hasn't arrived yet.",
+      );
+      this.#stops = [
+        () => clearTimeout(timer),
+        doc.on("status", retry),
+        doc.on("presence", () => adder()?.id !== person?.id && retry()),
+      ];
     }
   }
 
@@ -84,13 +99,24 @@ class ImageView {
 
   // Another server learns about the reader, so its images load only on request. That holds for this document.
   #offer(url) {
-    const key = `${url.host} ${this.doc.name}`, allowed = () => remembered("image_hosts", []);
+    const key = `${url.host} ${this.doc.name}`;
+    const allowed = () => remembered("image_hosts", []);
     if (url.origin !== location.origin) url.protocol = "https:"; // the page allows no other images
     if (allowed().includes(key)) return this.#show(url);
-    this.#showBox(`Image from ${url.host}`, element("button", { type: "button", onclick: () => {
-      remember("image_hosts", [...allowed(), key].slice(-HOSTS_MAX));
-      this.#show(url);
-    } }, "Show"));
+    this.#showBox(
+      `Image from ${url.host}`,
+      element(
+        "button",
+        {
+          type: "button",
+          onclick: () => {
+            remember("image_hosts", [...allowed(), key].slice(-HOSTS_MAX));
+            this.#show(url);
+          },
+        },
+        "Show",
+      ),
+    );
   }
 
   update(node) {
@@ -128,8 +154,9 @@ export const Image = TiptapImage.extend({
   addStorage: () => ({ doc: null }),
   addAttributes() {
     // A copied image has an address that works in other documents, too.
-    const renderHTML = ({ src }) =>
-      ({ src: hashOf(src) ? `${documentsUrl()}${encodeURIComponent(nameOf(location))}/${src}` : src });
+    const renderHTML = ({ src }) => ({
+      src: hashOf(src) ? `${documentsUrl()}${encodeURIComponent(nameOf(location))}/${src}` : src,
+    });
     return { ...this.parent(), src: { default: null, renderHTML }, width: size("width"), height: size("height") };
   },
   addNodeView: () => (props) => new ImageView(props),

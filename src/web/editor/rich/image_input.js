@@ -31,7 +31,8 @@ async function insertLater(editor, { from, to }, make) {
   try {
     const slice = await make(await import("../document/images.js"));
     if (slice.size === 0 || !isEditing()) return;
-    const { tr, selection } = editor.state, hasCaret = selection.from === from && selection.to === to;
+    const { tr, selection } = editor.state;
+    const hasCaret = selection.from === from && selection.to === to;
     // Code cannot contain images, so they follow it.
     const $to = tr.doc.resolve(to);
     if ($to.parent.type.spec.code && slice.content.firstChild.isInline) from = to = $to.after();
@@ -42,7 +43,10 @@ async function insertLater(editor, { from, to }, make) {
     editor.view.dispatch(tr);
     doc.undo.stop();
     doc.presence.set({ addsImage: true });
-    doc.flush().finally(() => doc.presence.state && doc.presence.set({ addsImage: undefined })).catch(() => {});
+    doc
+      .flush()
+      .finally(() => doc.presence.state && doc.presence.set({ addsImage: undefined }))
+      .catch(() => {});
   } catch {
     notice("image", "The image couldn't be added. Try again.");
   } finally {
@@ -50,18 +54,19 @@ async function insertLater(editor, { from, to }, make) {
   }
 }
 
-const insertFiles = (editor, range, files) => insertLater(editor, range, async ({ addImage, Refusal }) => {
-  const nodes = [];
-  for (const file of files) {
-    try {
-      nodes.push(editor.schema.nodes.image.create(await addImage(editor.rich.doc, file)));
-    } catch (error) {
-      if (!(error instanceof Refusal)) throw error;
-      notice("image", error.message);
+const insertFiles = (editor, range, files) =>
+  insertLater(editor, range, async ({ addImage, Refusal }) => {
+    const nodes = [];
+    for (const file of files) {
+      try {
+        nodes.push(editor.schema.nodes.image.create(await addImage(editor.rich.doc, file)));
+      } catch (error) {
+        if (!(error instanceof Refusal)) throw error;
+        notice("image", error.message);
+      }
     }
-  }
-  return new Slice(Fragment.from(nodes), 0, 0);
-});
+    return new Slice(Fragment.from(nodes), 0, 0);
+  });
 
 /** Says how many images were left out of what was pasted, if any. */
 export function reportLost(count) {
@@ -69,13 +74,15 @@ export function reportLost(count) {
   if (count > 0) notice("image", `${plural(count, "image")} couldn't be pasted. ${advice}`);
 }
 
-const insertSlice = (editor, range, slice) => insertLater(editor, range, async ({ adoptImages }) => {
-  const json = slice.toJSON(), lost = await adoptImages(editor.rich.doc, json);
-  reportLost(lost);
-  // If only such images were pasted, the selection stays.
-  const result = Slice.fromJSON(editor.schema, json);
-  return lost > 0 && !hasContent(result) ? Slice.empty : result;
-});
+const insertSlice = (editor, range, slice) =>
+  insertLater(editor, range, async ({ adoptImages }) => {
+    const json = slice.toJSON();
+    const lost = await adoptImages(editor.rich.doc, json);
+    reportLost(lost);
+    // If only such images were pasted, the selection stays.
+    const result = Slice.fromJSON(editor.schema, json);
+    return lost > 0 && !hasContent(result) ? Slice.empty : result;
+  });
 
 function hasNode({ content }, matches) {
   let found = false;
@@ -88,7 +95,7 @@ const hasContent = (slice) => hasText(slice) || hasNode(slice, (node) => node.ty
 
 // Handles what was pasted or dropped, if it has images. Office programs add a picture of the text, which is ignored.
 function receive(editor, range, data, slice) {
-  const files = [...data?.files ?? []];
+  const files = [...(data?.files ?? [])];
   const isForeign = ({ type, attrs: { src } }) => type.name === "image" && !hashOf(src) && !isElsewhere(src);
   if (files.length > 0 && !(data.getData("text/html") && hasText(slice))) insertFiles(editor, range, files);
   else if (editor.rich.mode === "editing" && hasNode(slice, isForeign)) insertSlice(editor, range, slice);
@@ -99,12 +106,18 @@ function receive(editor, range, data, slice) {
 /** Asks for files, and adds them at the selection. */
 export function chooseImages(editor) {
   $("image_files")?.remove();
-  const input = element("input", { id: "image_files", type: "file", accept: TYPES, multiple: true, hidden: true,
+  const input = element("input", {
+    id: "image_files",
+    type: "file",
+    accept: TYPES,
+    multiple: true,
+    hidden: true,
     onchange() {
       if (editor.isDestroyed) return;
       editor.view.focus();
       insertFiles(editor, editor.state.selection, [...input.files]);
-    } });
+    },
+  });
   document.body.append(input); // Safari forgets an input that is not in the page
   input.click();
 }
@@ -112,18 +125,24 @@ export function chooseImages(editor) {
 // A file that is dropped beside the text would replace the page.
 function acceptDropsAround(editor) {
   const closed = new AbortController();
-  const listen = (type, act) => $("sheet").addEventListener(type, (event) => {
-    if (event.defaultPrevented || !event.dataTransfer.types.includes("Files")) return;
-    event.preventDefault();
-    if (!editor.rich.locked && !editor.rich.dom.hidden) act(event);
-  }, closed);
+  const listen = (type, act) =>
+    $("sheet").addEventListener(
+      type,
+      (event) => {
+        if (event.defaultPrevented || !event.dataTransfer.types.includes("Files")) return;
+        event.preventDefault();
+        if (!editor.rich.locked && !editor.rich.dom.hidden) act(event);
+      },
+      closed,
+    );
   listen("dragover", () => {});
   listen("drop", (event) => insertFiles(editor, placeOf(editor.view, event), [...event.dataTransfer.files]));
   return { destroy: () => closed.abort() };
 }
 
 function placeOf(view, { clientX, clientY: top }) {
-  const { left, right } = view.dom.getBoundingClientRect(), { doc } = view.state;
+  const { left, right } = view.dom.getBoundingClientRect();
+  const { doc } = view.state;
   const found = view.posAtCoords({ left: Math.min(Math.max(clientX, left + 1), right - 1), top });
   const { to } = TextSelection.near(doc.resolve(found?.pos ?? doc.content.size), -1);
   return { from: to, to };
@@ -141,13 +160,15 @@ export const ImageInput = Extension.create({
   }),
   addProseMirrorPlugins() {
     const { editor } = this;
-    return [new Plugin({
-      view: () => acceptDropsAround(editor),
-      props: {
-        handlePaste: (view, event, slice) => receive(editor, view.state.selection, event.clipboardData, slice),
-        handleDrop: (view, event, slice) =>
-          !view.dragging && receive(editor, placeOf(view, event), event.dataTransfer, slice),
-      },
-    })];
+    return [
+      new Plugin({
+        view: () => acceptDropsAround(editor),
+        props: {
+          handlePaste: (view, event, slice) => receive(editor, view.state.selection, event.clipboardData, slice),
+          handleDrop: (view, event, slice) =>
+            !view.dragging && receive(editor, placeOf(view, event), event.dataTransfer, slice),
+        },
+      }),
+    ];
   },
 });

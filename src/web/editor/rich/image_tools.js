@@ -21,26 +21,49 @@ function update(editor, attrs) {
 
 function resize(editor, width) {
   const now = domOf(editor).getBoundingClientRect();
-  update(editor, { width: Math.round(width), height: Math.max(1, Math.round(width * now.height / now.width)) });
+  update(editor, { width: Math.round(width), height: Math.max(1, Math.round((width * now.height) / now.width)) });
 }
 
-const sizesOf = (editor) => Object.entries(SIZES).map(([label, share]) =>
-  ({ label, disabled: !mayChange(editor), run: () => resize(editor, share * editor.view.dom.clientWidth) }));
+const sizesOf = (editor) =>
+  Object.entries(SIZES).map(([label, share]) => ({
+    label,
+    disabled: !mayChange(editor),
+    run: () => resize(editor, share * editor.view.dom.clientWidth),
+  }));
 
 function describe(editor) {
-  const field = element("input", { value: selected(editor).attrs.alt ?? "", "aria-label": "Description", dir: "auto",
-    placeholder: "What does the image show?", autocomplete: "off", enterKeyHint: "done" });
-  const form = element("form", { onsubmit(event) {
-    event.preventDefault();
-    hide(dialog);
-    update(editor, { alt: field.value.trim() || null });
-  } }, field, element("button", { className: "main" }, "Apply"));
-  const dialog = openPopup(domOf(editor), "linking", "Description", form,
-    element("p", { className: "small quiet" }, "Screen readers say this instead of showing the image."));
+  const field = element("input", {
+    value: selected(editor).attrs.alt ?? "",
+    "aria-label": "Description",
+    dir: "auto",
+    placeholder: "What does the image show?",
+    autocomplete: "off",
+    enterKeyHint: "done",
+  });
+  const form = element(
+    "form",
+    {
+      onsubmit(event) {
+        event.preventDefault();
+        hide(dialog);
+        update(editor, { alt: field.value.trim() || null });
+      },
+    },
+    field,
+    element("button", { className: "main" }, "Apply"),
+  );
+  const dialog = openPopup(
+    domOf(editor),
+    "linking",
+    "Description",
+    form,
+    element("p", { className: "small quiet" }, "Screen readers say this instead of showing the image."),
+  );
 }
 
 async function download(editor) {
-  const { src, alt } = selected(editor).attrs, blob = await editor.rich.doc.files.get(hashOf(src)).catch(() => null);
+  const { src, alt } = selected(editor).attrs;
+  const blob = await editor.rich.doc.files.get(hashOf(src)).catch(() => null);
   if (blob === null) notice("image", "This image isn't on this device yet.");
   else saveFile(alt?.slice(0, 60) || "Image", extensionOf(blob), blob);
 }
@@ -59,31 +82,35 @@ export function openImageMenu(editor) {
 }
 
 // side: 1 for the right edge, -1 for the left one. The document changes only when the handle is released.
-const gripOf = ({ editor, dom }, side) => element("span", {
-  className: side > 0 ? "grip right" : "grip left",
-  onpointerdown(event) {
-    const { target, clientX: startX } = event, before = dom.style.width, startWidth = dom.offsetWidth;
-    event.preventDefault();
-    target.setPointerCapture(event.pointerId);
-    target.onpointermove = ({ clientX }) =>
-      (dom.style.width = `${Math.max(WIDTH_MIN_PX, startWidth + side * (clientX - startX))}px`);
-    target.onlostpointercapture = () => {
-      const width = dom.offsetWidth;
-      target.onpointermove = null;
-      dom.style.width = before;
-      if (width !== startWidth) resize(editor, width);
-    };
-  },
-  onmousedown: (event) => event.preventDefault(), // or the image itself would be dragged
-});
+const gripOf = ({ editor, dom }, side) =>
+  element("span", {
+    className: side > 0 ? "grip right" : "grip left",
+    onpointerdown(event) {
+      const { target, clientX: startX } = event;
+      const before = dom.style.width;
+      const startWidth = dom.offsetWidth;
+      event.preventDefault();
+      target.setPointerCapture(event.pointerId);
+      target.onpointermove = ({ clientX }) =>
+        (dom.style.width = `${Math.max(WIDTH_MIN_PX, startWidth + side * (clientX - startX))}px`);
+      target.onlostpointercapture = () => {
+        const width = dom.offsetWidth;
+        target.onpointermove = null;
+        dom.style.width = before;
+        if (width !== startWidth) resize(editor, width);
+      };
+    },
+    onmousedown: (event) => event.preventDefault(), // or the image itself would be dragged
+  });
 
 /** Shows the tools of an image's view. Returns a function that removes them. */
 export function showTools(view) {
   const { editor, dom } = view;
   if (editor === null || !selected(editor)) return () => {};
   const size = { label: "Size", disabled: !mayChange(editor), run: ({ target }) => openMenu(target, sizesOf(editor)) };
-  const buttons = [size, ...actionsOf(editor)].filter(({ disabled }) => !disabled).map(({ label, run }) =>
-    button(label, run, { "aria-label": label }));
+  const buttons = [size, ...actionsOf(editor)]
+    .filter(({ disabled }) => !disabled)
+    .map(({ label, run }) => button(label, run, { "aria-label": label }));
   const grips = mayChange(editor) ? [gripOf(view, -1), gripOf(view, 1)] : [];
   dom.append(...grips);
   const removeCard = showCard(editor.rich.dom, dom, "link-card image-card", "Image", buttons);

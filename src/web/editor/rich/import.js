@@ -35,11 +35,18 @@ async function parse(path, blob) {
   if (blob.size > (isHtml ? BYTES_MAX : TEXT_BYTES_MAX)) throw new Refusal("It is too large.");
   const text = (await textOf(blob)).replace(/\r\n?/g, "\n");
   if (text.includes("\0")) throw new Refusal("It doesn't contain text.");
-  const json = isHtml ? generateJSON(repairHtml(text), extensions)
-    : /\.txt$/i.test(path) ? { type: "doc", content: text.replace(/\n$/, "").split("\n").map(paragraphOf) }
+  const json = isHtml
+    ? generateJSON(repairHtml(text), extensions)
+    : /\.txt$/i.test(path)
+      ? { type: "doc", content: text.replace(/\n$/, "").split("\n").map(paragraphOf) }
       : (await import("./markdown.js")).parseMarkdown(text);
   const named = isHtml && new DOMParser().parseFromString(text, "text/html").title;
-  let title = named || path.split("/").pop().replace(/( ?\(\d+\))?\.\w+$/, ""); // browsers number repeated downloads
+  let title =
+    named ||
+    path
+      .split("/")
+      .pop()
+      .replace(/( ?\(\d+\))?\.\w+$/, ""); // browsers number repeated downloads
   const [first] = json.content;
   if (first?.type === "heading" && fileNameOf(wordsOf(first)) === fileNameOf(title))
     title = wordsOf(json.content.shift());
@@ -73,15 +80,18 @@ async function importOne(path, folder, result) {
 
 /** Imports files, and says how that went. If there was one document, it is opened. */
 export async function importFiles(files) {
-  const result = { names: [], lost: 0 }, problems = [], chosen = new Map(files.map((file) => [file.name, file]));
+  const result = { names: [], lost: 0 };
+  const problems = [];
+  const chosen = new Map(files.map((file) => [file.name, file]));
   const hasText = files.some(({ name }) => TEXT.test(name));
   notice("import", "Importing…");
   for (const file of files.filter(({ name }) => !(hasText && IMAGE.test(name)))) {
     try {
-      const isZip = /\.zip$/i.test(file.name), folder = isZip ? await unpack(file) : chosen.set(file.name, file);
+      const isZip = /\.zip$/i.test(file.name);
+      const folder = isZip ? await unpack(file) : chosen.set(file.name, file);
       const paths = (isZip ? [...folder.keys()] : [file.name]).filter((path) => TEXT.test(path));
       if (paths.length === 0) throw new Refusal("Choose .md, .html or .txt files.");
-      for (const path of paths) if (!await importOne(path, folder, result)) return unnotice("import");
+      for (const path of paths) if (!(await importOne(path, folder, result))) return unnotice("import");
     } catch (error) {
       problems.push(`“${file.name}” couldn't be imported. ${error instanceof Refusal ? error.message : ""}`.trim());
     }

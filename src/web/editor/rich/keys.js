@@ -20,7 +20,8 @@ export const Keys = Extension.create({
     let escaped = false;
     // Returning true leaves a key to the browser.
     const keydown = (view, event) => {
-      const { key, ctrlKey } = event, leaves = escaped && key === "Tab";
+      const { key, ctrlKey } = event;
+      const leaves = escaped && key === "Tab";
       if (!MODIFIERS.includes(key)) escaped = key === "Escape";
       if (leaves && !event.shiftKey) view.dom.parentElement.appendChild(end).focus({ preventScroll: true });
       return leaves || (ctrlKey && event.getModifierState("AltGraph")); // Windows reports AltGr as Ctrl+Alt
@@ -40,9 +41,12 @@ export const FirstKeys = Extension.create({
   name: "firstKeys",
   priority: 200, // before code blocks and line breaks, which have the same keys
   addKeyboardShortcuts: () => ({
-    Backspace: ({ editor }) => editor.isActive("codeBlock") && editor.can().undoInputRule() &&
+    Backspace: ({ editor }) =>
+      editor.isActive("codeBlock") &&
+      editor.can().undoInputRule() &&
       editor.chain().undoInputRule().command(removeLineEnd).run(),
-    "Mod-Enter": ({ editor }) => editor.isActive("taskItem") &&
+    "Mod-Enter": ({ editor }) =>
+      editor.isActive("taskItem") &&
       editor.commands.updateAttributes("taskItem", { checked: !editor.getAttributes("taskItem").checked }),
   }),
 });

@@ -13,8 +13,10 @@ import { refuse } from "./suggesting.js";
 
 const OFFERED = 5; // documents
 
-const selectionOf = ({ view }) => ({ contextElement: view.dom,
-  getBoundingClientRect: () => posToDOMRect(view, view.state.selection.from, view.state.selection.to) });
+const selectionOf = ({ view }) => ({
+  contextElement: view.dom,
+  getBoundingClientRect: () => posToDOMRect(view, view.state.selection.from, view.state.selection.to),
+});
 
 // Completes what people type, such as example.org. Returns null if that is no address that may be opened.
 function addressFrom(text) {
@@ -37,27 +39,46 @@ export function openLinkDialog(editor) {
     hide(dialog);
     setLink(editor, href, label);
   };
-  const field = element("input", { value: editor.getAttributes("link").href ?? "", placeholder: "Link or document",
-    "aria-label": "Link or document", autocomplete: "off", autocapitalize: "off", spellcheck: false,
+  const field = element("input", {
+    value: editor.getAttributes("link").href ?? "",
+    placeholder: "Link or document",
+    "aria-label": "Link or document",
+    autocomplete: "off",
+    autocapitalize: "off",
+    spellcheck: false,
     enterKeyHint: "done",
     onkeydown: (event) => void (choices.onKey(event) && event.preventDefault()),
     async oninput() {
-      const text = field.value.trim(), isAddress = addressFrom(text) !== null;
+      const text = field.value.trim();
+      const isAddress = addressFrom(text) !== null;
       wrong.textContent = "";
       choices.show([], -1);
       const { rows } = text === "" ? { rows: [] } : await findDocuments(text, OFFERED);
       if (text !== field.value.trim()) return;
-      choices.show(rows.filter(({ trashed }) => !trashed).map(({ name, title }) =>
-        ({ label: titleOf(name, title), href: addressOf(name).replace(/^[^?]*/, "") })), isAddress ? -1 : 0);
-    } });
+      choices.show(
+        rows
+          .filter(({ trashed }) => !trashed)
+          .map(({ name, title }) => ({ label: titleOf(name, title), href: addressOf(name).replace(/^[^?]*/, "") })),
+        isAddress ? -1 : 0,
+      );
+    },
+  });
   const choices = new Choices("Documents", field, finish);
   const wrong = element("p", { className: "bad small", role: "alert" });
-  const form = element("form", { onsubmit(event) {
-    const label = field.value.trim(), href = addressFrom(label);
-    event.preventDefault();
-    if (href !== null) finish({ href, label });
-    else wrong.textContent = "Enter a web or email address, or choose a document.";
-  } }, field, element("button", { className: "main" }, "Apply"));
+  const form = element(
+    "form",
+    {
+      onsubmit(event) {
+        const label = field.value.trim();
+        const href = addressFrom(label);
+        event.preventDefault();
+        if (href !== null) finish({ href, label });
+        else wrong.textContent = "Enter a web or email address, or choose a document.";
+      },
+    },
+    field,
+    element("button", { className: "main" }, "Apply"),
+  );
   const dialog = openPopup(selectionOf(editor), "linking", "Link", form, wrong, choices.element);
   field.select();
   return true;
@@ -66,18 +87,21 @@ export function openLinkDialog(editor) {
 const cardOf = (editor, url) => [
   element("span", { className: "quiet" }, url.href.replace(/^(https:\/\/|mailto:)|\/$/g, "")),
   element("a", { className: "button", href: url.href, target: "_blank", rel: "noopener noreferrer" }, "Open"),
-  button("Edit", () => openLinkDialog(editor)), button("Remove", () => editor.chain().focus().unsetLink().run()),
+  button("Edit", () => openLinkDialog(editor)),
+  button("Remove", () => editor.chain().focus().unsetLink().run()),
 ];
 
 // The address of the link that the caret is in, or null. Its ends don't count, so that typing on shows no card.
 function addressAtCaret({ selection: { empty, $from }, schema }) {
   const range = empty && getMarkRange($from, schema.marks.link);
   return range && range.from < $from.pos && $from.pos < range.to
-    ? urlOf(schema.marks.link.isInSet($from.nodeAfter.marks).attrs.href) : null;
+    ? urlOf(schema.marks.link.isInSet($from.nodeAfter.marks).attrs.href)
+    : null;
 }
 
 function showCards(editor) {
-  let shown = null, remove = null;
+  let shown = null;
+  let remove = null;
   const update = (view) => {
     const url = view.editable && view.hasFocus() ? addressAtCaret(view.state) : null;
     if (url?.href === shown?.href) return;

@@ -21,10 +21,21 @@ export class Margin {
   // review: see review.js. page: the element around the text.
   constructor(review, page) {
     Object.assign(this, { review, page, view: review.editor.view });
-    this.steps = [iconButton("Previous", () => this.#step(-1), chevronUp),
-      iconButton("Next", () => this.#step(1), chevronDown)];
-    this.element = element("aside", { id: "cards", "aria-label": "Comments and suggestions", hidden: true },
-      element("header", {}, this.#title, ...this.steps, iconButton("Close", () => review.open(null), x)));
+    this.steps = [
+      iconButton("Previous", () => this.#step(-1), chevronUp),
+      iconButton("Next", () => this.#step(1), chevronDown),
+    ];
+    this.element = element(
+      "aside",
+      { id: "cards", "aria-label": "Comments and suggestions", hidden: true },
+      element(
+        "header",
+        {},
+        this.#title,
+        ...this.steps,
+        iconButton("Close", () => review.open(null), x),
+      ),
+    );
     this.#wide.onchange = () => {
       this.#attach();
       review.refresh();
@@ -64,9 +75,12 @@ export class Margin {
       if (previous.nextSibling !== card.element && !card.element.matches(":focus-within")) previous.after(card.element);
       previous = card.element;
     }
-    const index = items.findIndex(({ id }) => id === openId), open = items[index];
-    const title = !open || open.isDraft ? "New comment"
-      : `${open.suggestion ? "Suggestion" : "Comment"} ${index + 1} of ${items.length}`;
+    const index = items.findIndex(({ id }) => id === openId);
+    const open = items[index];
+    const title =
+      !open || open.isDraft
+        ? "New comment"
+        : `${open.suggestion ? "Suggestion" : "Comment"} ${index + 1} of ${items.length}`;
     if (this.#title.textContent !== title) this.#title.textContent = title;
     for (const step of this.steps) step.disabled = items.length < 2;
     this.element.hidden = this.isWide ? items.length === 0 : !open;
@@ -75,7 +89,8 @@ export class Margin {
   }
 
   #createCard(item) {
-    const card = new Card(this.review, item), open = () => this.review.open(item.id);
+    const card = new Card(this.review, item);
+    const open = () => this.review.open(item.id);
     // Opening moves the card, so the mouse must have finished its click.
     card.element.addEventListener("click", () => this.cards.get(item.id) === card && open());
     card.element.addEventListener("focusin", ({ target }) => target.matches(":focus-visible") && open());
@@ -97,7 +112,9 @@ export class Margin {
   /** Scrolls until the text of a card is visible. */
   scrollTo(id) {
     if (!this.cards.has(id)) return;
-    const card = this.cards.get(id), { top, bottom } = this.#coordsOf(card), paper = $("paper").getBoundingClientRect();
+    const card = this.cards.get(id);
+    const { top, bottom } = this.#coordsOf(card);
+    const paper = $("paper").getBoundingClientRect();
     const end = this.isWide ? top + card.element.offsetHeight : bottom + AROUND_PX;
     $("paper").scrollTop += Math.min(top - AROUND_PX - paper.top, Math.max(0, end - paper.bottom));
   }
@@ -106,8 +123,11 @@ export class Margin {
   #arrange() {
     if (!this.isWide || this.element.offsetParent === null) return;
     const origin = this.page.getBoundingClientRect().top + RAISE_PX;
-    const places = [...this.cards.values()].map((card) =>
-      ({ card, top: this.#coordsOf(card).top - origin, height: card.element.offsetHeight + GAP_PX }));
+    const places = [...this.cards.values()].map((card) => ({
+      card,
+      top: this.#coordsOf(card).top - origin,
+      height: card.element.offsetHeight + GAP_PX,
+    }));
     for (let i = this.openIndex - 1; i >= 0; i--)
       places[i].top = Math.min(places[i].top, places[i + 1].top - places[i].height);
     let free = this.openIndex < 0 ? GAP_PX : -Infinity;

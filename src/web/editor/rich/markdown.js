@@ -8,8 +8,12 @@ const markdown = new MarkdownManager({ extensions });
 // The parser makes an image that is alone on its line a block, but here all images are in paragraphs.
 function wrapImages(node) {
   if (!node.content || node.type === "paragraph" || node.type === "heading") return node;
-  return { ...node, content: node.content.map((child) =>
-    (child.type === "image" ? { type: "paragraph", content: [child] } : wrapImages(child))) };
+  return {
+    ...node,
+    content: node.content.map((child) =>
+      child.type === "image" ? { type: "paragraph", content: [child] } : wrapImages(child),
+    ),
+  };
 }
 
 /** Returns ProseMirror's JSON. */

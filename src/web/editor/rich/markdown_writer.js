@@ -6,22 +6,34 @@ import { Fragment } from "@tiptap/pm/model";
 import { extensions } from "./schema.js";
 
 // Markdown's tables have one header row, and one paragraph in each cell.
-const isSimple = (table) => table.content.every((row, index) => row.content?.every(({ type, attrs, content }) =>
-  (type === "tableHeader") === (index === 0) && attrs.colspan === 1 && attrs.rowspan === 1 && content.length === 1 &&
-    content[0].type === "paragraph"));
+const isSimple = (table) =>
+  table.content.every((row, index) =>
+    row.content?.every(
+      ({ type, attrs, content }) =>
+        (type === "tableHeader") === (index === 0) &&
+        attrs.colspan === 1 &&
+        attrs.rowspan === 1 &&
+        content.length === 1 &&
+        content[0].type === "paragraph",
+    ),
+  );
 
 class Writer extends MarkdownManager {
   // Tiptap escapes only the signs of inline formatting, and not those that begin a block.
   escapeMarkdownSyntax(text) {
-    return super.escapeMarkdownSyntax(text).replace(/^ *(\d+|[a-z]|[ivx]+)(?=[.)](\s|$))|^ *(?=[-+#=|])/i, "$&\\")
+    return super
+      .escapeMarkdownSyntax(text)
+      .replace(/^ *(\d+|[a-z]|[ivx]+)(?=[.)](\s|$))|^ *(?=[-+#=|])/i, "$&\\")
       .replace(/([=+])\1/g, "$1\\$1"); // it reads == as highlight, and ++ as underline
   }
 
   renderNodeToMarkdown(node, ...rest) {
-    if (node.type === "table" && !isSimple(node)) // an empty line would end the HTML
+    if (node.type === "table" && !isSimple(node))
+      // an empty line would end the HTML
       return getHTMLFromFragment(Fragment.fromJSON(this.schema, [node]), this.schema).replaceAll("\n", "&#10;");
     if (node.type === "image") {
-      const alt = super.escapeMarkdownSyntax(node.attrs.alt ?? ""), src = node.attrs.src?.replace(/[ ()]/g, escape);
+      const alt = super.escapeMarkdownSyntax(node.attrs.alt ?? "");
+      const src = node.attrs.src?.replace(/[ ()]/g, escape);
       return super.renderNodeToMarkdown({ ...node, attrs: { ...node.attrs, alt, src } }, ...rest);
     }
     if (node.type !== "codeBlock") return super.renderNodeToMarkdown(node, ...rest);

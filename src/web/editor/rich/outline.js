@@ -21,7 +21,10 @@ export class Outline {
     this.element = element("nav", { id: "outline", "aria-label": "Outline", hidden: true });
     $("paper").prepend(this.element);
     $("paper").addEventListener("scroll", () => this.#showCurrent(), { signal, passive: true });
-    signal.addEventListener("abort", editor.rich.doc.on("data", () => this.update())); // it has the title
+    signal.addEventListener(
+      "abort",
+      editor.rich.doc.on("data", () => this.update()),
+    ); // it has the title
     editor.on("update", () => this.update());
   }
 
@@ -30,26 +33,44 @@ export class Outline {
   }
 
   #draw() {
-    const { state, view } = this.editor, headings = headingsOf(state.doc), title = $("headline");
+    const { state, view } = this.editor;
+    const headings = headingsOf(state.doc);
+    const title = $("headline");
     const before = this.#entries;
     const isSame = (entry, index) => ["label", "target"].every((key) => entry[key] === before[index][key]);
     this.#timer = 0;
     this.#entries = [
       { label: title.firstElementChild.textContent, level: 1, target: title },
-      ...headings.map(({ block, pos, found }) =>
-        ({ label: found, level: block.attrs.level, target: view.nodeDOM(pos) })),
+      ...headings.map(({ block, pos, found }) => ({
+        label: found,
+        level: block.attrs.level,
+        target: view.nodeDOM(pos),
+      })),
     ].filter(({ label }) => label !== "");
     this.element.hidden = $("menu_outline").hidden = headings.length < HEADINGS_MIN;
     if (before.length === this.#entries.length && this.#entries.every(isSame)) return;
     const top = Math.min(...headings.map(({ block }) => block.attrs.level));
-    this.element.replaceChildren(...this.#entries.map((entry) => element("button", { type: "button", dir: "auto",
-      style: `--depth: ${Math.max(entry.level - top, 0)}`, onclick: () => this.#goTo(entry) }, entry.label)));
+    this.element.replaceChildren(
+      ...this.#entries.map((entry) =>
+        element(
+          "button",
+          {
+            type: "button",
+            dir: "auto",
+            style: `--depth: ${Math.max(entry.level - top, 0)}`,
+            onclick: () => this.#goTo(entry),
+          },
+          entry.label,
+        ),
+      ),
+    );
     this.#showCurrent();
   }
 
   #showCurrent() {
     if (this.element.offsetWidth === 0) return;
-    const line = $("paper").getBoundingClientRect().top + READING_PX, rows = [...this.element.children];
+    const line = $("paper").getBoundingClientRect().top + READING_PX;
+    const rows = [...this.element.children];
     const next = this.#entries.findIndex(({ target }) => target.getBoundingClientRect().top > line);
     const current = rows.at(next < 0 ? -1 : Math.max(next - 1, 0));
     for (const row of rows) row.setAttribute("aria-current", row === current);
@@ -63,7 +84,10 @@ export class Outline {
   }
 
   openMenu() {
-    openMenu($("menu"), this.#entries.map((entry) => ({ label: entry.label, run: () => this.#goTo(entry) })));
+    openMenu(
+      $("menu"),
+      this.#entries.map((entry) => ({ label: entry.label, run: () => this.#goTo(entry) })),
+    );
   }
 
   destroy() {

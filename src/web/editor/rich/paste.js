@@ -30,26 +30,35 @@ function nest(items) {
 
 // Word's list items are paragraphs whose style has their level. Each begins with its bullet or number as text.
 function repairWord(body) {
-  const markersIn = (part) => [...part.querySelectorAll("[style*='mso-list']")]
-    .filter((each) => /mso-list:\s*ignore/i.test(each.getAttribute("style")));
-  nest([...body.querySelectorAll("p[style*='mso-list']")].flatMap((paragraph) => {
-    const [, level] = WORD_ITEM.exec(paragraph.getAttribute("style")) ?? [];
-    const sign = markersIn(paragraph)[0]?.textContent.trim() ?? "";
-    return level ? [{ paragraph, level, tag: NUMBER.test(sign) ? "ol" : "ul", start: parseInt(sign, 10) }] : [];
-  }));
+  const markersIn = (part) =>
+    [...part.querySelectorAll("[style*='mso-list']")].filter((each) =>
+      /mso-list:\s*ignore/i.test(each.getAttribute("style")),
+    );
+  nest(
+    [...body.querySelectorAll("p[style*='mso-list']")].flatMap((paragraph) => {
+      const [, level] = WORD_ITEM.exec(paragraph.getAttribute("style")) ?? [];
+      const sign = markersIn(paragraph)[0]?.textContent.trim() ?? "";
+      return level ? [{ paragraph, level, tag: NUMBER.test(sign) ? "ol" : "ul", start: parseInt(sign, 10) }] : [];
+    }),
+  );
   for (const marker of markersIn(body)) marker.remove(); // numbered headings have them, too
   for (const title of body.querySelectorAll("p.MsoTitle")) title.replaceWith(element("h1", {}, ...title.childNodes));
 }
 
 // Word for the web has a list of its own for each item, and its headings are paragraphs.
 function repairWordOnline(body) {
-  nest([...body.querySelectorAll(".ListContainerWrapper")].flatMap((wrapper) => {
-    const items = [...wrapper.querySelectorAll("li")].map(({ childNodes, dataset, parentElement: list }) => ({
-      paragraph: element("div", {}, ...childNodes), level: dataset.ariaLevel ?? "1",
-      tag: list.localName === "ol" ? "ol" : "ul", start: list.start }));
-    if (items.length > 0) wrapper.replaceWith(...items.map(({ paragraph }) => paragraph));
-    return items;
-  }));
+  nest(
+    [...body.querySelectorAll(".ListContainerWrapper")].flatMap((wrapper) => {
+      const items = [...wrapper.querySelectorAll("li")].map(({ childNodes, dataset, parentElement: list }) => ({
+        paragraph: element("div", {}, ...childNodes),
+        level: dataset.ariaLevel ?? "1",
+        tag: list.localName === "ol" ? "ol" : "ul",
+        start: list.start,
+      }));
+      if (items.length > 0) wrapper.replaceWith(...items.map(({ paragraph }) => paragraph));
+      return items;
+    }),
+  );
   for (const heading of body.querySelectorAll("p[role=heading]")) {
     const [level] = /^[1-6]$/.exec(heading.getAttribute("aria-level")) ?? [2];
     heading.replaceWith(element(`h${level}`, {}, ...heading.childNodes));
@@ -58,7 +67,8 @@ function repairWordOnline(body) {
 
 // Spreadsheets give their columns widths, which are too narrow in another font. One cell is meant as text.
 function repairSpreadsheet(body) {
-  const cells = body.querySelectorAll("td, th"), [cell] = cells;
+  const cells = body.querySelectorAll("td, th");
+  const [cell] = cells;
   for (const columns of body.querySelectorAll("colgroup, col")) columns.remove();
   for (const style of body.querySelectorAll("style")) body.ownerDocument.head.append(style);
   if (cells.length === 1 && cell.textContent.trim() === body.textContent.trim())
@@ -97,15 +107,24 @@ export function repairHtml(html) {
   for (const repair of [repairWord, repairWordOnline, repairGoogleDocs, repairSpreadsheet]) repair(body);
   // Pages that were made from Markdown begin each task with a checkbox.
   const boxOf = (item) => item.querySelector(":scope > [type=checkbox], :scope > p > [type=checkbox]");
-  for (const { children: [...items] } of body.querySelectorAll("ul"))
+  for (const {
+    children: [...items],
+  } of body.querySelectorAll("ul"))
     if (items.every(boxOf)) for (const item of items) makeTask(item, boxOf(item).checked);
   return [...head.querySelectorAll("style")].map((style) => style.outerHTML).join("") + body.innerHTML;
 }
 
 // One sign could be an accident, such as a comment in a script or a dash in an email.
-const MARKDOWN_SIGNS = [/^#{1,6} \S/m, /^ *[-*+] \S.*\n *[-*+] \S/m, /^ *\d+\. \S.*\n *\d+\. \S/m,
-  /(^|\s)\*\*\S.*\S\*\*/m, /^> \S/m, /(^|\s)`[^`\n]+`/m, /^#{1,5} \S[^]*\n\n#{2,6} \S/m,
-  /^[-*+] \S.*\n {2,4}[-*+] \S/m];
+const MARKDOWN_SIGNS = [
+  /^#{1,6} \S/m,
+  /^ *[-*+] \S.*\n *[-*+] \S/m,
+  /^ *\d+\. \S.*\n *\d+\. \S/m,
+  /(^|\s)\*\*\S.*\S\*\*/m,
+  /^> \S/m,
+  /(^|\s)`[^`\n]+`/m,
+  /^#{1,5} \S[^]*\n\n#{2,6} \S/m,
+  /^[-*+] \S.*\n {2,4}[-*+] \S/m,
+];
 const CERTAIN_MARKDOWN =
   /^```.*\n[^]*^```|\[[^\]\n]+\]\(https?:\S+\)|^\|?( *:?-{3,}:? *\|)+ *:?-{3,}|^ *[-*] \[[ x]\] \S/m;
 
@@ -116,7 +135,8 @@ function isMarkdown(text) {
 
 async function pasteMarkdown(editor, doc, text) {
   const parts = await Promise.all([import("./markdown.js"), import("../document/images.js")]).catch(() => null);
-  const json = parts?.[0].parseMarkdown(text), lost = await parts?.[1].adoptImages(doc, json);
+  const json = parts?.[0].parseMarkdown(text);
+  const lost = await parts?.[1].adoptImages(doc, json);
   const pastePlain = () => editor.view.pasteText(text);
   if (editor.isDestroyed) return;
   if (parts === null) return void pastePlain();
@@ -130,37 +150,53 @@ async function pasteMarkdown(editor, doc, text) {
     stop();
     unnotice("pasted");
   });
-  notice("pasted", "Pasted as formatted text.", { actions: { "Keep as plain text"() {
-    editor.commands.undo();
-    pastePlain();
-    editor.view.focus();
-  } } });
+  notice("pasted", "Pasted as formatted text.", {
+    actions: {
+      "Keep as plain text"() {
+        editor.commands.undo();
+        pastePlain();
+        editor.view.focus();
+      },
+    },
+  });
 }
 
 // Some browsers copy an address together with the title of its page, which must not replace the selected text.
 function linkSelection(editor, href) {
   const { selection } = editor.state;
-  return selection instanceof TextSelection && !selection.empty && /^https?:\/\/\S+$/i.test(href) &&
-    urlOf(href) !== null && editor.commands.setLink({ href });
+  return (
+    selection instanceof TextSelection &&
+    !selection.empty &&
+    /^https?:\/\/\S+$/i.test(href) &&
+    urlOf(href) !== null &&
+    editor.commands.setLink({ href })
+  );
 }
 
 export const Paste = Extension.create({
   name: "pasting",
   addOptions: () => ({ doc: null }),
   addProseMirrorPlugins() {
-    const { editor, options: { doc } } = this;
+    const {
+      editor,
+      options: { doc },
+    } = this;
     let isPlain = false; // Ctrl+Shift+V
-    return [new Plugin({ props: {
-      transformPastedHTML: repairHtml,
-      handleKeyDown: (view, { shiftKey, key }) => void (isPlain = shiftKey && key !== "Insert"),
-      handlePaste(view, { clipboardData }) {
-        const text = clipboardData?.getData("text/plain").replace(/\r\n?/g, "\n");
-        if (!text || isPlain || editor.isActive("codeBlock")) return false;
-        if (linkSelection(editor, text.trim())) return true;
-        if (clipboardData.getData("text/html") || !isMarkdown(text)) return false;
-        pasteMarkdown(editor, doc, text);
-        return true;
-      },
-    } })];
+    return [
+      new Plugin({
+        props: {
+          transformPastedHTML: repairHtml,
+          handleKeyDown: (view, { shiftKey, key }) => void (isPlain = shiftKey && key !== "Insert"),
+          handlePaste(view, { clipboardData }) {
+            const text = clipboardData?.getData("text/plain").replace(/\r\n?/g, "\n");
+            if (!text || isPlain || editor.isActive("codeBlock")) return false;
+            if (linkSelection(editor, text.trim())) return true;
+            if (clipboardData.getData("text/html") || !isMarkdown(text)) return false;
+            pasteMarkdown(editor, doc, text);
+            return true;
+          },
+        },
+      }),
+    ];
   },
 });

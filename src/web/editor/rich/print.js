@@ -6,9 +6,11 @@ const LINES = "p, h1, h2, h3, h4, h5, h6";
 /** Returns a copy of the editor's element without the suggested paragraph breaks; null if it has none. */
 export function withoutSuggestedBreaks(text) {
   if (text.querySelector("ins.break") === null) return null;
-  const copy = text.cloneNode(true), lines = [...copy.querySelectorAll(LINES)];
+  const copy = text.cloneNode(true);
+  const lines = [...copy.querySelectorAll(LINES)];
   for (let index = lines.length - 2; index >= 0; index--) {
-    const line = lines[index], next = lines[index + 1];
+    const line = lines[index];
+    const next = lines[index + 1];
     if (line.querySelector("ins.break") === null) continue;
     const item = next.closest("li");
     for (const filler of line.querySelectorAll(".ProseMirror-trailingBreak")) filler.remove();

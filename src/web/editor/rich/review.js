@@ -45,14 +45,15 @@ export const Reviewing = decorating(key);
 // Other programs can write anything into a comment's data and a suggestion's attributes.
 const timeOf = (time) => (Number.isFinite(time) && time > 0 && time < 2 ** 45 ? time : null);
 const textOf = (value) => (typeof value === "string" ? value : "");
-const messagesOf = (thread) => [thread, ...thread.replies].map(({ id, body, author, data }) =>
-  ({ id, body, author, time: timeOf(data?.time) }));
+const messagesOf = (thread) =>
+  [thread, ...thread.replies].map(({ id, body, author, data }) => ({ id, body, author, time: timeOf(data?.time) }));
 const quoteOf = (doc, { from, to }) => doc.textBetween(from, Math.min(to, from + QUOTE_MAX), " ", "(image)");
 const selecting = (state, { from, to }) =>
   state.apply(state.tr.setSelection(TextSelection.create(state.doc, from, to)));
 
 function wordAt($pos) {
-  const text = $pos.parent.textBetween(0, $pos.parent.content.size, "", " "), offset = $pos.parentOffset;
+  const text = $pos.parent.textBetween(0, $pos.parent.content.size, "", " ");
+  const offset = $pos.parentOffset;
   const [before] = text.slice(Math.max(offset - QUOTE_MAX, 0), offset).match(new RegExp(`${PART_OF_WORD}$`, "u"));
   const [after] = text.slice(offset).match(new RegExp(`^${PART_OF_WORD}`, "u"));
   return { from: $pos.pos - before.length, to: $pos.pos + after.length };
@@ -60,28 +61,39 @@ function wordAt($pos) {
 
 // The word at a position, or else the text of its block.
 function textNear(doc, pos) {
-  const { $from } = TextSelection.near(doc.resolve(pos)), word = wordAt($from);
+  const { $from } = TextSelection.near(doc.resolve(pos));
+  const word = wordAt($from);
   return word.from < word.to ? word : { from: $from.start(), to: $from.end() };
 }
 
 // Decides on a replacement, and leaves a comment about it; see decisions.js.
 function decideReplacement({ doc, editor: { view } }, accepted, id) {
-  const { state } = view, suggestion = listSuggestions(state.doc).find((each) => each.id === id);
+  const { state } = view;
+  const suggestion = listSuggestions(state.doc).find((each) => each.id === id);
   if (!suggestion) return;
   const tr = decide(state.tr, accepted, id).setMeta(ALLOWED, true);
   const decision = recordDecision(doc, id, accepted, () => view.dispatch(tr));
   const quote = `replace “${shorten(suggestion.deletion)}” with “${shorten(suggestion.insertion)}”`;
-  const record = addComment(`${accepted ? "Accepted" : "Rejected"} the suggestion to ${quote}.`,
-    { time: Date.now(), quote, ...decision });
+  const record = addComment(`${accepted ? "Accepted" : "Rejected"} the suggestion to ${quote}.`, {
+    time: Date.now(),
+    quote,
+    ...decision,
+  });
   const kept = { from: tr.mapping.map(suggestion.from, -1), to: tr.mapping.map(suggestion.to) };
   if (record(selecting(view.state, kept), () => {})) doc.comments.resolve(doc.comments.list().at(-1).id);
 }
 
 function decorationsOf({ id, from, to, suggestion }, isOpen) {
-  const attributes = { class: `${suggestion ? "suggested" : "commented"}${isOpen ? " open" : ""}`,
-    "aria-details": `card_${id}` };
-  const breaks = (suggestion?.breaks ?? []).map(({ pos, kind }) => Decoration.widget(pos,
-    () => element(kind === "insertion" ? "ins" : "del", { className: "break" }, "¶"), { key: kind, side: 1 }));
+  const attributes = {
+    class: `${suggestion ? "suggested" : "commented"}${isOpen ? " open" : ""}`,
+    "aria-details": `card_${id}`,
+  };
+  const breaks = (suggestion?.breaks ?? []).map(({ pos, kind }) =>
+    Decoration.widget(pos, () => element(kind === "insertion" ? "ins" : "del", { className: "break" }, "¶"), {
+      key: kind,
+      side: 1,
+    }),
+  );
   return from < to ? [Decoration.inline(from, to, attributes), ...breaks] : breaks;
 }
 
@@ -101,13 +113,16 @@ export class Review {
 
   // rich: the page's Editor.
   constructor(rich) {
-    const { editor, doc, dom } = rich, refresh = () => this.refresh();
+    const { editor, doc, dom } = rich;
+    const refresh = () => this.refresh();
     Object.assign(this, { rich, editor, doc });
     this.list = new ReviewList(this);
     this.margin = new Margin(this, dom);
     this.clock = setInterval(refresh, CLOCK_MS);
-    this.listening = [...["comments", "access", "data", "synced"].map((event) => doc.on(event, refresh)),
-      doc.on("change", ({ origin }) => origin === "local" && (this.#openingUntil = 0))];
+    this.listening = [
+      ...["comments", "access", "data", "synced"].map((event) => doc.on(event, refresh)),
+      doc.on("change", ({ origin }) => origin === "local" && (this.#openingUntil = 0)),
+    ];
     refresh();
     editor.on("transaction", ({ transaction }) => this.#onTransaction(transaction));
     editor.view.dom.addEventListener("keydown", (event) => this.#onKey(event));
@@ -141,24 +156,48 @@ export class Review {
   }
 
   #read() {
-    const { state } = this.editor, { doc } = state, threads = comments(state);
+    const { state } = this.editor;
+    const { doc } = state;
+    const threads = comments(state);
     const suggestions = listSuggestions(doc).map(({ id, from, to, author, time, ...suggestion }) => {
       const own = threads.filter(({ data, resolved }) => data?.suggestion === id && !resolved);
       return { id, from, to, author, time: timeOf(time), suggestion, threads: own };
     });
     const taken = new Set(suggestions.flatMap((item) => item.threads));
-    const others = threads.filter((thread) => !taken.has(thread)).map((thread) => {
-      const { id, from, to, author, resolved, data } = thread, isOrphan = from === to;
-      return { id, from, to, author, resolved, isOrphan, data, threads: [thread],
-        quote: isOrphan ? textOf(data?.quote) : quoteOf(doc, thread) };
-    });
+    const others = threads
+      .filter((thread) => !taken.has(thread))
+      .map((thread) => {
+        const { id, from, to, author, resolved, data } = thread;
+        const isOrphan = from === to;
+        return {
+          id,
+          from,
+          to,
+          author,
+          resolved,
+          isOrphan,
+          data,
+          threads: [thread],
+          quote: isOrphan ? textOf(data?.quote) : quoteOf(doc, thread),
+        };
+      });
     const draft = this.#draft ? [{ ...this.#draft, id: DRAFT }] : [];
-    const drafts = [...draft, ...this.#stranded([...suggestions, ...others])]
-      .map((range) => ({ ...range, author: me.author, isDraft: true, threads: [] }));
-    return [...suggestions, ...others, ...drafts].sort((a, b) => a.from - b.from).map(({ threads: own, ...item }) =>
-      ({ ...item, threads: own.map(({ id }) => id), messages: own.flatMap(messagesOf),
-        label: item.isDraft ? "New comment"
-          : `${item.suggestion ? "Suggestion" : "Comment"} by ${this.personOf(item.author).name}` }));
+    const drafts = [...draft, ...this.#stranded([...suggestions, ...others])].map((range) => ({
+      ...range,
+      author: me.author,
+      isDraft: true,
+      threads: [],
+    }));
+    return [...suggestions, ...others, ...drafts]
+      .sort((a, b) => a.from - b.from)
+      .map(({ threads: own, ...item }) => ({
+        ...item,
+        threads: own.map(({ id }) => id),
+        messages: own.flatMap(messagesOf),
+        label: item.isDraft
+          ? "New comment"
+          : `${item.suggestion ? "Suggestion" : "Comment"} by ${this.personOf(item.author).name}`,
+      }));
   }
 
   #hasDraft = ({ id }) => this.margin.cards.get(id)?.hasDraft;
@@ -167,14 +206,18 @@ export class Review {
   // If a suggestion or thread goes while the user is replying, the reply becomes a comment about what is there now.
   #stranded(present) {
     const { doc } = this.editor.state;
-    return this.items.filter(({ id }) => id !== DRAFT && this.margin.cards.get(id)?.form.field.value &&
-      !present.some((item) => item.id === id)).map(({ id, from, to }) =>
-      ({ id, ...(from < to ? { from, to } : textNear(doc, from)) }));
+    return this.items
+      .filter(
+        ({ id }) =>
+          id !== DRAFT && this.margin.cards.get(id)?.form.field.value && !present.some((item) => item.id === id),
+      )
+      .map(({ id, from, to }) => ({ id, ...(from < to ? { from, to } : textNear(doc, from)) }));
   }
 
   // The items that have a card beside the text. One stays while the user has a half-written reply in it.
   get #shown() {
-    const all = this.items.filter(this.#belongsInMargin), caret = this.editor.state.selection.from;
+    const all = this.items.filter(this.#belongsInMargin);
+    const caret = this.editor.state.selection.from;
     const open = all.findIndex(({ id }) => id === this.openId);
     const middle = open >= 0 ? open : all.findLastIndex(({ from }) => from <= caret);
     const first = Math.max(0, Math.min(middle - CARDS_MAX / 2, all.length - CARDS_MAX));
@@ -191,13 +234,22 @@ export class Review {
     const shown = this.#shown;
     if (!shown.some(({ id }) => id === this.openId)) this.openId = null;
     if (Date.now() < this.#openingUntil && shown.length > 0) this.margin.makeRoom();
-    const drawn = JSON.stringify(shown.map(({ id, from, to, suggestion }) =>
-      [id, from, to, suggestion?.breaks, id === this.openId]));
-    if (view.composing) this.refresh(); // new decorations would disturb the input method
+    const drawn = JSON.stringify(
+      shown.map(({ id, from, to, suggestion }) => [id, from, to, suggestion?.breaks, id === this.openId]),
+    );
+    if (view.composing)
+      this.refresh(); // new decorations would disturb the input method
     else if (drawn !== this.#drawn) {
       this.#drawn = drawn;
-      view.dispatch(view.state.tr.setMeta(key, DecorationSet.create(view.state.doc,
-        shown.flatMap((item) => decorationsOf(item, item.id === this.openId)))));
+      view.dispatch(
+        view.state.tr.setMeta(
+          key,
+          DecorationSet.create(
+            view.state.doc,
+            shown.flatMap((item) => decorationsOf(item, item.id === this.openId)),
+          ),
+        ),
+      );
     }
     this.margin.show(shown, this.openId);
     this.list.update();
@@ -207,10 +259,14 @@ export class Review {
   }
 
   #announceNews() {
-    const messages = this.items.flatMap((item) => item.messages), known = this.#known;
+    const messages = this.items.flatMap((item) => item.messages);
+    const known = this.#known;
     this.#known = new Set(messages.map(({ id }) => id));
-    const news = known && this.items.flatMap((item) => (item.resolved ? [] : item.messages))
-      .find((message) => !known.has(message.id) && !this.isMine(message));
+    const news =
+      known &&
+      this.items
+        .flatMap((item) => (item.resolved ? [] : item.messages))
+        .find((message) => !known.has(message.id) && !this.isMine(message));
     if (news) speak(`${this.personOf(news.author).name} commented`);
   }
 
@@ -225,15 +281,24 @@ export class Review {
     this.#warning = own?.id;
     if (!own) return unnotice("conflict");
     const [mine, theirs] = own.data.accepted ? ["accepted", "rejected"] : ["rejected", "accepted"];
-    const Show = () => this.editor.chain().focus()
-      .setTextSelection(this.items.find(({ id }) => id === rejection.id)?.from ?? 0).scrollIntoView().run();
+    const Show = () =>
+      this.editor
+        .chain()
+        .focus()
+        .setTextSelection(this.items.find(({ id }) => id === rejection.id)?.from ?? 0)
+        .scrollIntoView()
+        .run();
     const done = () => {
       remember("warned", [...remembered("warned", []), own.id].slice(-WARNED_MAX));
       this.refresh();
     };
     const outcome = rejection.isOrphan ? "Both texts were deleted." : "The old text was kept.";
-    notice("conflict", `You ${mine} the suggestion to ${textOf(own.data.quote)}, and ` +
-      `${this.personOf(other.author).name} ${theirs} it at the same time. ${outcome}`, { actions: { Show }, done });
+    notice(
+      "conflict",
+      `You ${mine} the suggestion to ${textOf(own.data.quote)}, and ` +
+        `${this.personOf(other.author).name} ${theirs} it at the same time. ${outcome}`,
+      { actions: { Show }, done },
+    );
   }
 
   // Opens the comment that the address names, as soon as it is here, or known to be gone.
@@ -283,8 +348,11 @@ export class Review {
 
   // The smallest item around a range.
   #itemAt({ from, to }) {
-    return this.#shown.filter((item) => item.from <= from && to <= item.to)
-      .sort((a, b) => (a.to - a.from) - (b.to - b.from))[0] ?? null;
+    return (
+      this.#shown
+        .filter((item) => item.from <= from && to <= item.to)
+        .sort((a, b) => a.to - a.from - (b.to - b.from))[0] ?? null
+    );
   }
 
   #onTransaction({ docChanged, selectionSet, mapping }) {
@@ -297,7 +365,8 @@ export class Review {
       this.refresh();
     }
     if (docChanged || !selectionSet) return;
-    const item = this.#itemAt(this.editor.state.selection), id = item?.id ?? null;
+    const item = this.#itemAt(this.editor.state.selection);
+    const id = item?.id ?? null;
     if (id === this.#entered) return;
     this.#entered = id;
     speak(item?.label ?? "");
@@ -335,7 +404,8 @@ export class Review {
     if (!(ctrlKey || metaKey) || !altKey || !isM || (!metaKey && event.getModifierState("AltGraph"))) return;
     event.preventDefault();
     this.#readSelection();
-    const { selection } = this.editor.state, item = selection.empty && this.#itemAt(selection);
+    const { selection } = this.editor.state;
+    const item = selection.empty && this.#itemAt(selection);
     if (item) this.reveal(item.id);
     else this.startComment();
   }
@@ -344,7 +414,8 @@ export class Review {
 
   /** Opens a card for a comment about the selection, or about the word at the caret. */
   async startComment() {
-    const { selection } = this.editor.state, { from, to } = selection.$cursor ? wordAt(selection.$cursor) : selection;
+    const { selection } = this.editor.state;
+    const { from, to } = selection.$cursor ? wordAt(selection.$cursor) : selection;
     if (!this.mayComment) return;
     if (from === to) return notice("review", "Select the text that you want to comment on.");
     this.#draft = { from, to };
@@ -377,7 +448,8 @@ export class Review {
   send({ id, threads: [thread], suggestion, isDraft }, body) {
     const time = Date.now();
     if (thread) return this.attempt((all) => all.reply(thread, body, { time }));
-    const { state } = this.editor, range = this.items.find((item) => item.id === id);
+    const { state } = this.editor;
+    const range = this.items.find((item) => item.id === id);
     const data = { time, quote: quoteOf(state.doc, range), ...(suggestion ? { suggestion: id } : {}) };
     const selected = selecting(state, range);
     if (!addComment(body)(selected)) {
@@ -415,13 +487,19 @@ export class Review {
 
   /** Accepts or rejects a suggestion, or all of them, and resolves the replies. */
   decide(accept, only = null) {
-    const { doc, editor: { view } } = this, items = only ? [only] : this.items.filter(({ suggestion }) => suggestion);
+    const {
+      doc,
+      editor: { view },
+    } = this;
+    const items = only ? [only] : this.items.filter(({ suggestion }) => suggestion);
     const replacements = items.filter(({ suggestion }) => suggestion.insertion && suggestion.deletion);
     doc.undo.stop();
-    this.attempt(() => doc.transact(() => {
-      for (const { id } of replacements) decideReplacement(this, accept, id);
-      view.dispatch(decide(view.state.tr, accept, only?.id).setMeta(ALLOWED, true));
-    }));
+    this.attempt(() =>
+      doc.transact(() => {
+        for (const { id } of replacements) decideReplacement(this, accept, id);
+        view.dispatch(decide(view.state.tr, accept, only?.id).setMeta(ALLOWED, true));
+      }),
+    );
     doc.undo.stop();
     this.attempt((all) => items.flatMap(({ threads }) => threads).forEach((id) => all.resolve(id)));
     this.leave();

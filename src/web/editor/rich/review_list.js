@@ -22,13 +22,34 @@ export class ReviewList {
   // review: see review.js.
   constructor(review) {
     this.review = review;
-    this.button = element("button", { id: "comments", type: "button", title: "Comments and suggestions",
-      "aria-haspopup": "dialog", onclick: () => this.open() }, icon(messageSquare), this.#count);
+    this.button = element(
+      "button",
+      {
+        id: "comments",
+        type: "button",
+        title: "Comments and suggestions",
+        "aria-haspopup": "dialog",
+        onclick: () => this.open(),
+      },
+      icon(messageSquare),
+      this.#count,
+    );
     this.tabs = ["Open", "Resolved"].map((label, index) => button(label, () => this.#choose(index === 1)));
-    this.all = element("div", { className: "choices" }, button("Accept all", () => review.decide(true)),
-      button("Reject all", () => review.decide(false)));
-    this.dialog = element("dialog", { id: "review", "aria-label": "Comments and suggestions" },
-      element("header", {}, ...this.tabs), this.all, this.#list, this.#more, this.#empty);
+    this.all = element(
+      "div",
+      { className: "choices" },
+      button("Accept all", () => review.decide(true)),
+      button("Reject all", () => review.decide(false)),
+    );
+    this.dialog = element(
+      "dialog",
+      { id: "review", "aria-label": "Comments and suggestions" },
+      element("header", {}, ...this.tabs),
+      this.all,
+      this.#list,
+      this.#more,
+      this.#empty,
+    );
     $("history").before(this.button);
     document.body.append(this.dialog);
   }
@@ -61,7 +82,8 @@ export class ReviewList {
   }
 
   update() {
-    const { items, openId } = this.review, open = items.filter((item) => !item.resolved && !item.isDraft);
+    const { items, openId } = this.review;
+    const open = items.filter((item) => !item.resolved && !item.isDraft);
     this.#noteSeen(this.dialog.open ? open : open.filter(({ id }) => id === openId));
     const isNew = open.some((item) => this.#newsOf(item) !== null);
     this.#count.textContent = open.length || "";
@@ -71,19 +93,23 @@ export class ReviewList {
   }
 
   #draw(all) {
-    const { review } = this, hadFocus = this.dialog.contains(document.activeElement);
-    const items = all.filter(({ id }, index) =>
-      index < this.#limit || id === this.#wanted || this.#cards.get(id)?.hasDraft);
+    const { review } = this;
+    const hadFocus = this.dialog.contains(document.activeElement);
+    const items = all.filter(
+      ({ id }, index) => index < this.#limit || id === this.#wanted || this.#cards.get(id)?.hasDraft,
+    );
     this.#more.hidden = items.length === all.length;
     this.#cards = new Map(items.map((item) => [item.id, this.#cards.get(item.id) ?? new Card(review, item, true)]));
     for (const item of items) this.#cards.get(item.id).update(item);
-    const elements = [...this.#cards.values()].map((card) => card.element), { children } = this.#list;
+    const elements = [...this.#cards.values()].map((card) => card.element);
+    const { children } = this.#list;
     if (elements.length !== children.length || elements.some((each, index) => each !== children[index]))
       this.#list.replaceChildren(...elements);
     this.tabs.forEach((tab, index) => tab.setAttribute("aria-pressed", index === Number(this.#showsResolved)));
     this.all.hidden = !review.mayDecide || !all.some(({ suggestion }) => suggestion);
     this.#empty.hidden = items.length > 0;
-    this.#empty.textContent = this.#showsResolved ? "No resolved comments."
+    this.#empty.textContent = this.#showsResolved
+      ? "No resolved comments."
       : `No open comments.${review.mayComment ? " Select some text to add one." : ""}`;
     if (hadFocus && !document.activeElement.closest("dialog")) this.tabs[Number(this.#showsResolved)].focus();
   }

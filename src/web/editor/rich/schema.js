@@ -34,14 +34,17 @@ export function perBlock(find) {
 }
 
 /** An extension that shows the DecorationSet in a transaction's meta under a key, and moves it with the text. */
-export const decorating = (key) => Extension.create({
-  name: key.key,
-  addProseMirrorPlugins: () => [new Plugin({
-    key,
-    state: { init: () => DecorationSet.empty, apply: (tr, old) => tr.getMeta(key) ?? old.map(tr.mapping, tr.doc) },
-    props: { decorations: (state) => key.getState(state) },
-  })],
-});
+export const decorating = (key) =>
+  Extension.create({
+    name: key.key,
+    addProseMirrorPlugins: () => [
+      new Plugin({
+        key,
+        state: { init: () => DecorationSet.empty, apply: (tr, old) => tr.getMeta(key) ?? old.map(tr.mapping, tr.doc) },
+        props: { decorations: (state) => key.getState(state) },
+      }),
+    ],
+  });
 
 // A block follows the direction of its first letter, or, without letters, that of the block around it. The items of
 // a list all follow the list. Returns [{ node, offset, dir }] for the blocks that differ from the one around them.
@@ -56,17 +59,22 @@ function turnsIn(node, offset, around, mayTurn) {
 }
 
 const kindsOfBlocks = perBlock((block) => {
-  const isTable = block.type.name === "table", turns = turnsIn(block, 0, "ltr", true);
+  const isTable = block.type.name === "table";
+  const turns = turnsIn(block, 0, "ltr", true);
   return (isTable || turns.length > 0) && { isTable, turns };
 });
 
 // Keys scroll a wide table by moving the caret in it, or, if it cannot be edited, when it has the focus.
-const decorate = (doc, editable) => DecorationSet.create(doc, kindsOfBlocks(doc).flatMap(({ block, pos, found }) => {
-  const on = (node, offset, attributes) => Decoration.node(pos + offset, pos + offset + node.nodeSize, attributes);
-  const turns = found.turns.map(({ node, offset, dir }) => on(node, offset, { dir }));
-  if (!found.isTable) return turns;
-  return [...turns, on(block, 0, editable ? { contenteditable: "inherit" } : { tabindex: "0" })];
-}));
+const decorate = (doc, editable) =>
+  DecorationSet.create(
+    doc,
+    kindsOfBlocks(doc).flatMap(({ block, pos, found }) => {
+      const on = (node, offset, attributes) => Decoration.node(pos + offset, pos + offset + node.nodeSize, attributes);
+      const turns = found.turns.map(({ node, offset, dir }) => on(node, offset, { dir }));
+      if (!found.isTable) return turns;
+      return [...turns, on(block, 0, editable ? { contenteditable: "inherit" } : { tabindex: "0" })];
+    }),
+  );
 
 const BlockAttributes = Extension.create({
   name: "blockAttributes",
@@ -89,8 +97,11 @@ const PlainLink = Link.extend({
     return { ...options, shouldAutoLink: (text) => options.shouldAutoLink(text) && !FILE_NAME.test(text) };
   },
   addAttributes: () => ({
-    href: { default: null, parseHTML: (link) => link.getAttribute("href"),
-      renderHTML: ({ href }) => ({ href: urlOf(href)?.href }) },
+    href: {
+      default: null,
+      parseHTML: (link) => link.getAttribute("href"),
+      renderHTML: ({ href }) => ({ href: urlOf(href)?.href }),
+    },
     title: { default: null },
   }),
 });
@@ -98,45 +109,58 @@ const PlainLink = Link.extend({
 // The button's word is drawn by the style sheet, so that it is not a part of the text.
 const CopyableCode = CodeBlock.extend({
   marks: "insertion deletion",
-  addNodeView: () => ({ node }) => {
-    const code = element("code"), button = element("button", {
-      type: "button", className: "copy", contentEditable: "false", "aria-label": "Copy", "data-shown": "Copy",
-      onmousedown: (event) => event.preventDefault(),
-      onclick: () => copyText(node.textContent) && speak(button.dataset.shown = "Copied"),
-      onpointerleave: () => (button.dataset.shown = "Copy"),
-    });
-    return {
-      dom: element("pre", { spellcheck: false }, button, code), contentDOM: code,
-      update: (next) => next.type === node.type && Boolean(node = next),
-      stopEvent: ({ target }) => target === button,
-      ignoreMutation: ({ type, target }) => type === "attributes" && target === button,
-    };
-  },
+  addNodeView:
+    () =>
+    ({ node }) => {
+      const code = element("code");
+      const button = element("button", {
+        type: "button",
+        className: "copy",
+        contentEditable: "false",
+        "aria-label": "Copy",
+        "data-shown": "Copy",
+        onmousedown: (event) => event.preventDefault(),
+        onclick: () => copyText(node.textContent) && speak((button.dataset.shown = "Copied")),
+        onpointerleave: () => (button.dataset.shown = "Copy"),
+      });
+      return {
+        dom: element("pre", { spellcheck: false }, button, code),
+        contentDOM: code,
+        update: (next) => next.type === node.type && Boolean((node = next)),
+        stopEvent: ({ target }) => target === button,
+        ignoreMutation: ({ type, target }) => type === "attributes" && target === button,
+      };
+    },
 });
 
 // As in Markdown, signs with a space on their inner side do not format anything: "2 * 3 * 4" stays as it is.
 const tightSigns = {
   addInputRules() {
-    return this.parent().map(({ find, handler }) =>
-      new InputRule({ find, handler: (typed) => (/^\s|\s$/.test(typed.match.at(-1)) ? null : handler(typed)) }));
+    return this.parent().map(
+      ({ find, handler }) =>
+        new InputRule({ find, handler: (typed) => (/^\s|\s$/.test(typed.match.at(-1)) ? null : handler(typed)) }),
+    );
   },
 };
 
 // Pasted or imported HTML may claim any span.
 const limitedSpans = {
   addAttributes() {
-    const limited = (name) => ({ default: 1,
-      parseHTML: (cell) => Math.min(Math.max(parseInt(cell.getAttribute(name), 10) || 1, 1), SPAN_MAX) });
+    const limited = (name) => ({
+      default: 1,
+      parseHTML: (cell) => Math.min(Math.max(parseInt(cell.getAttribute(name), 10) || 1, 1), SPAN_MAX),
+    });
     return { ...this.parent(), colspan: limited("colspan"), rowspan: limited("rowspan") };
   },
 };
 
 // Changes some of the extensions in a kit, by their names.
-const adapt = (kit, changes) => kit.extend({
-  addExtensions() {
-    return this.parent().map((part) => (part.name in changes ? part.extend(changes[part.name]) : part));
-  },
-});
+const adapt = (kit, changes) =>
+  kit.extend({
+    addExtensions() {
+      return this.parent().map((part) => (part.name in changes ? part.extend(changes[part.name]) : part));
+    },
+  });
 
 const Kit = adapt(StarterKit, {
   bold: tightSigns,
@@ -159,8 +183,10 @@ export const extensions = [
   Highlight.extend(tightSigns),
   Image,
   TaskList,
-  TaskItem.configure({ nested: true,
-    a11y: { checkboxLabel: (item) => item.firstChild?.textContent.trim() || "Task" } }),
+  TaskItem.configure({
+    nested: true,
+    a11y: { checkboxLabel: (item) => item.firstChild?.textContent.trim() || "Task" },
+  }),
   Tables.configure({ table: { resizable: true, cellMinWidth: CELL_PX } }),
   BlockAttributes,
   Suggestions,

@@ -9,11 +9,17 @@ import { INSERT, TOOLS } from "./tools.js";
 
 // The list is filtered here, because Suggestion would deliver items only after the next key may have come.
 function render() {
-  let choices = null, current = null, stop = null;
+  let choices = null;
+  let current = null;
+  let stop = null;
   const update = (props) => {
-    const { editor, query } = current = props;
-    choices.show(INSERT.map((id) => TOOLS[id]).filter((tool) =>
-      ` ${tool.label.toLowerCase()}`.includes(` ${query.toLowerCase()}`) && isEnabled(tool, editor)), 0);
+    const { editor, query } = (current = props);
+    choices.show(
+      INSERT.map((id) => TOOLS[id]).filter(
+        (tool) => ` ${tool.label.toLowerCase()}`.includes(` ${query.toLowerCase()}`) && isEnabled(tool, editor),
+      ),
+      0,
+    );
   };
   return {
     onStart(props) {
@@ -38,16 +44,22 @@ export const Slash = Extension.create({
   name: "slash",
   priority: 200, // Enter chooses, and does not split a list item
   addProseMirrorPlugins() {
-    return [Suggestion({
-      editor: this.editor, char: "/", startOfLine: true, allowSpaces: true, render,
-      allow({ state, range }) {
-        const { parent } = state.doc.resolve(range.from);
-        return parent.type.name === "paragraph" && parent.content.size === range.to - range.from;
-      },
-      command({ editor, range, props: tool }) {
-        editor.commands.deleteRange(range);
-        tool.run(editor);
-      },
-    })];
+    return [
+      Suggestion({
+        editor: this.editor,
+        char: "/",
+        startOfLine: true,
+        allowSpaces: true,
+        render,
+        allow({ state, range }) {
+          const { parent } = state.doc.resolve(range.from);
+          return parent.type.name === "paragraph" && parent.content.size === range.to - range.from;
+        },
+        command({ editor, range, props: tool }) {
+          editor.commands.deleteRange(range);
+          tool.run(editor);
+        },
+      }),
+    ];
   },
 });

@@ -25,7 +25,8 @@ export function refuse() {
 
 // Suggests one replacement. backward: the caret goes before what was deleted.
 function replace(view, from, to, lines, backward = false) {
-  const { tr } = view.state, range = textRange(tr.doc, from, to);
+  const { tr } = view.state;
+  const range = textRange(tr.doc, from, to);
   if (range === null) return refuse();
   const end = suggest(tr, range.from, range.to, lines, fresh());
   tr.setSelection(Selection.near(tr.doc.resolve(backward ? range.from : end)));
@@ -37,7 +38,10 @@ const replaceSelection = (view, lines) => replace(view, view.state.selection.fro
 
 // Handles Backspace (-1) and Delete (1). Within a line, the browser knows best what they delete.
 function erase(view, direction) {
-  const { doc, selection: { from, to, empty, $cursor } } = view.state;
+  const {
+    doc,
+    selection: { from, to, empty, $cursor },
+  } = view.state;
   if (!empty) return replace(view, from, to, [], direction < 0);
   if (direction < 0 ? $cursor?.nodeBefore : $cursor?.nodeAfter) return false;
   const start = direction < 0 ? $cursor : $cursor && Selection.findFrom(doc.resolve($cursor.after()), 1)?.$cursor;
@@ -50,7 +54,8 @@ function convert(original, { tr, selection }) {
   const isText = (step) => step instanceof ReplaceStep && step.slice.content.content.every(({ isText }) => isText);
   if (!original.steps.every(isText)) return null;
   for (const [index, step] of original.steps.entries()) {
-    const back = original.mapping.slice(0, index).invert(), lines = linesOf(step.slice);
+    const back = original.mapping.slice(0, index).invert();
+    const lines = linesOf(step.slice);
     const range = textRange(tr.doc, ...[step.from, step.to].map((pos) => tr.mapping.map(back.map(pos))));
     if (range === null) return null;
     const end = suggest(tr, range.from, range.to, lines, fresh());
@@ -75,15 +80,17 @@ const handlers = {
   },
 
   handlePaste: (view, event, slice) =>
-    (linesOf(slice).flat().length === 0 ? refuse() : replaceSelection(view, linesOf(slice))),
+    linesOf(slice).flat().length === 0 ? refuse() : replaceSelection(view, linesOf(slice)),
 
   handleDrop(view, event, slice, moved) {
-    const { tr, selection } = view.state, lines = linesOf(slice);
+    const { tr, selection } = view.state;
+    const lines = linesOf(slice);
     const target = view.posAtCoords({ left: event.clientX, top: event.clientY });
     const place = target && textRange(tr.doc, target.pos, target.pos);
     if (!place || lines.flat().length === 0) return refuse();
     if (moved) suggest(tr, selection.from, selection.to, [], fresh());
-    const pos = tr.mapping.map(place.from), end = suggest(tr, pos, pos, lines, fresh());
+    const pos = tr.mapping.map(place.from);
+    const end = suggest(tr, pos, pos, lines, fresh());
     view.dispatch(tr.setSelection(TextSelection.create(tr.doc, end)).setMeta(ALLOWED, true));
     view.focus();
     return true;
@@ -94,7 +101,12 @@ const events = {
   // An input method stops if its text moves into another element, so it must begin inside the mark.
   compositionstart(view) {
     if (!view.state.selection.empty) replaceSelection(view, []);
-    const { tr, doc, schema, selection: { from, $cursor } } = view.state;
+    const {
+      tr,
+      doc,
+      schema,
+      selection: { from, $cursor },
+    } = view.state;
     if (!$cursor || $cursor.marks().some(({ type, attrs }) => type.name === "insertion" && attrs.author === me.author))
       return;
     const mark = schema.marks.insertion.create(suggestionAt(doc, from, from, fresh()));
@@ -128,12 +140,19 @@ export const Suggesting = Extension.create({
   },
 
   addProseMirrorPlugins() {
-    const whileOn = (all) => Object.fromEntries(Object.entries(all).map(([name, handle]) =>
-      [name, (view, ...args) => this.storage.on && view.editable && handle(view, ...args)]));
-    return [new Plugin({
-      filterTransaction: (tr) => !this.storage.on || isAllowed(tr), // plugins append theirs without dispatching them
-      appendTransaction: (transactions, before, state) => (this.storage.on ? null : leaveSuggestion(state)),
-      props: { ...whileOn(handlers), handleDOMEvents: whileOn(events) },
-    })];
+    const whileOn = (all) =>
+      Object.fromEntries(
+        Object.entries(all).map(([name, handle]) => [
+          name,
+          (view, ...args) => this.storage.on && view.editable && handle(view, ...args),
+        ]),
+      );
+    return [
+      new Plugin({
+        filterTransaction: (tr) => !this.storage.on || isAllowed(tr), // plugins append theirs without dispatching them
+        appendTransaction: (transactions, before, state) => (this.storage.on ? null : leaveSuggestion(state)),
+        props: { ...whileOn(handlers), handleDOMEvents: whileOn(events) },
+      }),
+    ];
   },
 });

@@ -9,23 +9,28 @@ const stored = (name, parse) => ({
   renderHTML: (attrs) => ({ [`data-${name}`]: attrs[name === "suggestion" ? "id" : name] }),
 });
 
-const createMark = (name, tag) => Mark.create({
-  name,
-  priority: 1100, // outside of all other marks
-  inclusive: false,
-  keepOnSplit: false,
-  clearable: false,
-  addAttributes: () =>
-    ({ id: stored("suggestion", String), author: stored("author", String), time: stored("time", Number) }),
-  parseHTML: () => [{ tag: `${tag}[data-suggestion]`, priority: 60 }], // any other <del> is a strikethrough
-  renderHTML: ({ HTMLAttributes }) => [tag, HTMLAttributes, 0],
-});
+const createMark = (name, tag) =>
+  Mark.create({
+    name,
+    priority: 1100, // outside of all other marks
+    inclusive: false,
+    keepOnSplit: false,
+    clearable: false,
+    addAttributes: () => ({
+      id: stored("suggestion", String),
+      author: stored("author", String),
+      time: stored("time", Number),
+    }),
+    parseHTML: () => [{ tag: `${tag}[data-suggestion]`, priority: 60 }], // any other <del> is a strikethrough
+    renderHTML: ({ HTMLAttributes }) => [tag, HTMLAttributes, 0],
+  });
 
 const suggestedBreak = { default: null, rendered: false, keepOnSplit: false, parseHTML: () => null };
 
 export const Suggestions = Extension.create({
   name: "suggestions",
   addExtensions: () => [createMark("insertion", "ins"), createMark("deletion", "del")],
-  addGlobalAttributes: () =>
-    [{ types: ["paragraph", "heading"], attributes: Object.fromEntries(KINDS.map((kind) => [kind, suggestedBreak])) }],
+  addGlobalAttributes: () => [
+    { types: ["paragraph", "heading"], attributes: Object.fromEntries(KINDS.map((kind) => [kind, suggestedBreak])) },
+  ],
 });

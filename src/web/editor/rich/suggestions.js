@@ -18,7 +18,8 @@ function cellOf($pos) {
 
 /** Where the text before a block's text ends; null if the two cannot be joined. start: that of the block's text. */
 export function endBefore(doc, start) {
-  const $start = doc.resolve(start), $end = Selection.findFrom(doc.resolve(start - 1), -1)?.$cursor;
+  const $start = doc.resolve(start);
+  const $end = Selection.findFrom(doc.resolve(start - 1), -1)?.$cursor;
   const joins = $end && [$start, $end].every(({ parent }) => "insertion" in parent.attrs);
   return joins && cellOf($end) === cellOf($start) ? $end.pos : null;
 }
@@ -50,18 +51,25 @@ function setKind(tr, { node, from, to }, kind, suggestion) {
 
 /** The suggestion that a change of a range belongs to: the author's own one beside it, or else `fresh`. */
 export function suggestionAt(doc, from, to, fresh) {
-  const before = doc.resolve(from), after = doc.resolve(to);
+  const before = doc.resolve(from);
+  const after = doc.resolve(to);
   const next = after.nodeAfter ? null : Selection.findFrom(doc.resolve(after.after()), 1)?.$cursor;
-  const beside = [...before.nodeBefore ? piecesOf(doc, from - 1, from) : [before.parent.attrs],
-    ...after.nodeAfter ? piecesOf(doc, to, to + 1) : [next?.parent.attrs ?? {}]];
-  return beside.flatMap((piece) => KINDS.map((kind) => piece[kind])).find((each) => each?.author === fresh.author) ??
-    fresh;
+  const beside = [
+    ...(before.nodeBefore ? piecesOf(doc, from - 1, from) : [before.parent.attrs]),
+    ...(after.nodeAfter ? piecesOf(doc, to, to + 1) : [next?.parent.attrs ?? {}]),
+  ];
+  return (
+    beside.flatMap((piece) => KINDS.map((kind) => piece[kind])).find((each) => each?.author === fresh.author) ?? fresh
+  );
 }
 
 // Inserts a suggested break, and returns the position after it.
 function split(tr, pos, suggestion) {
-  const $pos = tr.doc.resolve(pos), { parent } = $pos, { schema } = parent.type;
-  const type = $pos.nodeAfter ? parent.type : schema.nodes.paragraph, item = $pos.node(-1).type;
+  const $pos = tr.doc.resolve(pos);
+  const { parent } = $pos;
+  const { schema } = parent.type;
+  const type = $pos.nodeAfter ? parent.type : schema.nodes.paragraph;
+  const item = $pos.node(-1).type;
   const types = [{ type, attrs: { ...parent.attrs, insertion: suggestion, deletion: null } }];
   if (ITEMS.includes(item.name) && $pos.index(-1) === 0) types.unshift({ type: item });
   tr.split(pos, types.length, types);
@@ -76,7 +84,9 @@ function split(tr, pos, suggestion) {
  * @returns the position after the change
  */
 export function suggest(tr, from, to, lines, fresh) {
-  const suggestion = suggestionAt(tr.doc, from, to, fresh), { schema } = tr.doc.type, first = tr.steps.length;
+  const suggestion = suggestionAt(tr.doc, from, to, fresh);
+  const { schema } = tr.doc.type;
+  const first = tr.steps.length;
   for (const piece of piecesOf(tr.doc, from, to).reverse()) {
     if (piece.from === piece.to) continue;
     if (piece.insertion?.author === fresh.author) tr.delete(piece.from, piece.to);
@@ -84,9 +94,11 @@ export function suggest(tr, from, to, lines, fresh) {
   }
   let pos = tr.mapping.slice(first).map(to);
   if (lines.length === 0) return pos;
-  for (let next; schema.marks.deletion.isInSet((next = tr.doc.nodeAt(pos))?.marks ?? []);) // new text follows old text
+  for (let next; schema.marks.deletion.isInSet((next = tr.doc.nodeAt(pos))?.marks ?? []);)
+    // new text follows old text
     pos += next.nodeSize - tr.doc.resolve(pos).textOffset;
-  const { type } = tr.doc.resolve(pos).parent, mark = schema.marks.insertion.create(suggestion);
+  const { type } = tr.doc.resolve(pos).parent;
+  const mark = schema.marks.insertion.create(suggestion);
   const insert = (node) => {
     if (type.spec.code && !node.isText) node = schema.text("\n");
     const marks = type.allowedMarks(node.marks.filter((each) => !KINDS.includes(each.type.name)));
@@ -142,7 +154,8 @@ export function listSuggestions(doc) {
   const found = new Map();
   for (const { node, from, to, ...piece } of suggestedPieces(doc)) {
     for (const kind of KINDS.filter((each) => piece[each])) {
-      const { author, time } = piece[kind], id = String(piece[kind].id);
+      const { author, time } = piece[kind];
+      const id = String(piece[kind].id);
       if (!found.has(id)) found.set(id, { id, author, time, from, insertion: "", deletion: "", breaks: [] });
       const suggestion = Object.assign(found.get(id), { to });
       suggestion[kind] += node.text ?? (node.type.name === "image" ? "(image)" : "¶");

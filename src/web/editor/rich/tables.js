@@ -22,15 +22,17 @@ const tool = (label, icon, name) => ({ label, icon, ...command(name) });
 const cellElement = ({ view, state }) => view.nodeDOM(selectionCell(state).pos);
 
 // In a table that is written from right to left, the column before is on the right.
-const addColumn = (isLeft) => (editor) => command(
-  isLeft === (getComputedStyle(cellElement(editor)).direction === "ltr") ? "addColumnBefore" : "addColumnAfter")
-  .run(editor);
+const addColumn = (isLeft) => (editor) =>
+  command(
+    isLeft === (getComputedStyle(cellElement(editor)).direction === "ltr") ? "addColumnBefore" : "addColumnAfter",
+  ).run(editor);
 
 const isAlignedRight = ({ state }) => selectionCell(state).nodeAfter.attrs.align === "right";
 
 // Aligns whole columns, as Markdown does.
 function alignRight(editor) {
-  const { map, tableStart, left, right } = selectedRect(editor.state), { tr } = editor.state;
+  const { map, tableStart, left, right } = selectedRect(editor.state);
+  const { tr } = editor.state;
   for (const pos of map.cellsInRect({ left, right, top: 0, bottom: map.height }))
     tr.setNodeAttribute(tableStart + pos, "align", isAlignedRight(editor) ? null : "right");
   editor.view.dispatch(tr);
@@ -47,7 +49,9 @@ const COLUMN_TOOLS = [
   { label: "Align right", icon: textAlignEnd, run: alignRight, active: isAlignedRight },
   tool("Delete column", trash2, "deleteColumn"),
 ];
-export const TABLE_TOOLS = [...ROW_TOOLS, ...COLUMN_TOOLS,
+export const TABLE_TOOLS = [
+  ...ROW_TOOLS,
+  ...COLUMN_TOOLS,
   tool("Header row", panelTop, "toggleHeaderRow"),
   tool("Merge cells", tableCellsMerge, "mergeCells"),
   tool("Split cell", tableCellsSplit, "splitCell"),
@@ -57,26 +61,40 @@ export const TABLE_TOOLS = [...ROW_TOOLS, ...COLUMN_TOOLS,
 // The handles are outside the table, which would clip them. Keyboards use the toolbar instead.
 function handlesOf(editor) {
   const page = editor.options.element.closest(".page");
-  const handle = (label, className, tools) => page.appendChild(element("button", {
-    type: "button", className: `handle ${className}`, "aria-label": label, title: label, tabIndex: -1, hidden: true,
-    onmousedown: (event) => event.preventDefault(),
-    onclick: ({ currentTarget }) => openTools(currentTarget, editor, tools),
-  }, icon(ellipsis)));
-  const row = handle("Row", "of-row", ROW_TOOLS), column = handle("Column", "of-column", COLUMN_TOOLS);
+  const handle = (label, className, tools) =>
+    page.appendChild(
+      element(
+        "button",
+        {
+          type: "button",
+          className: `handle ${className}`,
+          "aria-label": label,
+          title: label,
+          tabIndex: -1,
+          hidden: true,
+          onmousedown: (event) => event.preventDefault(),
+          onclick: ({ currentTarget }) => openTools(currentTarget, editor, tools),
+        },
+        icon(ellipsis),
+      ),
+    );
+  const row = handle("Row", "of-row", ROW_TOOLS);
+  const column = handle("Column", "of-column", COLUMN_TOOLS);
   let frame = 0;
   const place = () => {
     frame = 0;
     row.hidden = column.hidden = !editor.isEditable || !isInTable(editor.state);
     if (row.hidden) return;
-    const own = cellElement(editor), [origin, cell, table] = [page, own, own.closest(".tableWrapper")]
-      .map((each) => each.getBoundingClientRect());
+    const own = cellElement(editor);
+    const [origin, cell, table] = [page, own, own.closest(".tableWrapper")].map((each) => each.getBoundingClientRect());
     const move = ({ style }, x, y) => Object.assign(style, { left: `${x - origin.x}px`, top: `${y - origin.y}px` });
     const middle = cell.x + cell.width / 2;
     move(row, getComputedStyle(own).direction === "ltr" ? table.left : table.right, cell.y + cell.height / 2);
     move(column, middle, table.y);
     column.hidden = middle < table.left || middle > table.right; // scrolled out of sight
   };
-  const update = () => (frame ||= requestAnimationFrame(place)), sizes = new ResizeObserver(update);
+  const update = () => (frame ||= requestAnimationFrame(place));
+  const sizes = new ResizeObserver(update);
   page.addEventListener("scroll", update, { capture: true, passive: true });
   sizes.observe(page);
   return {
@@ -93,8 +111,10 @@ function handlesOf(editor) {
 
 function outlineCell({ doc, selection }) {
   const $cell = cellAround(selection.$head);
-  return $cell && DecorationSet.create(doc,
-    [Decoration.node($cell.pos, $cell.pos + $cell.nodeAfter.nodeSize, { class: "current" })]);
+  return (
+    $cell &&
+    DecorationSet.create(doc, [Decoration.node($cell.pos, $cell.pos + $cell.nodeAfter.nodeSize, { class: "current" })])
+  );
 }
 
 export const TableHandles = Extension.create({

@@ -23,11 +23,19 @@ export class Toolbar {
   // rich: the page's Editor.
   constructor(rich) {
     Object.assign(this, { rich, editor: rich.editor });
-    this.mode = element("button", { type: "button", id: "mode", tabIndex: -1, "aria-haspopup": "dialog",
-      onclick: () => this.#chooseMode() });
-    this.element = element("section", { id: "toolbar", "aria-label": "Tools",
+    this.mode = element("button", {
+      type: "button",
+      id: "mode",
+      tabIndex: -1,
+      "aria-haspopup": "dialog",
+      onclick: () => this.#chooseMode(),
+    });
+    this.element = element("section", {
+      id: "toolbar",
+      "aria-label": "Tools",
       onmousedown: (event) => event.preventDefault(), // the text keeps the focus, and a phone its keyboard
-      onkeydown: (event) => this.#onKey(event) });
+      onkeydown: (event) => this.#onKey(event),
+    });
     this.#phone.onchange = () => this.#build();
     this.#build();
     $("paper").before(this.element);
@@ -38,24 +46,39 @@ export class Toolbar {
   #build() {
     this.#buttons.clear();
     const groups = (this.#phone.matches ? PHONE_TOOLBAR : TOOLBAR).map((group) =>
-      group.map((id) => this.#buttonOf(id, TOOLS[id])));
-    this.element.replaceChildren(element("div", { role: "toolbar", "aria-label": "Formatting" },
-      ...[...groups, [this.mode]].map((buttons) => element("div", {}, ...buttons))));
+      group.map((id) => this.#buttonOf(id, TOOLS[id])),
+    );
+    this.element.replaceChildren(
+      element(
+        "div",
+        { role: "toolbar", "aria-label": "Formatting" },
+        ...[...groups, [this.mode]].map((buttons) => element("div", {}, ...buttons)),
+      ),
+    );
     this.#makeTabStop(this.element.querySelector("button"));
     this.#draw();
   }
 
   #buttonOf(name, tool) {
-    const { editor } = this, button = element("button", {
-      type: "button", name, tabIndex: -1, className: tool.icon ? "icon" : "", "aria-label": tool.label,
-      ...(tool.run ? {} : { "aria-haspopup": "dialog" }),
-      onclick() {
-        if (!isEnabled(tool, editor)) return;
-        const tools = tool.menu?.(editor);
-        if (tools) openTools(button, editor, tools);
-        else tool.run(editor);
+    const { editor } = this;
+    const button = element(
+      "button",
+      {
+        type: "button",
+        name,
+        tabIndex: -1,
+        className: tool.icon ? "icon" : "",
+        "aria-label": tool.label,
+        ...(tool.run ? {} : { "aria-haspopup": "dialog" }),
+        onclick() {
+          if (!isEnabled(tool, editor)) return;
+          const tools = tool.menu?.(editor);
+          if (tools) openTools(button, editor, tools);
+          else tool.run(editor);
+        },
       },
-    }, ...(tool.icon ? [icon(tool.icon)] : [element("span"), icon(chevronDown)]));
+      ...(tool.icon ? [icon(tool.icon)] : [element("span"), icon(chevronDown)]),
+    );
     this.#buttons.set(tool, button);
     return button;
   }
@@ -67,7 +90,9 @@ export class Toolbar {
 
   // Disabled buttons can still have the focus, as screen readers expect in a toolbar.
   #draw() {
-    const { editor, rich } = this, id = rich.locked ? "viewing" : rich.mode, { label, icon: svg } = MODES[id];
+    const { editor, rich } = this;
+    const id = rich.locked ? "viewing" : rich.mode;
+    const { label, icon: svg } = MODES[id];
     this.#frame = 0;
     for (const [tool, button] of this.#buttons) {
       setAttribute(button, "aria-disabled", !isEnabled(tool, editor));
@@ -86,9 +111,15 @@ export class Toolbar {
 
   #chooseMode() {
     const { rich } = this;
-    openMenu(this.mode, Object.entries(MODES).map(([id, mode]) =>
-      ({ ...mode, pressed: id === this.mode.value, disabled: rich.locked && !mode.locks,
-        run: () => (rich.mode = id) })));
+    openMenu(
+      this.mode,
+      Object.entries(MODES).map(([id, mode]) => ({
+        ...mode,
+        pressed: id === this.mode.value,
+        disabled: rich.locked && !mode.locks,
+        run: () => (rich.mode = id),
+      })),
+    );
   }
 
   #makeTabStop(button) {
@@ -104,7 +135,8 @@ export class Toolbar {
   }
 
   #onKey(event) {
-    const { key, target } = event, buttons = [...this.element.querySelectorAll("button")];
+    const { key, target } = event;
+    const buttons = [...this.element.querySelectorAll("button")];
     const index = { Home: 0, End: -1 }[key] ?? (buttons.indexOf(target) + STEPS[key]) % buttons.length;
     if (key === "Escape") this.rich.focus();
     if (Number.isNaN(index)) return;

@@ -46,11 +46,19 @@ const toggle = (name, ...args) => ({
   active: (editor) => editor.isActive(name, ...args),
 });
 
-const heading = (level, icon) =>
-  ({ label: `Heading ${level}`, icon, key: `Mod-Alt-${level}`, ...toggle("heading", { level }) });
+const heading = (level, icon) => ({
+  label: `Heading ${level}`,
+  icon,
+  key: `Mod-Alt-${level}`,
+  ...toggle("heading", { level }),
+});
 
 // The type of the innermost list item around the selection, or null.
-function itemType({ state: { selection: { $from } } }) {
+function itemType({
+  state: {
+    selection: { $from },
+  },
+}) {
   for (let { depth } = $from; depth > 0; depth--)
     if (["listItem", "taskItem"].includes($from.node(depth).type.name)) return $from.node(depth).type.name;
   return null;
@@ -64,10 +72,18 @@ const nesting = (name) => ({
 export const TOOLS = {
   undo: { label: "Undo", icon: undo2, key: "Mod-z", whileSuggesting: true, ...command("undo") },
   redo: { label: "Redo", icon: redo2, key: "Mod-Shift-z", whileSuggesting: true, ...command("redo") },
-  style: { label: "Style", menu: () => ["text", "heading1", "heading2", "heading3"].map((id) => TOOLS[id]),
-    shown: (editor) => (editor.isActive("heading") ? `Heading ${editor.getAttributes("heading").level}` : "Text") },
-  text: { label: "Text", icon: type, key: "Mod-Alt-0", run: command("setParagraph").run,
-    active: (editor) => editor.isActive("paragraph") },
+  style: {
+    label: "Style",
+    menu: () => ["text", "heading1", "heading2", "heading3"].map((id) => TOOLS[id]),
+    shown: (editor) => (editor.isActive("heading") ? `Heading ${editor.getAttributes("heading").level}` : "Text"),
+  },
+  text: {
+    label: "Text",
+    icon: type,
+    key: "Mod-Alt-0",
+    run: command("setParagraph").run,
+    active: (editor) => editor.isActive("paragraph"),
+  },
   heading1: heading(1, heading1),
   heading2: heading(2, heading2),
   heading3: heading(3, heading3),
@@ -80,10 +96,20 @@ export const TOOLS = {
   numbers: { label: "Numbered list", icon: listOrdered, key: "Mod-Shift-7", ...toggle("orderedList") },
   tasks: { label: "Task list", icon: listTodo, key: "Mod-Shift-9", ...toggle("taskList") },
   image: { label: "Image", icon: image, run: chooseImages },
-  table: { label: "Table", icon: table, run: command("insertTable", { rows: 3, cols: 3, withHeaderRow: true }).run,
-    menu: (editor) => editor.isActive("table") && TABLE_TOOLS },
-  comment: { label: "Comment", icon: messageSquarePlus, key: "Mod-Alt-m", whileSuggesting: true,
-    run: ({ rich }) => rich.review.startComment(), enabled: ({ rich }) => rich.review.mayComment },
+  table: {
+    label: "Table",
+    icon: table,
+    run: command("insertTable", { rows: 3, cols: 3, withHeaderRow: true }).run,
+    menu: (editor) => editor.isActive("table") && TABLE_TOOLS,
+  },
+  comment: {
+    label: "Comment",
+    icon: messageSquarePlus,
+    key: "Mod-Alt-m",
+    whileSuggesting: true,
+    run: ({ rich }) => rich.review.startComment(),
+    enabled: ({ rich }) => rich.review.mayComment,
+  },
   more: { label: "More", icon: ellipsis, menu: () => MORE.map((id) => TOOLS[id]) },
   strike: { label: "Strikethrough", icon: strikethrough, key: "Mod-Shift-s", ...toggle("strike") },
   code: { label: "Code", icon: code, key: "Mod-e", ...toggle("code") },
@@ -92,23 +118,46 @@ export const TOOLS = {
   divider: { label: "Divider", icon: minus, ...command("setHorizontalRule") },
   indent: { label: "Indent", icon: listIndentIncrease, key: "Tab", ...nesting("sinkListItem") },
   outdent: { label: "Outdent", icon: listIndentDecrease, key: "Shift-Tab", ...nesting("liftListItem") },
-  clear: { label: "Clear formatting", icon: removeFormatting,
-    run: (editor) => editor.chain().focus().unsetAllMarks().clearNodes().run() },
+  clear: {
+    label: "Clear formatting",
+    icon: removeFormatting,
+    run: (editor) => editor.chain().focus().unsetAllMarks().clearNodes().run(),
+  },
 };
 
 /** The toolbar's tools, in groups. */
-export const TOOLBAR = [["undo", "redo"], ["style"], ["bold", "italic", "underline", "highlight", "link"],
-  ["bullets", "numbers", "tasks"], ["image", "table", "comment", "more"]];
+export const TOOLBAR = [
+  ["undo", "redo"],
+  ["style"],
+  ["bold", "italic", "underline", "highlight", "link"],
+  ["bullets", "numbers", "tasks"],
+  ["image", "table", "comment", "more"],
+];
 
 /** The same above the keyboard of a phone, where the most useful ones come first. */
-export const PHONE_TOOLBAR = [["undo", "style", "bold"], ["bullets", "numbers", "tasks", "indent", "outdent"],
-  ["link", "image", "comment", "table"], ["italic", "underline", "highlight", "redo", "more"]];
+export const PHONE_TOOLBAR = [
+  ["undo", "style", "bold"],
+  ["bullets", "numbers", "tasks", "indent", "outdent"],
+  ["link", "image", "comment", "table"],
+  ["italic", "underline", "highlight", "redo", "more"],
+];
 
 const MORE = ["strike", "code", "quote", "codeBlock", "divider", "indent", "outdent", "clear"];
 
 /** What typing `/` offers. */
-export const INSERT = ["heading1", "heading2", "heading3", "bullets", "numbers", "tasks", "image", "table", "quote",
-  "codeBlock", "divider"];
+export const INSERT = [
+  "heading1",
+  "heading2",
+  "heading3",
+  "bullets",
+  "numbers",
+  "tasks",
+  "image",
+  "table",
+  "quote",
+  "codeBlock",
+  "divider",
+];
 
 /** The values of Editor.mode. In a mode with `locks`, the text cannot be changed. */
 export const MODES = {

@@ -7,10 +7,16 @@ import { element } from "../shell/dom.js";
 const EMBED = "\ufffc"; // stands for an image or a line break
 
 // Calls visit(block, pos, text) for each block that has a line in the plain text.
-const eachLine = (doc, visit) => doc.descendants((node, pos) => {
-  if (node.isTextblock || node.isLeaf) visit(node, pos, node.textBetween(0, node.content.size, "", () => EMBED));
-  return !node.isTextblock;
-});
+const eachLine = (doc, visit) =>
+  doc.descendants((node, pos) => {
+    if (node.isTextblock || node.isLeaf)
+      visit(
+        node,
+        pos,
+        node.textBetween(0, node.content.size, "", () => EMBED),
+      );
+    return !node.isTextblock;
+  });
 
 function append(map, key, value) {
   if (!map.has(key)) map.set(key, []);
@@ -20,7 +26,8 @@ function append(map, key, value) {
 // Returns [{ index, pos }]: where each line begins in the text and in the document. Lines are matched by their content,
 // because the cells of a table can have another order in the text.
 function linesOf(text, doc) {
-  const starts = new Map(), lines = [];
+  const starts = new Map();
+  const lines = [];
   eachLine(doc, (block, pos, content) => {
     for (const line of content.split("\n")) {
       append(starts, line, pos + 1);
@@ -37,7 +44,8 @@ function linesOf(text, doc) {
 
 // Takes the deleted pieces out of a text. Returns what is left, and the pieces with their indexes in that.
 function withoutDeleted(pieces, text) {
-  let rest = "", end = 0;
+  let rest = "";
+  let end = 0;
   const moved = pieces.map((piece) => {
     const { index, length, kind } = piece;
     if (kind !== "deleted") return { ...piece, index: index - end + rest.length };
@@ -51,14 +59,19 @@ function withoutDeleted(pieces, text) {
 /** Decorations for pieces of a text, in order: { index, length, kind, attributes }. `doc` lacks the deleted ones. */
 export function decorationsOf(allPieces, allText, doc) {
   const [pieces, text] = withoutDeleted(allPieces, allText);
-  const lines = linesOf(text, doc), decorations = [];
+  const lines = linesOf(text, doc);
+  const decorations = [];
   let first = 0;
   for (const { index, length, attributes, deleted } of pieces) {
     while (first + 1 < lines.length && lines[first].end < index) first++;
     const posIn = (line, at) => line.pos + Math.min(Math.max(at, line.index), line.end) - line.index;
     if (deleted && lines.length > 0) {
-      const shown = () => element("del", { className: attributes.class },
-        (index === 0 ? `${deleted.slice(1)}\n` : deleted).replaceAll(EMBED, "▫"));
+      const shown = () =>
+        element(
+          "del",
+          { className: attributes.class },
+          (index === 0 ? `${deleted.slice(1)}\n` : deleted).replaceAll(EMBED, "▫"),
+        );
       decorations.push(Decoration.widget(posIn(lines[first], index), shown, { side: -1, marks: [] }));
     }
     for (let at = first; at < lines.length && lines[at].index < index + length; at++) {
@@ -78,12 +91,14 @@ function formatOf(doc, block, pos) {
 
 /** Decorations that outline the blocks whose text was there before, with other formatting. */
 export function reformatted(before, doc) {
-  const formats = new Map(), decorations = [];
+  const formats = new Map();
+  const decorations = [];
   eachLine(before, (block, pos, text) => append(formats, text, formatOf(before, block, pos)));
   eachLine(doc, (block, pos, text) => {
     if (text !== "" && formats.get(text)?.includes(formatOf(doc, block, pos)) === false)
-      decorations.push(Decoration.node(pos, pos + block.nodeSize,
-        { class: "reformatted", title: "Formatting changed" }));
+      decorations.push(
+        Decoration.node(pos, pos + block.nodeSize, { class: "reformatted", title: "Formatting changed" }),
+      );
   });
   return decorations;
 }

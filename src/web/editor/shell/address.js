@@ -55,7 +55,8 @@ export function go(name, address = addressOf(name)) {
 /** Opens links to documents in this page, unless the user asks for a new window or tab. */
 export function followLinks() {
   addEventListener("click", (event) => {
-    const link = event.target.closest("a"), { button, altKey, ctrlKey, metaKey, shiftKey } = event;
+    const link = event.target.closest("a");
+    const { button, altKey, ctrlKey, metaKey, shiftKey } = event;
     if (link?.origin !== location.origin || link.pathname !== homePath() || link.target !== "") return;
     if (button !== 0 || altKey || ctrlKey || metaKey || shiftKey) return;
     event.preventDefault();

@@ -8,25 +8,32 @@ const FIRST_MS = 1500; // without a connection, before the first check
 const AGAIN_MS = 15000;
 const TIMEOUT_MS = 10000;
 
-const nodeAnswers = () => fetch("readyz", { cache: "no-store", signal: AbortSignal.timeout?.(TIMEOUT_MS) })
-  .then(({ ok }) => ok, () => false);
+const nodeAnswers = () =>
+  fetch("readyz", { cache: "no-store", signal: AbortSignal.timeout?.(TIMEOUT_MS) }).then(
+    ({ ok }) => ok,
+    () => false,
+  );
 
-const socketOpens = () => new Promise((done) => {
-  const socket = new WebSocket(`${ownNode().replace("http", "ws")}/`, PROTOCOL);
-  const timer = setTimeout(() => socket.close(), TIMEOUT_MS);
-  socket.onopen = socket.onclose = ({ type }) => {
-    clearTimeout(timer);
-    socket.close();
-    done(type === "open");
-  };
-});
+const socketOpens = () =>
+  new Promise((done) => {
+    const socket = new WebSocket(`${ownNode().replace("http", "ws")}/`, PROTOCOL);
+    const timer = setTimeout(() => socket.close(), TIMEOUT_MS);
+    socket.onopen = socket.onclose = ({ type }) => {
+      clearTimeout(timer);
+      socket.close();
+      done(type === "open");
+    };
+  });
 
 /** Calls changed(blocked) whenever the finding changes. Returns a function that stops this. */
 export function watchSockets(doc, changed) {
-  let blocked = false, timer = null, stopped = false;
+  let blocked = false;
+  let timer = null;
+  let stopped = false;
   const report = (now) => !stopped && now !== blocked && changed((blocked = now));
   const check = async () => {
-    const found = doc.status === "reconnecting" && await nodeAnswers() && !await socketOpens() && await nodeAnswers();
+    const found =
+      doc.status === "reconnecting" && (await nodeAnswers()) && !(await socketOpens()) && (await nodeAnswers());
     if (stopped) return;
     timer = null;
     if (doc.status !== "reconnecting") return;

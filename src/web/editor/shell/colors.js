@@ -3,8 +3,15 @@
 // contrast of at least 4.5:1 on each, and each stands out on light and dark backgrounds.
 
 // White text on each has at least 4.5:1, and each can be told from light and dark paper.
-export const COLORS = [["Blue", "#2f6fd0"], ["Red", "#c8402f"], ["Green", "#2a7f49"], ["Violet", "#8450c4"],
-  ["Brown", "#96610c"], ["Teal", "#0f7b83"], ["Pink", "#c03a80"]];
+export const COLORS = [
+  ["Blue", "#2f6fd0"],
+  ["Red", "#c8402f"],
+  ["Green", "#2a7f49"],
+  ["Violet", "#8450c4"],
+  ["Brown", "#96610c"],
+  ["Teal", "#0f7b83"],
+  ["Pink", "#c03a80"],
+];
 
 /** Returns the colour for a name or, if that is taken, the next free one if there is any. */
 export function colorOf(name, taken = new Set()) {

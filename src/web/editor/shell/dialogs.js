@@ -37,7 +37,8 @@ const isBeside = (dialog, { clientX: x, clientY: y }) => {
 
 /** Positions an open dialog below a button, and aligns their outer edges. */
 function place(dialog, anchor) {
-  const { left, right, bottom } = anchor.getBoundingClientRect(), isLeft = left + right < innerWidth;
+  const { left, right, bottom } = anchor.getBoundingClientRect();
+  const isLeft = left + right < innerWidth;
   const beside = isLeft ? innerWidth - left - dialog.offsetWidth : innerWidth - right;
   dialog.style.setProperty("--top", `${Math.round(bottom + GAP)}px`);
   dialog.style.setProperty("--right", `${Math.max(Math.round(beside), EDGE)}px`);
@@ -64,8 +65,12 @@ export function show(dialog, anchor = null) {
 
 /** Creates a dialog in the middle of the page, and opens it. It is removed when it closes. */
 export function showOnce(title, properties, ...children) {
-  const dialog = element("dialog", { className: "centered", "aria-label": title, ...properties },
-    element("h2", {}, title), ...children);
+  const dialog = element(
+    "dialog",
+    { className: "centered", "aria-label": title, ...properties },
+    element("h2", {}, title),
+    ...children,
+  );
   dialog.addEventListener("close", () => dialog.remove());
   document.body.append(dialog);
   show(dialog);
@@ -74,8 +79,12 @@ export function showOnce(title, properties, ...children) {
 
 /** Shows a form with Cancel and one more button. Resolves to whether the user chose that button. */
 export function showQuestion(title, children, label, { isDangerous = false } = {}) {
-  const buttons = element("div", { className: "row" }, button("Cancel", () => dialog.close()),
-    element("button", { className: isDangerous ? "bad" : "main", value: "yes" }, label));
+  const buttons = element(
+    "div",
+    { className: "row" },
+    button("Cancel", () => dialog.close()),
+    element("button", { className: isDangerous ? "bad" : "main", value: "yes" }, label),
+  );
   const dialog = showOnce(title, {}, element("form", { method: "dialog" }, ...children, buttons));
   return new Promise((done) => dialog.addEventListener("close", () => done(dialog.returnValue === "yes")));
 }

@@ -14,23 +14,28 @@ const CELL_PX = 96; // as in rich/schema.js
 const WAIT_MS = 400; // then the editor starts anyway: a background tab never paints
 
 // Resolves after the first frame, or after a timeout if there is none.
-const framed = () => new Promise((done) => {
-  requestAnimationFrame(() => setTimeout(done));
-  setTimeout(done, WAIT_MS);
-});
+const framed = () =>
+  new Promise((done) => {
+    requestAnimationFrame(() => setTimeout(done));
+    setTimeout(done, WAIT_MS);
+  });
 
-const painted = () => new Promise((done) => {
-  new PerformanceObserver(done).observe({ type: "paint", buffered: true });
-  setTimeout(done, WAIT_MS);
-});
+const painted = () =>
+  new Promise((done) => {
+    new PerformanceObserver(done).observe({ type: "paint", buffered: true });
+    setTimeout(done, WAIT_MS);
+  });
 
 // The node sends a plain text as it is. It sends a rich one as HTML, which begins with the title.
 function draw(name) {
-  const early = $("early"), content = early.firstChild, title = content.firstElementChild;
+  const early = $("early");
+  const content = early.firstChild;
+  const title = content.firstElementChild;
   if (title === null) {
     early.source = content.textContent.replace(/\r\n?/g, "\n"); // for early_text.js
-    content.replaceChildren(...early.source.split("\n").map((line) =>
-      element("div", { className: "cm-line" }, line || element("br"))));
+    content.replaceChildren(
+      ...early.source.split("\n").map((line) => element("div", { className: "cm-line" }, line || element("br"))),
+    );
     return;
   }
   $("sheet").dataset.kind = "rich";
@@ -48,7 +53,8 @@ async function begin() {
   const { pathname, search, hash } = location;
   if (!pathname.endsWith("/")) history.replaceState(history.state, "", `${pathname}/${search}${hash}`); // /weft
   takeKey();
-  const name = nameOf(location), isEmpty = !$("early").firstChild.hasChildNodes();
+  const name = nameOf(location);
+  const isEmpty = !$("early").firstChild.hasChildNodes();
   draw(name);
   // After Back, the browser shows its cached copy of the page, even if the node is up, so newer edits would be missing.
   // Requests made before the page has loaded are served from that cache too.

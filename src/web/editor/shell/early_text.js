@@ -8,10 +8,16 @@ const EMPTY_MS = 10000; // and if it has none
 
 // Whether this device's copy begins with the text on screen, so that the editor can take over unnoticed.
 function isShown(doc) {
-  const { source, textContent } = $("early"), lettersOf = (text) => text.replace(/[\s\ufffc]/g, "");
-  if (source === undefined) // it is rich
+  const { source, textContent } = $("early");
+  const lettersOf = (text) => text.replace(/[\s\ufffc]/g, "");
+  if (source === undefined)
+    // it is rich
     return doc.text.length > 0 && lettersOf(doc.text.toString()).startsWith(lettersOf(textContent));
-  return doc.text.toString().slice(0, 2 * source.length).replace(/\r\n?/g, "\n").startsWith(source);
+  return doc.text
+    .toString()
+    .slice(0, 2 * source.length)
+    .replace(/\r\n?/g, "\n")
+    .startsWith(source);
 }
 
 /**
@@ -19,7 +25,8 @@ function isShown(doc) {
  * text, it waits briefly if that decides which editor the document needs.
  */
 export function caughtUp(doc) {
-  const hasEarly = $("early") !== null, isEmpty = doc.text.length === 0;
+  const hasEarly = $("early") !== null;
+  const isEmpty = doc.text.length === 0;
   if (doc.synced || doc.offline || (hasEarly ? isShown(doc) : !isEmpty || isRandomName(doc.name))) return null;
   return new Promise((done) => {
     const wait = () => setTimeout(() => (doc.loading ? wait() : done()), hasEarly && isEmpty ? EMPTY_MS : SAVED_MS);
@@ -40,9 +47,11 @@ export function saveEarly(name) {
  * the scroll position. `line` is the first visible line of a plain text, and `below` its distance from the upper edge.
  */
 export function endEarly() {
-  const early = $("early"), { scrollTop: top } = $("paper");
+  const early = $("early");
+  const { scrollTop: top } = $("paper");
   if (early === null) return null;
-  const edge = $("paper").getBoundingClientRect().top, lines = top > 0 ? [...early.firstChild.children] : [];
+  const edge = $("paper").getBoundingClientRect().top;
+  const lines = top > 0 ? [...early.firstChild.children] : [];
   const line = lines.findIndex((each) => each.getBoundingClientRect().bottom > edge);
   const place = line < 0 ? null : { top, line, below: lines[line].getBoundingClientRect().top - edge };
   early.remove();

@@ -6,11 +6,14 @@ import { $, element } from "./dom.js";
 const isMac = /Mac|iP(hone|ad|od)/.test(navigator.platform);
 
 /** Turns a key into its name on this platform: Ctrl+Alt+1, or ⌘⌥1. */
-export const named = (key) => (isMac
-  ? key.replace("Mod-", "⌘").replace("Alt-", "⌥").replace("Shift-", "⇧").replace("Enter", "↩")
-  : key.replace("Mod", "Ctrl").replaceAll("-", "+")).replace(/\b[a-z]$/, (letter) => letter.toUpperCase());
+export const named = (key) =>
+  (isMac
+    ? key.replace("Mod-", "⌘").replace("Alt-", "⌥").replace("Shift-", "⇧").replace("Enter", "↩")
+    : key.replace("Mod", "Ctrl").replaceAll("-", "+")
+  ).replace(/\b[a-z]$/, (letter) => letter.toUpperCase());
 
-const ROWS = [ // what, what to type, keys
+const ROWS = [
+  // what, what to type, keys
   ["Insert a block", "/", []],
   ["Heading", "# Heading", ["Mod-Alt-1", "2", "3"]],
   ["Bold", "**bold**", ["Mod-b"]],
@@ -36,25 +39,39 @@ const ROWS = [ // what, what to type, keys
   ["Shortcuts", "", ["Mod-/"]],
 ];
 
-const rowOf = ([what, typed, keys]) => element("tr", { className: typed ? "" : "untyped" },
-  element("th", { scope: "row" }, what),
-  element("td", {}, typed && element("code", {}, typed)),
-  element("td", { className: "pressed" }, ...keys.flatMap((key, index) =>
-    [index > 0 ? ", " : "", element("kbd", {}, named(key))])));
+const rowOf = ([what, typed, keys]) =>
+  element(
+    "tr",
+    { className: typed ? "" : "untyped" },
+    element("th", { scope: "row" }, what),
+    element("td", {}, typed && element("code", {}, typed)),
+    element(
+      "td",
+      { className: "pressed" },
+      ...keys.flatMap((key, index) => [index > 0 ? ", " : "", element("kbd", {}, named(key))]),
+    ),
+  );
 
 /** Shows the table in a dialog. */
 export function showKeys() {
-  const { firstChild: title } = showOnce("Shortcuts", { id: "keys" },
+  const { firstChild: title } = showOnce(
+    "Shortcuts",
+    { id: "keys" },
     element("table", {}, element("tbody", {}, ...ROWS.map(rowOf))),
-    element("form", { method: "dialog", className: "row" }, element("button", {}, "Close")));
+    element("form", { method: "dialog", className: "row" }, element("button", {}, "Close")),
+  );
   Object.assign(title, { tabIndex: -1 }).focus(); // so that the table is read from its start
 }
 
 /** Ctrl+/ shows the table. */
 export function offerKeys() {
-  addEventListener("keydown", (event) => {
-    if (event.key !== "/" || !(event.ctrlKey || event.metaKey)) return;
-    event.preventDefault(); // or the editor would insert a comment
-    if ($("keys") === null) showKeys();
-  }, { capture: true });
+  addEventListener(
+    "keydown",
+    (event) => {
+      if (event.key !== "/" || !(event.ctrlKey || event.metaKey)) return;
+      event.preventDefault(); // or the editor would insert a comment
+      if ($("keys") === null) showKeys();
+    },
+    { capture: true },
+  );
 }

@@ -30,7 +30,9 @@ let offline = remembered("offline", false); // the switch applies to all documen
 let turn = 0; // the address can change faster than documents open
 
 async function route() {
-  const mine = ++turn, name = nameOf(location), wrong = name === "" ? "" : wrongWithName(name);
+  const mine = ++turn;
+  const name = nameOf(location);
+  const wrong = name === "" ? "" : wrongWithName(name);
   const open = name !== "" && wrong === "";
   sheet?.close();
   sheet = null;
@@ -90,16 +92,22 @@ addEventListener("hashchange", () => takeKey() && location.reload()); // a link 
 addEventListener("storage", followSwitch);
 addEventListener("pageshow", followSwitch); // it may have been frozen
 addEventListener("beforeunload", (event) => (sheet?.unsafe || isLeftUnsafe()) && event.preventDefault());
-for (const leaving of ["visibilitychange", "beforeunload"]) // the second fires before the next page is requested
+for (const leaving of ["visibilitychange", "beforeunload"])
+  // the second fires before the next page is requested
   addEventListener(leaving, () => sheet?.saving.noteUnsent());
 addEventListener("unhandledrejection", ({ reason }) => {
-  const isSaved = !sheet?.unsafe, detail = reason?.message ?? reason;
-  const [what, actions] = isSaved ? ["Reload the page; your changes are saved.", { Reload: () => location.reload() }]
+  const isSaved = !sheet?.unsafe;
+  const detail = reason?.message ?? reason;
+  const [what, actions] = isSaved
+    ? ["Reload the page; your changes are saved.", { Reload: () => location.reload() }]
     : ["Download the text before you reload the page.", { Download: () => sheet.download() }];
   notice("fault", `Something went wrong. ${what} (${detail})`, { tone: isSaved ? "" : "bad", actions });
 });
 $("offline").checked = offline;
-offerMe(() => sheet?.doc.presence.others ?? [], () => sheet?.publishMe());
+offerMe(
+  () => sheet?.doc.presence.others ?? [],
+  () => sheet?.publishMe(),
+);
 offerDeletion(() => sheet?.doc);
 offerShare(() => sheet?.doc);
 offerAccount();

@@ -20,7 +20,8 @@ async function request() {
   if (response.status === 401) response = await get(); // the first was preloaded, perhaps before there was a cookie
   if (response.status === 401) await signIn();
   const members = (await response.json()).members.filter(({ state }) => ["self", "up", "down"].includes(state));
-  const urls = members.filter(({ state, client }) => state !== "self" && /^https?:/.test(client))
+  const urls = members
+    .filter(({ state, client }) => state !== "self" && /^https?:/.test(client))
     .map(({ client }) => client);
   known = { urls, count: members.length };
   remember("nodes", known);
@@ -51,7 +52,8 @@ export const requestAny = async (path) => (await fetchAny(path)).json();
 
 /** Returns { urls, count } of the nodes. If some are remembered, it waits only briefly for an answer. */
 export async function nodes() {
-  const [page] = performance.getEntriesByType("navigation"), isSlow = page?.responseStart - page?.fetchStart > SLOW_MS;
+  const [page] = performance.getEntriesByType("navigation");
+  const isSlow = page?.responseStart - page?.fetchStart > SLOW_MS;
   const patience = isSlow ? null : new Promise((done) => setTimeout(done, PATIENCE_MS));
   await (known === null ? requested : Promise.race([requested, patience]));
   const { urls, count } = known ?? { urls: [], count: 1 };

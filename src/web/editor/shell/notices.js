@@ -34,9 +34,15 @@ export function notice(kind, text, { tone = "", actions = {}, done = () => {} } 
     done();
   };
   const buttons = Object.entries(actions).map(([name, act]) =>
-    element("button", { type: "button", onclick: () => act(close) }, name));
-  const card = element("div", { className: `notice ${tone}` }, element("p", {}, text), ...buttons,
-    element("button", { type: "button", className: "icon", "aria-label": "Dismiss", onclick: close }, "✕"));
+    element("button", { type: "button", onclick: () => act(close) }, name),
+  );
+  const card = element(
+    "div",
+    { className: `notice ${tone}` },
+    element("p", {}, text),
+    ...buttons,
+    element("button", { type: "button", className: "icon", "aria-label": "Dismiss", onclick: close }, "✕"),
+  );
   if (tone === "bad") card.setAttribute("role", "alert");
   unnotice(kind);
   shown.set(kind, card);

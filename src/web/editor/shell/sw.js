@@ -5,7 +5,8 @@
 // page from the cache also gets its files from the cache, so that they are from the same build. bundle.mjs fills in
 // FILES and BUILD, so a change to any file makes a new worker with its own cache.
 const SCOPE = new URL(".", location.href).pathname.slice(0, -1); // empty, unless the node is served below a path
-const FAMILY = `weft${SCOPE} `, CACHE = FAMILY + BUILD;
+const FAMILY = `weft${SCOPE} `;
+const CACHE = FAMILY + BUILD;
 const RESPONSE_MS = 3000; // timeout for a network that is up but silent
 const KEPT_MS = 1000; // timeout for the browser's storage
 
@@ -25,12 +26,16 @@ async function activate() {
 // The end of the policy lists the current nodes, so copy it to the cached page. The rest lists the page's own scripts,
 // which may differ in the cached page.
 async function renew(path, response) {
-  const cache = await caches.open(CACHE), before = await cache.match(path, { ignoreVary: true });
+  const cache = await caches.open(CACHE);
+  const before = await cache.match(path, { ignoreVary: true });
   if (before === undefined || !response.headers.has("Content-Security-Policy")) return; // not a page
-  const [own, now] = [before, response]
-    .map(({ headers }) => headers.get("Content-Security-Policy").split("connect-src"));
-  const headers = { "Content-Type": before.headers.get("Content-Type"),
-    "Content-Security-Policy": `${own[0]}connect-src${now[1]}` };
+  const [own, now] = [before, response].map(({ headers }) =>
+    headers.get("Content-Security-Policy").split("connect-src"),
+  );
+  const headers = {
+    "Content-Type": before.headers.get("Content-Type"),
+    "Content-Security-Policy": `${own[0]}connect-src${now[1]}`,
+  };
   await cache.put(path, new Response(await before.blob(), { headers }));
 }
 
@@ -41,7 +46,8 @@ function cachedFile(path) {
 }
 
 async function responseTo(event, path) {
-  const { request, clientId, resultingClientId } = event, found = await cachedFile(path);
+  const { request, clientId, resultingClientId } = event;
+  const found = await cachedFile(path);
   if (found === undefined) return fetch(request);
   if (cachedPages.has(clientId) || /immutable/.test(found.headers.get("Cache-Control"))) return found;
   const late = new Promise((_, fail) => setTimeout(fail, RESPONSE_MS, new Error("no answer in time")));
@@ -59,7 +65,8 @@ async function responseTo(event, path) {
 addEventListener("install", (event) => event.waitUntil(install()));
 addEventListener("activate", (event) => event.waitUntil(activate()));
 addEventListener("fetch", (event) => {
-  const { request } = event, { origin, pathname, search } = new URL(request.url);
+  const { request } = event;
+  const { origin, pathname, search } = new URL(request.url);
   const path = FILES.find((file) => [pathname, pathname + search].includes(SCOPE + file.slice(1)));
   if (request.method === "GET" && origin === location.origin && path) event.respondWith(responseTo(event, path));
 });

@@ -57,7 +57,10 @@ export async function sendUnsent(urls, open) {
   for (const name of remembered("unsent", []).filter((each) => each !== open)) {
     const doc = connect(urls, name, { connect: !remembered("offline", false), ...credentialsFor(name) });
     left.add(doc);
-    await doc.ready.then(() => letGo(doc), () => doc.destroy());
+    await doc.ready.then(
+      () => letGo(doc),
+      () => doc.destroy(),
+    );
   }
 }
 

@@ -43,44 +43,85 @@ export function ago(ms, now = Date.now()) {
 }
 
 const LOST = "Keep this page open until you're back online, or download the text.";
-const SAVED = "Everything is saved", OFFLINE = "You're offline";
+const SAVED = "Everything is saved";
+const OFFLINE = "You're offline";
 
 /** What is wrong if a node answers requests, but no WebSocket reaches it. */
-export const BLOCKED = "A proxy or firewall blocks WebSockets, so changes can't be sent from here. " +
+export const BLOCKED =
+  "A proxy or firewall blocks WebSockets, so changes can't be sent from here. " +
   "Tell your administrator, or try another network.";
 
 // Without a server, only this device can save edits.
 function whereOfflineEdits({ status, offline, persisted, full, cutOff, blocked, pending }, now) {
   const { count, oldestMs, kept } = pending;
-  const changes = plural(count, "change"), made = `You've made ${changes} since ${moment(oldestMs, now)}.`;
+  const changes = plural(count, "change");
+  const made = `You've made ${changes} since ${moment(oldestMs, now)}.`;
   const they = count === 1 ? "It" : "They";
   const are = `${count === 1 ? "is" : "are"} ${kept ? "" : "being "}saved on this device`;
   if (blocked)
-    return { text: count > 0 ? "Not sent" : "Can't edit", tone: "bad", title: "WebSockets are blocked",
-      action: "download", detail: `${BLOCKED}${count > 0 && persisted ? ` ${changes} ${are}.` : ""}` };
+    return {
+      text: count > 0 ? "Not sent" : "Can't edit",
+      tone: "bad",
+      title: "WebSockets are blocked",
+      action: "download",
+      detail: `${BLOCKED}${count > 0 && persisted ? ` ${changes} ${are}.` : ""}`,
+    };
   if (persisted === false && count > 0) {
     const why = full ? "this browser's storage is full" : "this browser doesn't allow storage";
-    return { text: "Not saved", tone: "bad", title: `${changes} ${count === 1 ? "isn't" : "aren't"} saved`,
-      detail: `You're offline and ${why}. ${LOST}`, action: "download" };
+    return {
+      text: "Not saved",
+      tone: "bad",
+      title: `${changes} ${count === 1 ? "isn't" : "aren't"} saved`,
+      detail: `You're offline and ${why}. ${LOST}`,
+      action: "download",
+    };
   }
   if (persisted === false)
-    return { text: "Offline, not saving", tone: "bad", title: "Changes can't be saved", detail: "You're offline and " +
-      "this browser doesn't allow storage. Anything you write now is lost when you close this page, unless you " +
-      "download the text." };
+    return {
+      text: "Offline, not saving",
+      tone: "bad",
+      title: "Changes can't be saved",
+      detail:
+        "You're offline and " +
+        "this browser doesn't allow storage. Anything you write now is lost when you close this page, unless you " +
+        "download the text.",
+    };
   if (offline)
-    return { text: "Working offline", tone: "away", title: "Working offline", action: "connect",
-      detail: count > 0 ? `${changes} ${are}.` : "Changes stay on this device until you go online." };
+    return {
+      text: "Working offline",
+      tone: "away",
+      title: "Working offline",
+      action: "connect",
+      detail: count > 0 ? `${changes} ${are}.` : "Changes stay on this device until you go online.",
+    };
   if (status === "disconnected" && count === 0)
-    return { text: "Offline", tone: "bad", title: OFFLINE,
-      detail: "This page has stopped trying to connect. Reload it to try again." };
+    return {
+      text: "Offline",
+      tone: "bad",
+      title: OFFLINE,
+      detail: "This page has stopped trying to connect. Reload it to try again.",
+    };
   if (count === 0)
-    return { text: "Offline", tone: "away", title: OFFLINE,
-      detail: "Keep writing. Changes are saved on this device and sent when you're back online." };
-  if (status === "connected" && !cutOff) // the server is full, or the connection is lost and nobody knows it yet
-    return { text: "Not sent yet", tone: "away", title: "Waiting for the server",
-      detail: `Keep writing. ${made} ${they} ${are} and will be sent as soon as possible.` };
-  return { text: "Offline", tone: "away", title: OFFLINE,
-    detail: `Keep writing. ${made} ${they} ${are} and will be sent when you're back online.` };
+    return {
+      text: "Offline",
+      tone: "away",
+      title: OFFLINE,
+      detail: "Keep writing. Changes are saved on this device and sent when you're back online.",
+    };
+  if (status === "connected" && !cutOff)
+    // the server is full, or the connection is lost and nobody knows it yet
+    return {
+      text: "Not sent yet",
+      tone: "away",
+      title: "Waiting for the server",
+      detail: `Keep writing. ${made} ${they} ${are} and will be sent as soon as possible.`,
+    };
+  return {
+    text: "Offline",
+    tone: "away",
+    title: OFFLINE,
+    detail: `Keep writing. ${made} ${they} ${are} and will be sent when you're back online.`,
+  };
 }
 
 /**
@@ -93,19 +134,38 @@ function whereOfflineEdits({ status, offline, persisted, full, cutOff, blocked, 
  *   flight before it counts as waiting; `changedMs`: when the last edit was made here; `blocked`: see BLOCKED
  */
 export function whereEdits(state, now = Date.now()) {
-  const { synced, persisted, pending: { replicated }, nodes, changedMs = 0 } = state, word = savedWord(state, now);
+  const {
+    synced,
+    persisted,
+    pending: { replicated },
+    nodes,
+    changedMs = 0,
+  } = state;
+  const word = savedWord(state, now);
   if (word === "saving")
-    return { text: "Saving…", tone: "busy", title: "Saving",
-      detail: "Your latest changes are on their way to the server." };
+    return {
+      text: "Saving…",
+      tone: "busy",
+      title: "Saving",
+      detail: "Your latest changes are on their way to the server.",
+    };
   if (word === "connecting")
-    return { text: "Connecting…", tone: "busy", title: "Connecting",
-      detail: `You can start writing.${persisted ? " Your changes are saved on this device first." : ""}` };
+    return {
+      text: "Connecting…",
+      tone: "busy",
+      title: "Connecting",
+      detail: `You can start writing.${persisted ? " Your changes are saved on this device first." : ""}`,
+    };
   if (word === "saved" && state.loading)
     return { text: "Loading…", tone: "busy", title: "Loading", detail: "Loading the latest version of this document." };
   if (word !== "saved") return whereOfflineEdits(state, now);
   if (replicated === 0)
-    return { text: "Saved", tone: "good", title: SAVED,
-      detail: synced ? "You have the latest version." : "Loading the latest changes from others." };
+    return {
+      text: "Saved",
+      tone: "good",
+      title: SAVED,
+      detail: synced ? "You have the latest version." : "Loading the latest changes from others.",
+    };
   const where = nodes > 1 ? `${replicated} of ${nodes} servers` : "the server";
   const when = changedMs > 0 ? ` Last change: ${moment(changedMs, now)}.` : "";
   return { text: "Saved", tone: "good", title: SAVED, detail: `Your changes are on ${where}.${when}` };
@@ -119,7 +179,8 @@ const ADVICE = {
   too_large: "This document has reached its size limit. Delete some text, or continue in a new document.",
   upgrading: "The server is being upgraded. Your changes are saved on this device and will be sent afterwards.",
   storage_full: "The server is full. Your changes are saved on this device and will be sent when there's room.",
-  not_saved: "This browser can't store your changes. Stay online until they reach the server, or download the text " +
+  not_saved:
+    "This browser can't store your changes. Stay online until they reach the server, or download the text " +
     "before you close this page.",
   copy_skipped: "This version can't read the copy on this device, so the document is loaded from the server.",
   not_loaded: "The copy on this device can't be read. Reload the page.",
@@ -133,7 +194,8 @@ const ADVICE = {
 export function adviceOn({ reason, detail, permanent }) {
   if (ADVICE[reason] !== undefined) return ADVICE[reason];
   return permanent
-    ? `Something is wrong with this document. Download the text, then reload the page. (${detail || reason})` : null;
+    ? `Something is wrong with this document. Download the text, then reload the page. (${detail || reason})`
+    : null;
 }
 
 const RELOADS = new Set(["bad_request", "upgrade_required", "unauthorized", "not_loaded", "not_applied"]);
@@ -150,7 +212,7 @@ export const isDangerous = ({ reason, permanent }) =>
 export function wrongWithName(name, bytesMax = 256) {
   if (name === "") return "Enter a name.";
   // eslint-disable-next-line no-control-regex
-  if (/[\u0000-\u001f\u007f]/.test(name) || !name.isWellFormed?.() && /\p{Surrogate}/u.test(name))
+  if (/[\u0000-\u001f\u007f]/.test(name) || (!name.isWellFormed?.() && /\p{Surrogate}/u.test(name)))
     return "Names can't contain line breaks or control characters.";
   const size = new TextEncoder().encode(name).length;
   return size > bytesMax ? "That name is too long. Choose a shorter one." : "";
