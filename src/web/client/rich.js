@@ -65,12 +65,10 @@ class Rich extends Unwrapped {
 }
 
 class Data extends Unwrapped {
-  #document;
   #notes;
 
-  constructor(document, notes) {
+  constructor(notes) {
     super();
-    this.#document = document;
     this.#notes = notes;
   }
 
@@ -185,7 +183,7 @@ export function createRich(document, host) {
   return {
     notes,
     rich: new Rich(document, host, notes),
-    data: new Data(document, notes),
+    data: new Data(notes),
     comments: new Comments(document, host, notes),
     lateNotes: (...args) => new LateNotes(...args),
   };
