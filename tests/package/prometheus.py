@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""src/packages/monitoring with a real Prometheus, which scrapes three nodes and evaluates the alerts and dashboard queries."""
+"""src/packages/monitoring with a real Prometheus, which scrapes three nodes and evaluates alerts and graphs."""
 import json
 import os
 import re

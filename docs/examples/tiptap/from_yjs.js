@@ -28,7 +28,8 @@ export async function readYjsLog(url, name, headers = {}) {
   // The last four bytes of an epoch changed when a log was deleted. Copies from before that are of another document.
   const lineage = current.headers.get("X-Weft-Epoch").slice(-8);
   for (let after = ""; after !== null; ) {
-    const page = await (await get(`recovery?prefix=${encoded}${after && `&after=${encodeURIComponent(after)}`}`)).json();
+    const query = `prefix=${encoded}${after && `&after=${encodeURIComponent(after)}`}`;
+    const page = await (await get(`recovery?${query}`)).json();
     for (const { document, epoch } of page.recovery)
       if (document === name && epoch.endsWith(lineage))
         texts.push(await (await get(`recovery/${encoded}?epoch=${epoch}`)).text());

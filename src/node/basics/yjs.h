@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // A document whose name ends in .yjs is a log of Yjs updates, and has no history
-// (docs/reference/yjs-format.md). The last four bytes of its epoch are its lineage. Renewing keeps
+// . The last four bytes of its epoch are its lineage. Renewing keeps
 // them, and deleting draws new ones. So anybody can tell from two epochs whether the later one
 // continues the earlier one, however many lie between. May include: base/, weft/.
 #ifndef WEFT_NODE_YJS_H

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
-build_h = vcs_tag(command: [files('../../tools/version.sh'), meson.project_version()], input: 'build.h.in', output: 'build.h')
+build_h = vcs_tag(command: [files('../../tools/version.sh'), meson.project_version()],
+  input: 'build.h.in', output: 'build.h')
 cli_lib = static_library('weft_cli',
   build_h,
   files(

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Unit tests of doc/diff/diff.h: correct, minimal against the textbook table, bounded, out of memory.
+// Unit tests of doc/diff/diff.h: correct, minimal against the textbook table, bounded, out of
+// memory.
 #include <criterion/criterion.h>
 #include <stdbool.h>
 #include <stdint.h>
