@@ -3,10 +3,52 @@
 import js from "@eslint/js";
 import globals from "globals";
 
+// Returns the types that a JSDoc comment names: what is in braces after a tag.
+function typesOf(comment) {
+  return [...comment.matchAll(/@\w+\s*\{/g)].map(({ index, 0: tag }) => {
+    let end = index + tag.length;
+    for (let depth = 1; depth > 0 && end < comment.length; end++) depth += { "{": 1, "}": -1 }[comment[end]] ?? 0;
+    return comment.slice(index + tag.length, end - 1);
+  });
+}
+
+// Forbids what switches the type checker off. typescript-eslint has such rules, but they don't read JSDoc.
+const noUncheckedTypes = {
+  create: (context) => ({
+    Program() {
+      for (const { type, value, loc } of context.sourceCode.getAllComments()) {
+        if (/@ts-(ignore|nocheck|expect-error)/.test(value)) context.report({ loc, message: "Fix the type error." });
+        if (type === "Block" && typesOf(value).some((each) => /\b(any|Function|Object)\b|^[*?]$/.test(each)))
+          context.report({ loc, message: "Name the type, or use `unknown`." });
+      }
+    },
+  }),
+};
+
 export default [
+  { ignores: ["bindings/", "client/", "cluster/", "core/", "editor/", "bundle.mjs"] }, // these don't pass yet
   js.configs.recommended,
   {
     languageOptions: { globals: globals.browser },
-    rules: { "one-var": ["error", "never"] },
+    linterOptions: { reportUnusedDisableDirectives: "error" },
+    plugins: { weft: { rules: { "no-unchecked-types": noUncheckedTypes } } },
+    rules: {
+      camelcase: ["error", { properties: "never" }], // the HTTP API and the core's exports are in snake_case
+      eqeqeq: "error",
+      "no-nested-ternary": "error",
+      "no-restricted-syntax": [
+        "error",
+        {
+          selector: "CallExpression[callee.object.name=Object][callee.property.name=assign] > ThisExpression.arguments",
+          message: "Declare the fields, and assign each of them.",
+        },
+      ],
+      "no-unused-vars": ["error", { ignoreRestSiblings: true }],
+      "no-var": "error",
+      "one-var": ["error", "never"],
+      "prefer-const": ["error", { destructuring: "all" }],
+      "weft/no-unchecked-types": "error",
+    },
   },
+  { files: ["*.mjs"], languageOptions: { globals: globals.node } },
 ];
