@@ -62,12 +62,12 @@ def words_match_in_any_form():
         put(node, "minutes", f"{filler}Berta asks the caterer Müller & Söhne in Łódź, Hauptstraße 5.\n{filler}")
         put(node, "scripts", "我们明天在会议室开会。データベースの設計 Ελληνικά हिन्दी cafe\u0301")
         put(node, "handbook/d-0123456789abcdefghjk", "x", title="Résumé")
-        put(node, "drawing.yjs", "caterer")
+        put(node, "drawing", "x")
         for words, wanted in {
             "muller CATERER": ["minutes"], "cat sohn": ["minutes"], "lodz hauptstrasse": ["minutes"],
             "aterer": [], "caterer nothing": [], "会议": ["scripts"], "议": ["scripts"], "会议室": ["scripts"], "议会": [],
             "ベース": ["scripts"], "ελληνικα": ["scripts"], "हिन्": ["scripts"], "café": ["scripts"],
-            "draw": ["drawing.yjs"], "b m": ["minutes"],
+            "draw": ["drawing"], "b m": ["minutes"],
             "resume handbook": ["handbook/d-0123456789abcdefghjk"], "0123": [], "minutes berta": ["minutes"],
             # None of this is FTS5's syntax.
             '"caterer': ["minutes"], "caterer OR x": [], "NOT": [], "text:caterer": [], "(^caterer*)-": ["minutes"],

@@ -230,12 +230,12 @@ def names_and_links():
         (folder / "file-link").symlink_to(outside / "secret")
         (folder / "folder").mkdir()
         os.mkfifo(folder / "pipe")
-        local = {".a.swp": b"x", "a~": b"x", "#a#": b"x", "b.yjs": b"x", "latin": b"\xe4", "nul": b"a\0b",
+        local = {".a.swp": b"x", "a~": b"x", "#a#": b"x", "latin": b"\xe4", "nul": b"a\0b",
                  "line\nbreak": b"x"}
         for name, content in local.items():
             (folder / name).write_bytes(content)
         remote = ["../up", f"{outside}/absolute", "x/../../up", "link/through", "file-link", ".git/hooks/x", "x//y",
-                  "x/", "..", "l" * 256, "folder", "pipe", "board.yjs", "both", "both/inner"]
+                  "x/", "..", "l" * 256, "folder", "pipe", "both", "both/inner"]
         for name in remote:
             put(node, name, "remote")
         put(node, "trashed", "remote", trashed=True)

@@ -9,7 +9,6 @@
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/basics/erasure.h"
-#include "node/basics/yjs.h"
 #include "node/requests/request.h"
 #include "node/storage/documents.h"
 #include "node/storage/feeds.h"
@@ -129,12 +128,10 @@ static enum weft_status put_document(struct node *node, struct span name,
     struct weft_buffer text;
     struct weft_epoch epoch = weft_doc_epoch(doc);
     bool exists = weft_doc_stats(doc).atoms > 0;
-    // The text of a Yjs document is an encoding of its updates.
-    bool is_yjs = yjs_is_log(name);
     summary_read_heading(&heading, doc);
     weft_buffer_init(&text, &node->allocator);
     enum weft_status status =
-        format_write_accepted(&text, doc, is_yjs ? 0 : weft_doc_length(doc, WEFT_SCALARS));
+        format_write_accepted(&text, doc, weft_doc_length(doc, WEFT_SCALARS));
     if (status)
         goto out;
     struct search_document document = {.name = name,

@@ -11,12 +11,10 @@
 #include "base/spans.h"
 #include "node/basics/basics.h"
 #include "node/basics/erasure.h"
-#include "node/basics/yjs.h"
 #include "node/rooms/recovery.h"
 #include "node/rooms/renewal.h"
 #include "node/rooms/room.h"
 #include "node/rooms/stage.h"
-#include "node/rooms/yjs_log.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/journal.h"
@@ -29,13 +27,9 @@ bool epoch_is_credible(const struct room *room, const struct weft_epoch *epoch)
 
 struct weft_epoch epoch_next(struct node *node, const struct room *room, enum epoch_end end)
 {
-    struct span name = document_name(room->document);
-    uint64_t step = end != EPOCH_RENEWED && yjs_is_log(name) ? YJS_DELETION_STEP : 1;
-    struct weft_epoch next = {.counter = room->head.epoch.counter + step};
+    struct weft_epoch next = {.counter = room->head.epoch.counter + 1};
     uint64_t before = end == EPOCH_ERASED ? next.counter : erasure_before(&room->head.epoch);
     node->entropy->fill(node->entropy, next.random, sizeof(next.random));
-    if (end == EPOCH_RENEWED)
-        yjs_continue(&next, name, &room->head.epoch);
     if (before > 0)
         erasure_set(&next, before);
     return next;
@@ -178,8 +172,6 @@ enum weft_status epoch_begin_at(struct node *node, struct room *room,
     struct span name = document_name(room->document);
     bool renewed = from.size > 0 && epoch->counter == before.counter + 1;
     bool erased = room->is_file ? room->head.recorded : before.counter < erasure_before(epoch);
-    if (renewed && !erased)
-        yjs_log_renewing(node, room, from);
     stage_room(node, room);
     enum weft_status status =
         erased ? WEFT_OK : save_whole(node, room, renewed ? epoch : NULL, wall_ms);
@@ -192,7 +184,6 @@ enum weft_status epoch_begin_at(struct node *node, struct room *room,
     status = enter(node, room, &before, from);
     if (status)
         goto fail;
-    yjs_log_copied(node, name);
     if (erased) {
         journal_erase(node);
         epoch_erase_copies(node, room);
@@ -257,8 +248,6 @@ enum weft_status epoch_renew(struct node *node, struct room *room)
         status = weft_doc_insert_initial(room->doc, content.data, content.size);
     if (status)
         journal_fail(node); // otherwise the text would be lost
-    else
-        yjs_log_renewed(node, room);
 out:
     weft_buffer_finish(&content);
     weft_buffer_finish(&version);
@@ -283,7 +272,6 @@ void epoch_save_part(struct node *node, struct room *room, const struct doc_stor
         journal_fail(node);
     stage_room(node, room);
     recovery_announce(node, document_name(room->document));
-    yjs_log_copied(node, document_name(room->document));
     node->metrics.recoveries++;
 }
 

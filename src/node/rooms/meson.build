@@ -13,5 +13,4 @@ node_sources += files(
   'room.c',
   'room_patches.c',
   'stage.c',
-  'yjs_log.c',
 )

@@ -10,7 +10,6 @@
 
 #include <xxhash.h>
 
-#include "node/basics/yjs.h"
 #include "node/limits.h"
 
 #define LATE_PART (UINT64_C(1) << 63) // parts that arrived after the epoch ended
@@ -464,9 +463,7 @@ static enum weft_status put_unplaced(struct weft_buffer *out, struct reading *re
         if (last && last->id.agent == piece->id.agent && last->id.seq == piece->id.seq &&
             memcmp(reading->unplaced.data + last->offset, text, piece->size) == 0)
             continue;
-        // Pieces of a log that do not fit together would look like a line that nobody wrote.
-        if (!last || last->id.agent != piece->id.agent ||
-            (yjs_is_log(reading->name) && last->id.seq + last->size != piece->id.seq))
+        if (!last || last->id.agent != piece->id.agent)
             status = weft_buffer_append(out, "\n\n", last ? 1 : 2);
         if (status)
             return status;

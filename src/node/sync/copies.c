@@ -4,7 +4,6 @@
 
 #include "base/spans.h"
 #include "node/basics/erasure.h"
-#include "node/rooms/yjs_log.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/journal.h"
@@ -115,7 +114,6 @@ bool copies_receive(struct node *node, struct peer_list records)
             journal_fail(node);
             return false;
         }
-        yjs_log_copied(node, name);
     }
     return true;
 }

@@ -7,7 +7,6 @@
 
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
-#include "node/basics/yjs.h"
 #include "node/members/members.h"
 #include "node/rooms/checkpoint.h"
 #include "node/rooms/epoch.h"
@@ -123,7 +122,6 @@ static bool begin_behind(struct node *node, struct fetch *fetch, const struct we
     struct weft_doc *last = fetch->doc;
     fetch->doc = NULL; // otherwise begin() would destroy it
     node->entropy->fill(node->entropy, next.random, sizeof(next.random));
-    yjs_continue(&next, (struct span){fetch->name, fetch->name_size}, lost);
     bool begun =
         begin(node, fetch, &next) == WEFT_OK && weft_rich_copy_initial(fetch->doc, last) == WEFT_OK;
     weft_doc_destroy(last);

@@ -528,23 +528,6 @@ static void pass_time(struct rig *rig, uint64_t ms)
     }
 }
 
-Test(redirects, a_yjs_log_is_left_alone_while_it_is_an_old_copy)
-{
-    struct rig *rig = rig_start("a", NULL, NULL);
-    const char *const names[] = {"notes.yjs", "log.yjs"}; // in slots 56 and 836
-    for (size_t i = 0; i < 2; i++) {
-        rig_put(rig, names[i], "(AAA=)");
-        cr_assert_eq(rig_request(rig, &endpoint_renew_document, names[i], ""), 200);
-    }
-    size_t parts = sim_store_count(rig->store, STORE_RECOVERY);
-    cr_assert_gt(parts, 0);
-    assign(rig, "512-1023", "b");
-    pass_time(rig, 3 * YJS_DELAY_MS);
-    cr_assert_eq(sim_store_count(rig->store, STORE_RECOVERY), parts / 2);
-    cr_assert_eq(request_at(rig, "a", &endpoint_list_copies), 200);
-    cr_assert_null(strstr(rig->response.body, names[0]), "this log's copy was dropped");
-}
-
 static uint64_t epoch_counter(struct rig *rig, const char *name)
 {
     struct weft_epoch epoch;

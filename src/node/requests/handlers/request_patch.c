@@ -6,9 +6,7 @@
 
 #include "base/utf8.h"
 #include "doc/diff/diff_words.h"
-#include "node/basics/yjs.h"
 #include "node/requests/request.h"
-#include "node/rooms/yjs_log.h"
 
 // A node does nothing else while it searches. These limits keep that pause short.
 #define SEARCHED_BYTES_MAX (256U << 20) // the size of the text, summed over all changes
@@ -27,7 +25,6 @@ struct patch {
     struct weft_buffer splices; // in the order in which they apply
     uint64_t length;            // of the text after them
     uint64_t inserted_bytes;
-    uint64_t unfinished; // scalars of the unfinished lines at the end of a Yjs log
     // Only for `find`: the text after the first `text_splices`.
     bool has_text;
     struct weft_buffer text;
@@ -60,9 +57,6 @@ static enum weft_status add_splice(struct patch *patch, struct splice splice)
         return WEFT_RANGE;
     if (count_splices(patch) == SPLICES_MAX)
         return refuse(patch, WEFT_LIMIT, "a patch may change at most 200,000 places");
-    uint64_t behind = patch->length - splice.index - splice.deleted;
-    if (patch->unfinished > behind)
-        patch->unfinished = behind;
     patch->length += count_scalars(splice.text.data, splice.text.data + splice.text.size);
     patch->length -= splice.deleted;
     patch->inserted_bytes += splice.text.size;
@@ -198,11 +192,6 @@ static enum weft_status resolve_change(struct patch *patch, struct pack_reader *
     splice.text = pack_read_str(reader);
     if (reader->failed || (elements != 1 && elements != 3))
         return WEFT_MALFORMED;
-    if (elements == 1 && patch->unfinished > 0) {
-        if (!yjs_log_is_whole(splice.text))
-            return refuse(patch, WEFT_RANGE, "append only whole lines to a .yjs document");
-        splice.index -= patch->unfinished;
-    }
     return add_splice(patch, splice);
 }
 
@@ -226,8 +215,6 @@ enum weft_status request_apply_patch(struct node *node, const struct request_par
                                      struct weft_doc *doc)
 {
     struct patch patch = {.node = node, .doc = doc, .length = weft_doc_length(doc, WEFT_SCALARS)};
-    if (yjs_is_log(params->document))
-        patch.unfinished = patch.length - yjs_log_end(doc);
     weft_buffer_init(&patch.splices, &node->allocator);
     weft_buffer_init(&patch.text, &node->allocator);
     enum weft_status status = resolve(&patch, params->body);

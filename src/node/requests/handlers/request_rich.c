@@ -12,7 +12,6 @@
 #include "base/json_scan.h"
 #include "base/spans.h"
 #include "node/basics/json.h"
-#include "node/basics/yjs.h"
 #include "node/formats/format.h"
 #include "node/requests/request.h"
 #include "node/storage/doc_store.h"
@@ -305,12 +304,8 @@ enum weft_status handle_patch_data(struct node *node, const struct request_param
     if (status)
         return status;
     struct span rest = json_scan_trim(params->body);
-    for (struct span key, json; status == WEFT_OK && json_scan_next(&rest, &key, &json);) {
-        bool is_heading = span_is(key, "\"title\"") || span_is(key, "\"trashed\"");
-        status = is_heading || !yjs_is_log(params->document)
-                     ? set_data(node, writer, key, json)
-                     : refuse(node, WEFT_RANGE, YJS_NO_NOTES);
-    }
+    for (struct span key, json; status == WEFT_OK && json_scan_next(&rest, &key, &json);)
+        status = set_data(node, writer, key, json);
     if (status == WEFT_OK)
         status = refuse(node, weft_rich_commit(writer), NULL);
     weft_rich_writer_destroy(writer);
@@ -492,8 +487,6 @@ enum weft_status handle_add_comment(struct node *node, const struct request_para
 {
     if (weft_doc_stats(room->doc).atoms == 0)
         return WEFT_NOT_FOUND;
-    if (yjs_is_log(params->document))
-        return refuse(node, WEFT_RANGE, YJS_NO_NOTES);
     enum weft_status status = weft_doc_set_agent(room->doc, agent);
     if (status)
         return status;

@@ -12,7 +12,6 @@
 #include "doc/history/past.h"
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
-#include "node/basics/yjs.h"
 #include "node/requests/request.h"
 #include "node/rooms/room.h"
 
@@ -65,9 +64,6 @@ void request_refuse_version(struct node *node, struct request_id id, enum weft_s
     case WEFT_BEHIND:
         request_refuse(node, id, WIRE_INVALID_EDIT, "this node does not know that version");
         break;
-    case WEFT_UNSUPPORTED:
-        request_refuse(node, id, WIRE_INVALID_EDIT, YJS_NO_HISTORY);
-        break;
     case WEFT_NOT_FOUND:
     case WEFT_LIMIT:
         request_refuse(node, id, request_code_of(status), NULL);
@@ -98,8 +94,6 @@ enum weft_status handle_restore_version(struct node *node, const struct request_
     struct weft_buffer *version = &node->version;
     if (weft_doc_stats(room->doc).atoms == 0)
         return WEFT_NOT_FOUND;
-    if (yjs_is_log(params->document))
-        return WEFT_UNSUPPORTED; // open pages would write the newer lines again
     enum weft_status status = request_read_version(version, room, params->body);
     if (status)
         return status;
@@ -233,10 +227,6 @@ enum weft_status handle_undo_author(struct node *node, const struct request_para
     struct weft_buffer steps;
     if (weft_doc_stats(room->doc).atoms == 0)
         return WEFT_NOT_FOUND;
-    if (yjs_is_log(params->document)) {
-        node->requests.outcome.problem = YJS_NO_HISTORY;
-        return WEFT_RANGE;
-    }
     enum weft_status status = find_version_before(&node->version, room, params->after);
     if (status == WEFT_NO_MEMORY)
         return status;

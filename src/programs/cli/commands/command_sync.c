@@ -13,7 +13,6 @@
 
 #include "codec/record.h"
 #include "io/system/clock.h"
-#include "node/basics/yjs.h"
 #include "programs/cli/arguments.h"
 #include "programs/cli/interrupt.h"
 #include "programs/cli/source/follow.h"
@@ -149,7 +148,7 @@ static void pair_documents(struct pass *pass)
         const char *name = json_object_iter_key(at);
         const json_t *row = json_object_iter_value(at);
         bool is_titled = random_part(name) && !json_object_get(pass->files, name);
-        if (json_object_get(pass->paths, name) || yjs_is_log(span_of_text(name)) ||
+        if (json_object_get(pass->paths, name) ||
             slot_is_shared(span_of_text(name)) || json_is_true(json_object_get(row, "trashed")))
             continue;
         if (!sync_folder_allows(name))
@@ -170,7 +169,7 @@ static bool pair_all(struct pass *pass)
     for (void *at = json_object_iter(pass->files); at;
          at = json_object_iter_next(pass->files, at)) {
         const char *path = json_object_iter_key(at);
-        if (json_object_get(pass->used, path) || yjs_is_log(span_of_text(path)))
+        if (json_object_get(pass->used, path))
             continue;
         int error = (int)json_integer_value(json_object_iter_value(at));
         if (error)
@@ -392,8 +391,8 @@ const struct command sync_command = {
     .summary = "Make a folder of files and the documents equal, in both directions.",
     .details =
         "Edits on both sides merge without conflict markers, even after weeks offline. Rich "
-        "documents become Markdown files. Hidden and binary files, symbolic links, the trash "
-        "and .yjs documents are skipped. DIR/.weft remembers what was synced. It is safe to "
+        "documents become Markdown files. Hidden and binary files, symbolic links and the "
+        "trash are skipped. DIR/.weft remembers what was synced. It is safe to "
         "interrupt this command and to run it again.",
     .options = sync_options,
     .examples = {"weft sync http://127.0.0.1:9338 notes",

@@ -8,7 +8,6 @@
 #include <time.h>
 
 #include "base/moment.h"
-#include "node/basics/yjs.h"
 #include "programs/cli/commands/restore.h"
 #include "programs/cli/source/source.h"
 
@@ -101,10 +100,6 @@ static void restore_named(struct restoring *all, const char *name, const struct 
     struct version_option version_option = {.begun = false};
     const char *result = "restored", *digest = all->remote.etag;
     int code = EXIT_FINE;
-    if (yjs_is_log(span_of_text(name))) {
-        remark("%s: skipped; " YJS_NO_HISTORY, name);
-        return;
-    }
     arguments.positionals = words;
     arguments.positional_count = 2;
     if (exists)
