@@ -225,7 +225,7 @@ enum weft_apply_mode {
 /// The whole delta is decoded first: after any error except WEFT_LIMIT, the
 /// document is unchanged. Invalid runs are skipped and counted; the others are applied.
 /// @param delta Borrowed for the call. Untrusted.
-/// @return WEFT_OK (see result), WEFT_MALFORMED, WEFT_UNSUPPORTED, WEFT_COLLECTED, WEFT_LIMIT (the
+/// @return WEFT_OK (see result), WEFT_MALFORMED, WEFT_UNSUPPORTED, WEFT_LIMIT (the
 /// result shows how much was applied) or WEFT_NO_MEMORY. Cost: O(k log n) for k runs.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_apply(struct weft_apply_result *result_out,
                                                        struct weft_doc *doc,
@@ -243,7 +243,7 @@ struct weft_delta_extent {
 /// checking: a few bytes can delete millions of characters, and a Lamport time far in the future
 /// leaves none for later edits. In an honest delta it never exceeds the number of atoms that exist.
 /// @param delta Untrusted.
-/// @return WEFT_OK, WEFT_MALFORMED, WEFT_UNSUPPORTED, WEFT_COLLECTED or WEFT_NO_MEMORY. Cost:
+/// @return WEFT_OK, WEFT_MALFORMED, WEFT_UNSUPPORTED or WEFT_NO_MEMORY. Cost:
 /// O(delta_size).
 WEFT_API WEFT_MUST_USE enum weft_status weft_delta_measure(struct weft_delta_extent *extent_out,
                                                            const uint8_t *delta, size_t delta_size);
@@ -352,7 +352,7 @@ struct weft_snapshot {
 /// @param snapshot Untrusted; borrowed for the call. Any bytes are safe. The only thing not
 /// verified is that the order of the elements follows from the operations: if somebody may have
 /// forged the snapshot, call weft_doc_check() as well.
-/// @return WEFT_OK, WEFT_MALFORMED, WEFT_UNSUPPORTED, WEFT_COLLECTED, WEFT_LIMIT or WEFT_NO_MEMORY.
+/// @return WEFT_OK, WEFT_MALFORMED, WEFT_UNSUPPORTED, WEFT_LIMIT or WEFT_NO_MEMORY.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_load(struct weft_doc **doc_out,
                                                       const struct weft_snapshot *snapshot,
                                                       const struct weft_doc_options *options);

@@ -130,7 +130,7 @@ weft_doc_apply_within(struct weft_apply_result *result_out, uint32_t *runs_cut_o
 /// the document knows, or contains or refers to something that was cut.
 /// @param delta Untrusted.
 /// @param at_out The first such atom.
-/// @return WEFT_OK, WEFT_CONFLICT (it does), WEFT_MALFORMED, WEFT_UNSUPPORTED, WEFT_COLLECTED,
+/// @return WEFT_OK, WEFT_CONFLICT (it does), WEFT_MALFORMED, WEFT_UNSUPPORTED,
 /// WEFT_LIMIT (it repeats the same known operations many times) or WEFT_NO_MEMORY. Cost: O(k log n)
 /// for k runs, plus the known runs and text that it repeats.
 WEFT_API WEFT_MUST_USE enum weft_status

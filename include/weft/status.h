@@ -18,8 +18,7 @@ extern "C" {
     X(NOT_FOUND, 7, "there is no such thing")                                                      \
     X(CONFLICT, 8, "another epoch, or another content under the same id")                          \
     X(STORAGE, 9, "the store could not complete the operation")                                    \
-    X(BEHIND, 10, "the document lacks operations of that version")                                 \
-    X(COLLECTED, 11, "weft 0.9 collected its text; renew the document with that version first")
+    X(BEHIND, 10, "the document lacks operations of that version")
 
 /// The result of a call that can fail. Other results are written to the first parameter
 /// (`..._out`), which stays unchanged if the call fails.

@@ -298,7 +298,7 @@ enum weft_status delta_reader_next(struct delta_reader *reader, struct weft_run 
     struct delta_agent *state = &reader->states[reader->agent];
     bool insert = run->kind == WEFT_RUN_INSERT;
     if ((bits & ROW_COLLECTED) != 0)
-        return WEFT_COLLECTED;
+        return WEFT_UNSUPPORTED;
     if (!take_text(reader, run, payload_size))
         return WEFT_MALFORMED;
     state->next = run->seq + length;

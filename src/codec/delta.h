@@ -73,7 +73,7 @@ uint64_t delta_count_rows(struct span bytes);
 /// Reads the next run. Its text is borrowed from the bytes. The text of an insert or undelete is
 /// valid UTF-8 with `length` characters, unless it is stored separately.
 /// @param run Undefined after an error.
-/// @return WEFT_OK, WEFT_MALFORMED, WEFT_COLLECTED, or WEFT_NOT_FOUND after the last run.
+/// @return WEFT_OK, WEFT_MALFORMED, WEFT_UNSUPPORTED, or WEFT_NOT_FOUND after the last run.
 enum weft_status delta_reader_next(struct delta_reader *reader, struct weft_run *run);
 
 /// Reads the most common delta: a keystroke, or another single insert or delete.
@@ -91,7 +91,7 @@ struct delta_totals {
 
 /// Checks a whole delta.
 /// @param text_apart Whether its text must be stored separately.
-/// @return as delta_reader_init(), and WEFT_COLLECTED.
+/// @return as delta_reader_init().
 enum weft_status delta_check(struct delta_totals *totals_out,
                              const struct weft_allocator *allocator, struct span bytes,
                              bool text_apart);

@@ -422,7 +422,7 @@ enum weft_status peer_decode(struct peer_message *message_out, struct span bytes
     return reader.failed || pack_left(&reader) > 0 ? WEFT_MALFORMED : WEFT_OK;
 }
 
-/// Returns how many of the fields that older nodes omit are part of a message.
+/// Returns how many of its optional fields a message has.
 static uint32_t count_optional(const struct peer_message *message)
 {
     switch (message->type) {
@@ -431,9 +431,7 @@ static uint32_t count_optional(const struct peer_message *message)
     case PEER_PULL_COPIES:
         return !slot_set_is_empty(message->slots);
     case PEER_HEARTBEAT:
-        if (message->flags & PEER_SHARDED)
-            return 8;
-        return message->flags & PEER_EXTENDED ? 6U : message->build.size > 0 ? 2U : 1U;
+        return message->flags & PEER_SHARDED ? 8U : 6U;
     case PEER_PULL_CHANGED:
         if (!slot_set_is_empty(message->slots))
             return 3;
@@ -463,13 +461,10 @@ void peer_begin(struct pack_writer *writer, const struct peer_message *message)
 void peer_put_heartbeat_end(struct pack_writer *writer, const struct peer_message *message)
 {
     cluster_ids_put(writer, &message->cluster);
-    if (count_optional(message) > 1)
-        pack_str(writer, message->build);
-    if (message->flags & PEER_EXTENDED) {
-        pack_u64(writer, message->journal);
-        pack_u64(writer, message->documents_fetched);
-        pack_u64(writer, message->entries_received);
-    }
+    pack_str(writer, message->build);
+    pack_u64(writer, message->journal);
+    pack_u64(writer, message->documents_fetched);
+    pack_u64(writer, message->entries_received);
 }
 
 void peer_put_shard(struct pack_writer *writer, const struct peer_message *message)

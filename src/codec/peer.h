@@ -117,16 +117,12 @@ enum peer_heartbeat_flag {
     PEER_DRAINING = 1,    // shuts down soon
     PEER_CATCHING_UP = 2, // does not have everything yet
     PEER_READ_ONLY = 4,
-    PEER_LEAVING = 8,  // leaves for good: do not dial or count it any more
-    PEER_SEEKING = 16, // knows no cluster yet, and has not heard all members that it should join
-    PEER_GUARDED = 32, // has access control
-    PEER_COPYING = 64, // has never had everything, and knows of a member that has or had more
-    // Serves PULL_BATCH, and its heartbeat has all fields. Nodes of version 0.9 do not set this.
-    PEER_EXTENDED = 128,
-    PEER_KNOWS_NOTES = 256,   // understands runs with a header of names, unlike version 0.9
-    PEER_USES_NOTES = 512,    // documents of its cluster have such runs
-    PEER_SHARDED = 1024,      // its heartbeat names its shard and the slots that it holds
-    PEER_IMPORTS = 2048,      // has copied from another shard, so its notices concern whole copies
+    PEER_LEAVING = 8,    // leaves for good: do not dial or count it any more
+    PEER_SEEKING = 16,   // knows no cluster yet, and has not heard all members that it should join
+    PEER_GUARDED = 32,   // has access control
+    PEER_COPYING = 64,   // has never had everything, and knows of a member that has or had more
+    PEER_SHARDED = 1024, // its heartbeat names its shard and the slots that it holds
+    PEER_IMPORTS = 2048, // has copied from another shard, so its notices concern whole copies
     PEER_AWAITS_SLOTS = 4096, // started empty, and has not yet held all slots of its shard
 };
 
@@ -157,8 +153,8 @@ struct peer_message {
     struct peer_list members;   // HEARTBEAT
     struct peer_list feeds;     // HEARTBEAT, SYNCED, PULL_RANGE, RANGE, CHANGED
     struct peer_list digests;   // HEARTBEAT, CHANGED
-    struct cluster_ids cluster; // HEARTBEAT; none: unknown there, or an older node
-    struct span build;          // HEARTBEAT: version of the program; empty: an older node
+    struct cluster_ids cluster; // HEARTBEAT; none: unknown there
+    struct span build;          // HEARTBEAT: version of the program
     // ENTRIES, RANGE: journal values; DOCUMENT, PULL_ACCESS: deltas; PULL_BATCH, BATCH: messages;
     // COPIES: keys and values in turn
     struct peer_list entries;
@@ -207,8 +203,8 @@ void peer_put_digest(struct pack_writer *writer, const struct peer_digest *diges
 void peer_put_notice(struct pack_writer *writer, const struct peer_notice *notice);
 /// Writes a whole list of `entries`: the first `count` elements of a list that span_push() made.
 void peer_put_entries(struct pack_writer *writer, const struct weft_buffer *list, uint32_t count);
-/// Writes the single fields of a HEARTBEAT that follow its digests. With PEER_EXTENDED, the list of
-/// notices must come next.
+/// Writes the single fields of a HEARTBEAT that follow its digests. The list of notices must come
+/// next.
 void peer_put_heartbeat_end(struct pack_writer *writer, const struct peer_message *message);
 /// Writes the fields that end an ENTRIES or a HEARTBEAT of a sharded cluster; otherwise nothing.
 void peer_put_shard(struct pack_writer *writer, const struct peer_message *message);

@@ -34,9 +34,8 @@
 #include "codec/cluster_ids.h"
 #include "codec/pack.h"
 
-#define RECORD_FORMAT_FIRST 0    // of everything in this file
-#define RECORD_FORMAT_NOTES 1    // the same, but documents may have notes; greater ones are refused
-#define RECORD_KEY_BYTES_MAX 511 // LMDB's limit
+#define RECORD_FORMAT 2           // of everything in this file; weft 0.10 wrote 0 or 1
+#define RECORD_KEY_BYTES_MAX 511  // LMDB's limit
 #define RECORD_NAME_BYTES_MAX 400 // for document names; leaves room for epoch and part in a key
 
 /// A key, built in place.

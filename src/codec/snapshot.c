@@ -276,10 +276,8 @@ enum weft_status snapshot_decode(struct rga *rga, const struct weft_snapshot *sn
                         snapshot->structure_size - SNAPSHOT_HEAD_SIZE};
     if (!varint_take(&flags, &rest))
         return WEFT_MALFORMED;
-    if (flags != 0)
+    if (flags != 0 || (snapshot->tombs_size > 0 && snapshot->tombs[0] == TOMBS_COLLECTED))
         return WEFT_UNSUPPORTED;
-    if (snapshot->tombs_size > 0 && snapshot->tombs[0] == TOMBS_COLLECTED)
-        return WEFT_COLLECTED;
     if (!find_sections(&decoder, rest) || !measure(&decoder))
         return WEFT_MALFORMED;
     if (decoder.need.elements > rga->limits.elements_max)

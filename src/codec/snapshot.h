@@ -28,7 +28,7 @@ enum weft_status snapshot_encode(struct weft_buffer *structure, struct weft_buff
 enum weft_status snapshot_epoch(struct weft_epoch *epoch_out, const struct weft_snapshot *snapshot);
 
 /// Fills an empty sequence, whose epoch must be set. After a failure, it can only be freed.
-/// @return WEFT_OK, WEFT_MALFORMED, WEFT_UNSUPPORTED, WEFT_COLLECTED, WEFT_LIMIT or WEFT_NO_MEMORY.
+/// @return WEFT_OK, WEFT_MALFORMED, WEFT_UNSUPPORTED, WEFT_LIMIT or WEFT_NO_MEMORY.
 enum weft_status snapshot_decode(struct rga *rga, const struct weft_snapshot *snapshot);
 
 #endif

@@ -54,9 +54,8 @@ enum endpoint_flag {
     // Operates the node. Web pages may not, and without access control only its own machine may.
     ENDPOINT_OPERATION = 1 << 8,
     ENDPOINT_FORMATS = 1 << 9,        // Accept chooses params->format
-    ENDPOINT_WRITES_NOTES = 1 << 10,  // refused until every member understands notes
-    ENDPOINT_ALL_DOCUMENTS = 1 << 11, // looks at all documents, so the node must have caught up
-    ENDPOINT_FILE = 1 << 12,          // the path ends with the hash of a file
+    ENDPOINT_ALL_DOCUMENTS = 1 << 10, // looks at all documents, so the node must have caught up
+    ENDPOINT_FILE = 1 << 11,          // the path ends with the hash of a file
 };
 
 /// Chooses between rows with the same method and path.

@@ -601,15 +601,18 @@ Test(store_damage, the_format_of_the_store_follows_that_of_its_records)
 {
     char path[64];
     temporary_directory(path);
-    for (uint8_t format = 0; format <= 1; format++) {
-        struct store_lmdb *store = open_bounded(path, MAP_BYTES_MAX);
-        struct store *port = store_lmdb_port(store);
-        cr_assert_eq(port->put(port, STORE_META, text_span("format"), (struct span){&format, 1}),
-                     WEFT_OK);
-        cr_assert_eq(commit(store), WEFT_OK);
-        store_lmdb_close(store);
-        cr_expect_eq(read_format(path), format);
-    }
+    store_lmdb_close(open_bounded(path, MAP_BYTES_MAX));
+    uint8_t frame[STORE_LMDB_FORMAT_FRAME_BYTES];
+    store_lmdb_format_encode(frame, 1);
+    write_raw(path, STORE_LMDB_FORMAT_TABLE, frame, sizeof(frame));
+    store_lmdb_close(open_bounded(path, MAP_BYTES_MAX));
+    cr_expect_eq(read_format(path), 1, "opening alone changes nothing");
+    struct store_lmdb *store = open_bounded(path, MAP_BYTES_MAX);
+    struct store *port = store_lmdb_port(store);
+    cr_assert_eq(port->put(port, STORE_META, text_span("format"), text_span("\x02")), WEFT_OK);
+    cr_assert_eq(commit(store), WEFT_OK);
+    store_lmdb_close(store);
+    cr_expect_eq(read_format(path), STORE_LMDB_FORMAT);
     store_lmdb_close(open_bounded(path, MAP_BYTES_MAX));
     expect_sound(path);
     remove_directory(path);
@@ -627,7 +630,7 @@ Test(store_damage, a_newer_format_is_refused_with_both_numbers)
     for (unsigned read_only = 0; read_only < 2; read_only++) {
         cr_expect_eq(open_store(&store, path, read_only), WEFT_UNSUPPORTED);
         cr_expect_not_null(
-            strstr(store_error, "has storage format 7, and this weft reads formats up to 1"), "%s",
+            strstr(store_error, "has storage format 7, and this weft reads formats up to 2"), "%s",
             store_error);
     }
     struct content content;

@@ -29,7 +29,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     REQUIRE(memory.peak <= TARGET_MEMORY_FACTOR * size + TARGET_MEMORY_SLACK,
             "%zu bytes allocated for %zu", memory.peak, size);
     REQUIRE(status == WEFT_OK || status == WEFT_MALFORMED || status == WEFT_UNSUPPORTED ||
-                status == WEFT_COLLECTED || status == WEFT_LIMIT,
+                status == WEFT_LIMIT,
             "status %d", (int)status);
     if (status == WEFT_OK) {
         target_digest(doc);

@@ -125,7 +125,7 @@ static inline void target_apply(struct weft_doc *doc, struct test_allocator *mem
     REQUIRE(memory->peak - used <= TARGET_MEMORY_FACTOR * size + TARGET_MEMORY_SLACK,
             "%zu bytes allocated for %zu", memory->peak - used, size);
     REQUIRE(status == WEFT_OK || status == WEFT_MALFORMED || status == WEFT_UNSUPPORTED ||
-                status == WEFT_COLLECTED || status == WEFT_LIMIT,
+                status == WEFT_LIMIT,
             "status %d", (int)status);
     const char *broken = weft_doc_check(doc);
     REQUIRE(broken == NULL, "%s", broken);

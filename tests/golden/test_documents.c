@@ -177,10 +177,10 @@ Test(golden, collected_text_is_refused_and_changes_nothing)
         struct span tombs = golden_bytes(&golden, "tombs");
         struct weft_snapshot snapshot = {structure.data, structure.size, text.data,
                                          text.size,      tombs.data,     tombs.size};
-        cr_assert_eq(weft_doc_load(&doc, &snapshot, NULL), WEFT_COLLECTED);
+        cr_assert_eq(weft_doc_load(&doc, &snapshot, NULL), WEFT_UNSUPPORTED);
         cr_assert_eq(weft_doc_create(&doc, NULL), WEFT_OK);
         cr_assert_eq(weft_doc_apply(&result, doc, WEFT_APPLY_PARK, delta.data, delta.size),
-                     WEFT_COLLECTED);
+                     WEFT_UNSUPPORTED);
         cr_assert_eq(weft_doc_stats(doc).atoms, 0);
         weft_doc_destroy(doc);
     }

@@ -356,8 +356,6 @@ static void say_heartbeat_end(struct golden *golden, const struct peer_message *
     say_cluster(golden, "cluster", &message->cluster);
     golden_say_text(golden, "version", message->build);
     peer_put_heartbeat_end(writer, message);
-    if (!(message->flags & PEER_EXTENDED))
-        return;
     golden_say(golden, "journal %llu documents %llu entries %llu",
                (unsigned long long)message->journal, (unsigned long long)message->documents_fetched,
                (unsigned long long)message->entries_received);

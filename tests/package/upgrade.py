@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""Upgrades a cluster from the last release to this build, node by node, while people type and others are offline."""
+"""Upgrades a cluster from the last release to this build, while people type and others are offline."""
 import contextlib
 import os
 import secrets
@@ -32,7 +32,7 @@ def released_cluster():
         for node in cluster:
             weft("check", node.data)
             with open(node.log, encoding="utf-8") as log:
-                bad = [line for line in log if " error " in line or "peer-refused" in line]
+                bad = [line for line in log if " error " in line]
             if bad:
                 raise Failed(f"{node.name} complains: {bad[:3]}")
 
@@ -54,27 +54,49 @@ def load(cluster):
         writer.check(text)
 
 
-def replace(cluster, node, binary, writers):
-    """Gives a node another binary, and waits until everybody has written more."""
-    node.stop()
-    node.binary = binary
-    node.start()
-    cluster.wait_joined()
+def wait_for_edits(writers):
     before = [writer.written for writer in writers]
     wait_until(lambda: all(writer.written > count + 10 for writer, count in zip(writers, before)), 30,
                "everybody goes on writing")
 
 
-def upgrade_and_back():
-    """nobody loses an edit while the nodes are upgraded, downgraded and upgraded again"""
-    with released_cluster() as cluster, load(cluster) as writers:
-        for binary in (BINARY, RELEASE, BINARY):
-            for node in cluster:
-                replace(cluster, node, binary, writers)
+def upgrade(cluster, writers):
+    """Stops all nodes, starts this build on their directories, and waits until everybody has written more."""
+    wait_for_edits(writers)
+    for node in cluster:
+        node.stop()
+        node.binary = BINARY
+    cluster.start()
+    wait_for_edits(writers)
+
+
+def upgrade_under_load():
+    """nobody loses an edit while the nodes are upgraded, and the last release refuses their directories afterwards"""
+    with released_cluster() as cluster:
+        with load(cluster) as writers:
+            upgrade(cluster, writers)
+        check = subprocess.run([RELEASE, "check", cluster[0].data], capture_output=True, text=True, check=False)
+        if check.returncode == 0 or "storage format" not in check.stderr:
+            raise Failed(f"the last release reads the directory: {check.stderr}")
+
+
+def versions_do_not_mix():
+    """a node that is upgraded alone and the others refuse each other, and say why"""
+    with released_cluster() as cluster:
+        def has_logged(node, words):
+            with open(node.log, encoding="utf-8") as log:
+                return words in log.read()
+
+        cluster[0].stop()
+        cluster[0].binary = BINARY
+        cluster[0].start()
+        wait_until(lambda: has_logged(cluster[0], "upgrade all nodes together") and
+                   any(has_logged(node, "newer weft") for node in cluster), 30, "both versions say why")
+        upgrade(cluster, [])
 
 
 def upgrade_with_browsers():
-    """offline edits that were made in the last release's page arrive during and after an upgrade under load"""
+    """offline edits that were made in the last release's page arrive after an upgrade under load"""
     if not any(map(shutil.which, ("chromium-headless-shell", "chromium"))):
         raise Skip("no chromium")
     with released_cluster() as cluster:
@@ -90,8 +112,8 @@ def upgrade_with_browsers():
 
             wait_for_browsers()
             with load(cluster) as writers:
-                for node in cluster:
-                    replace(cluster, node, BINARY, writers)
+                upgrade(cluster, writers)
+                for _ in cluster:  # one person returns to each node
                     print("upgraded", file=browsers.stdin, flush=True)
                     wait_for_browsers()
             browsers.communicate("stopped\n")
@@ -99,4 +121,4 @@ def upgrade_with_browsers():
             raise Failed("the browsers have failed")
 
 
-run(upgrade_and_back, upgrade_with_browsers)
+run(upgrade_under_load, versions_do_not_mix, upgrade_with_browsers)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The browsers of upgrade.py. The arguments are the origins of three nodes that run the last release. Whenever this
-// program prints a line, upgrade.py takes its next step and answers with a line: it upgrades each node, and then stops
-// its writers.
+// program prints a line, upgrade.py takes its next step and answers with a line: it upgrades the nodes, lets each person
+// return, and then stops its writers.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -68,7 +68,7 @@ async function hasNotArrived(name, line) {
   for (const origin of origins) expect(!(await stored(origin, name)).includes(line), `"${line}" was sent too early`);
 }
 
-// Ada starts her browser without a network, edits two documents, and closes it. She returns to the first upgraded node,
+// Ada starts her browser without a network, edits two documents, and closes it. She returns after the upgrade,
 // and opens only one of them.
 async function closesHerBrowser(origin, profile) {
   const names = ["shared", "diary"], line = "Ada was in a tunnel.";

@@ -104,7 +104,7 @@ static void apply_hostile(struct property *property, struct weft_doc *doc,
           "%zu bytes in made it allocate %zu", bytes->size, memory->peak - used);
     CHECK(property,
           status == WEFT_OK || status == WEFT_MALFORMED || status == WEFT_UNSUPPORTED ||
-              status == WEFT_COLLECTED || status == WEFT_LIMIT,
+              status == WEFT_LIMIT,
           "status %s", weft_status_text(status));
     const char *broken = weft_doc_check(doc);
     CHECK(property, broken == NULL, "%s", broken);
@@ -261,7 +261,7 @@ Test(hostile, mutated_snapshots_load_to_a_sound_document_or_not_at_all)
                   "%zu bytes in made it allocate %zu", size, memory.peak);
             CHECK(&p,
                   status == WEFT_OK || status == WEFT_MALFORMED || status == WEFT_UNSUPPORTED ||
-                      status == WEFT_COLLECTED || status == WEFT_LIMIT,
+                      status == WEFT_LIMIT,
                   "%s", weft_status_text(status));
             tried++;
             loaded += status == WEFT_OK;

@@ -21,7 +21,7 @@ const SIZE_MAX = 26.25 * 1024; // bytes of the small module, gzipped: a page wai
 const FULL_SIZE_MAX = 73 * 1024; // a third of it is rich text, and 2 KB read receipts
 const TOLERANCE = Number(process.env.WEFT_SIZE_TOLERANCE ?? 1); // see tests/meson.build
 const STATUS = ["OK", "NO_MEMORY", "MALFORMED", "INVALID", "LIMIT", "RANGE", "UNSUPPORTED", "NOT_FOUND", "CONFLICT",
-  "STORAGE", "BEHIND", "COLLECTED"];
+  "STORAGE", "BEHIND"];
 
 const hex = (bytes) => Buffer.from(bytes).toString("hex");
 const unhex = (text) => new Uint8Array(Buffer.from(text === "-" ? "" : text, "hex"));

@@ -14,7 +14,7 @@
 
 #include "base/endian.h"
 
-#define VERSION 0
+#define VERSION 1 // weft 0.10 has 0, so each of the two refuses the other
 #define FORM_SEALED 0x08
 #define FORM_KIND 0x07
 #define FORM_AT 3
@@ -273,7 +273,7 @@ const char *seal_verdict_text(enum seal_verdict verdict)
     case SEAL_FOREIGN:
         return "not a message of weft";
     case SEAL_VERSION:
-        return "envelope version of a newer weft";
+        return "a version of weft that cannot join this cluster; upgrade all nodes together";
     case SEAL_MISPLACED:
         return "message of another kind";
     case SEAL_UNSEALED:

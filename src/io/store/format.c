@@ -35,10 +35,10 @@ enum weft_status store_lmdb_format_decode(uint64_t *format_out, struct span fram
         return WEFT_MALFORMED;
     }
     uint32_t format = endian_get_u32(value.data);
-    if (format > STORE_LMDB_FORMAT_MAX) {
+    if (format > STORE_LMDB_FORMAT) {
         snprintf(error, STORE_LMDB_ERROR_BYTES,
                  "%.300s has storage format %u, and this weft reads formats up to %u", path, format,
-                 (unsigned)STORE_LMDB_FORMAT_MAX);
+                 (unsigned)STORE_LMDB_FORMAT);
         return WEFT_UNSUPPORTED;
     }
     *format_out = format;

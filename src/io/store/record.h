@@ -14,11 +14,9 @@
 #include "base/bytes.h"
 #include "node/ports.h"
 
-/// The format of a new store.
-#define STORE_LMDB_FORMAT 0
-/// The same layout, once the records in it have a format that weft 0.9 cannot read. That version
-/// checks this number before anything else, in every command. Greater ones are refused.
-#define STORE_LMDB_FORMAT_MAX 1
+/// The format that this version writes. Every command checks this number before anything else, and
+/// refuses greater ones. Smaller ones have the same layout.
+#define STORE_LMDB_FORMAT 2
 
 /// The table and the key of the format record. Its value is the number, 4 bytes little-endian.
 #define STORE_LMDB_FORMAT_TABLE "weft"

@@ -63,16 +63,14 @@ int store_lmdb_edit_write(MDB_txn *txn, MDB_dbi dbi, struct store_lmdb_edit *edi
 static int follow_format(const struct store_lmdb *store, MDB_txn *txn,
                          const struct store_lmdb_edit *edit)
 {
-    uint64_t format;
     if (edit->table != STORE_META || edit->removes ||
-        !span_equal(edit->key, span_of_text(RECORD_META_FORMAT)) ||
-        record_u64_decode(&format, edit->value) || format == RECORD_FORMAT_FIRST)
+        !span_equal(edit->key, span_of_text(RECORD_META_FORMAT)))
         return 0;
     uint8_t frame[STORE_LMDB_FORMAT_FRAME_BYTES];
     struct span key_bytes = store_lmdb_format_key();
     MDB_val key = {key_bytes.size, (void *)(uintptr_t)key_bytes.data};
     MDB_val value = {sizeof(frame), frame};
-    store_lmdb_format_encode(frame, STORE_LMDB_FORMAT_MAX);
+    store_lmdb_format_encode(frame, STORE_LMDB_FORMAT);
     return mdb_put(txn, store->format_table, &key, &value, 0);
 }
 

@@ -59,7 +59,6 @@ struct member {
     bool access_inflight; // a request for that is in progress
     bool access_again;    // the list has got edits from another shard since the last request
     bool access_partial;  // that request carries only a part of what the member lacks
-    bool access_old;      // the member runs weft 0.9, which does not send its version
     struct weft_buffer access_version; // of its list, as of its last response; empty: not known
     uint64_t access_sent_ms;           // when the last request was sent
     uint64_t clock_skew_ms;   // how much its clock differs at least; 0: too little to matter
@@ -69,13 +68,6 @@ struct member {
     struct slot_set released; // slots that it does not hold; everything that it stored is here
     uint64_t slots_ms;        // when it last said which slots it holds
     struct contact *contact;  // NULL, unless this is a part of that contact and no real member
-};
-
-/// Whether the cluster uses operations that weft 0.9 does not understand (upgrade.h).
-struct cluster_upgrade {
-    bool in_use;
-    bool due;            // the format number must be staged
-    struct batch *batch; // the batch with the staged number, until it is on disk
 };
 
 /// The cluster that this node belongs to (cluster_id.h).
@@ -317,7 +309,6 @@ struct handover {
 
 struct cluster {
     struct cluster_identity identity;
-    struct cluster_upgrade upgrade;
     uint64_t spread_ms; // when the access list was last changed here; 0: never
     bool access_ready;  // the list was compared with a member, or none is needed
     struct member *members[MEMBERS_MAX];

@@ -175,8 +175,9 @@ static bool is_agreed(const struct node *node)
 {
     for (uint32_t i = 0; i < node->cluster.member_count; i++) {
         const struct member *member = node->cluster.members[i];
-        bool is_older = member->met && member->cluster.count == 0; // a version without ids
-        if (member->state == MEMBER_HERE && !is_older &&
+        bool is_seeking =
+            member->met && member->cluster.count == 0; // it has no ids to tell its clients
+        if (member->state == MEMBER_HERE && !is_seeking &&
             !cluster_ids_equal(&member->cluster, &node->cluster.identity.ids))
             return false;
     }

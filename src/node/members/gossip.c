@@ -12,7 +12,6 @@
 #include "node/members/members.h"
 #include "node/members/members_dial.h"
 #include "node/members/replicas.h"
-#include "node/members/upgrade.h"
 #include "node/rooms/edit.h"
 #include "node/shards/contacts.h"
 #include "node/shards/handover.h"
@@ -159,10 +158,9 @@ void gossip_beat(struct node *node, bool now)
         .entries_received = node->metrics.entries_received,
     };
     message.flags =
-        (node->draining ? PEER_DRAINING : 0U) | catch_up_flags(node) | PEER_EXTENDED |
+        (node->draining ? PEER_DRAINING : 0U) | catch_up_flags(node) |
         (disk_is_well(node) ? 0U : PEER_READ_ONLY) | (node->leaving ? PEER_LEAVING : 0U) |
         (node->cluster.identity.seeking ? PEER_SEEKING : 0U) | (node->guard ? PEER_GUARDED : 0U);
-    message.flags |= upgrade_flags(node);
     if (handover_is_sharded(node)) {
         message.flags |= PEER_SHARDED | (node->cluster.handover.imports > 0 ? PEER_IMPORTS : 0U);
         message.flags |= handover_awaits_slots(node) ? PEER_AWAITS_SLOTS : 0U;
@@ -258,7 +256,6 @@ static void take_heartbeat(struct node *node, const struct peer_message *message
     struct member *member = members_heartbeat(node, message);
     if (!member)
         return;
-    upgrade_received(node, member, met);
     if (!met) {
         // The member continues an incarnation of which this node knows more, so part of its history
         // was lost.

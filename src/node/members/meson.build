@@ -5,5 +5,4 @@ node_sources += files(
   'members.c',
   'members_dial.c',
   'replicas.c',
-  'upgrade.c',
 )

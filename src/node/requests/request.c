@@ -376,7 +376,7 @@ static bool names_document(const struct request_params *params)
 struct room *request_open_document(struct node *node, struct request_id id, struct span name)
 {
     struct room *room;
-    enum weft_status status = room_open_for_client(node, name, &room);
+    enum weft_status status = room_open(node, name, &room);
     if (status) {
         if (status == WEFT_MALFORMED)
             request_refuse(node, id, WIRE_QUARANTINED, room_damage_detail(room));

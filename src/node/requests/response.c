@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
 // Answers requests: with a body, with the state of a document, or with a problem.
-#include "node/members/upgrade.h"
 #include "node/requests/request.h"
 #include "node/sync/catch_up.h"
 
@@ -72,7 +71,6 @@ static const struct {
      "this node is read-only: its disk is full, or max_data_bytes is reached"},
     {WIRE_AUTH_UNAVAILABLE, 503, "Service Unavailable",
      "your credential can't be checked now; try again"},
-    {WIRE_UPGRADING, 503, "Service Unavailable", UPGRADE_DETAIL},
     {WIRE_DRAINING, 503, "Service Unavailable",
      "this node is shutting down; retry on another node"},
     {WIRE_BEHIND, 503, "Service Unavailable", CATCH_UP_DETAIL},

@@ -130,8 +130,7 @@ static enum weft_status put_document(struct node *node, struct span name,
     bool exists = weft_doc_stats(doc).atoms > 0;
     summary_read_heading(&heading, doc);
     weft_buffer_init(&text, &node->allocator);
-    enum weft_status status =
-        format_write_accepted(&text, doc, weft_doc_length(doc, WEFT_SCALARS));
+    enum weft_status status = format_write_accepted(&text, doc, weft_doc_length(doc, WEFT_SCALARS));
     if (status)
         goto out;
     struct search_document document = {.name = name,

@@ -161,10 +161,8 @@ enum edit_admission edit_admit_loose(struct node *node, struct room *room, struc
         edit_stage_new(node, room, EDIT_FETCHED, 0);
     if (status == WEFT_NO_MEMORY || status == WEFT_BEHIND)
         return EDIT_REFUSED;
-    if (status == WEFT_COLLECTED) // a recovery copy of the delta could not be read either
-        room_report_collected(node, room);
-    else if (held && (status || differs || runs_cut > 0 ||
-                      (result.runs_missing > 0 && room->health == ROOM_INCOMPLETE)))
+    if (held && (status || differs || runs_cut > 0 ||
+                 (result.runs_missing > 0 && room->health == ROOM_INCOMPLETE)))
         heal_save_late(node, room, delta);
     if (status) {
         edit_incomplete(node, room, weft_status_text(status)); // as in apply_logged()

@@ -25,10 +25,10 @@ bool epoch_is_credible(const struct room *room, const struct weft_epoch *epoch)
     return epoch->counter <= now || epoch->counter - now < EPOCH_JUMP_MAX;
 }
 
-struct weft_epoch epoch_next(struct node *node, const struct room *room, enum epoch_end end)
+struct weft_epoch epoch_next(struct node *node, const struct room *room, bool erases)
 {
     struct weft_epoch next = {.counter = room->head.epoch.counter + 1};
-    uint64_t before = end == EPOCH_ERASED ? next.counter : erasure_before(&room->head.epoch);
+    uint64_t before = erases ? next.counter : erasure_before(&room->head.epoch);
     node->entropy->fill(node->entropy, next.random, sizeof(next.random));
     if (before > 0)
         erasure_set(&next, before);
@@ -223,7 +223,7 @@ static enum weft_status append_renewed(struct weft_buffer *out, struct node *nod
 
 enum weft_status epoch_renew(struct node *node, struct room *room)
 {
-    struct weft_epoch next = epoch_next(node, room, EPOCH_RENEWED);
+    struct weft_epoch next = epoch_next(node, room, false);
     bool has_notes = (weft_doc_stats(room->doc).payload_kinds & WEFT_RICH_KINDS) != 0;
     struct weft_buffer content; // a delta if the document has notes, otherwise just the text
     struct weft_buffer version;

@@ -8,14 +8,7 @@
 
 #define EPOCH_JUMP_MAX (UINT64_C(1) << 32)
 
-/// Why an epoch ends.
-enum epoch_end {
-    EPOCH_RENEWED,
-    EPOCH_DELETED,
-    EPOCH_ERASED, // with everything that the document held
-};
-
-/// Returns whether an epoch can be real. A deletion adds little to the counter, so an epoch that
+/// Returns whether an epoch can be real. Each epoch adds one to the counter, so an epoch that
 /// is EPOCH_JUMP_MAX ahead is made up. If it were accepted, no other could follow it.
 bool epoch_is_credible(const struct room *room, const struct weft_epoch *epoch);
 /// Starts an epoch greater than the room's: moves the document's content to a recovery copy, leaves
@@ -36,7 +29,7 @@ WEFT_MUST_USE enum weft_status epoch_begin_at(struct node *node, struct room *ro
                                               const struct weft_epoch *epoch, bool own,
                                               struct span from, uint64_t wall_ms);
 /// Returns the epoch that follows the room's current one.
-struct weft_epoch epoch_next(struct node *node, const struct room *room, enum epoch_end end);
+struct weft_epoch epoch_next(struct node *node, const struct room *room, bool erases);
 /// Reads the current epoch of a document without loading it, even if that is not on disk yet.
 /// @return As doc_store_epoch().
 WEFT_MUST_USE enum weft_status epoch_find(struct weft_epoch *epoch_out, struct node *node,

@@ -39,7 +39,6 @@ static struct contact *add(struct node *node, struct span shard)
     memcpy(contact->shard, shard.data, shard.size);
     memcpy(contact->member.name, shard.data, shard.size);
     contact->member.contact = contact;
-    contact->member.flags = PEER_EXTENDED;
     contact->member.lone_ms = node->now_ms;
     contact->failed = true;
     node->cluster.contacts[node->cluster.contact_count++] = contact;

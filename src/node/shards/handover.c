@@ -9,7 +9,6 @@
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/members/members_dial.h"
-#include "node/members/upgrade.h"
 #include "node/rooms/authors.h"
 #include "node/rooms/edit.h"
 #include "node/rooms/recovery.h"
@@ -273,12 +272,11 @@ static bool publish(struct node *node, enum weft_status status)
     return status == WEFT_OK;
 }
 
-/// Adds this node to the map, once after each start, and only when no member runs version 0.9.
+/// Adds this node to the map, once after each start.
 static void register_node(struct node *node)
 {
     struct handover *handover = &node->cluster.handover;
     bool is_ready = node->shard_url[0] && node->pull_address[0] && node->cluster.identity.ready &&
-                    upgrade_is_complete(node) &&
                     (shard_map_is_active(node) || shard_map_is_first(node));
     // A copy deletes the other cluster's lines at once, before it receives any from its own.
     if (handover->is_registered || (!is_ready && !handover->is_copy))

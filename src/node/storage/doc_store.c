@@ -129,8 +129,7 @@ static enum weft_status load_snapshot(struct weft_doc **doc_out, const struct do
         record.tombs.data,     record.tombs.size};
     if (times && times_merge(times, record.times) == WEFT_NO_MEMORY)
         return WEFT_NO_MEMORY;
-    status = weft_doc_load(doc_out, &snapshot, &options);
-    return status == WEFT_UNSUPPORTED ? WEFT_MALFORMED : status;
+    return weft_doc_load(doc_out, &snapshot, &options);
 }
 
 struct replay {
@@ -179,7 +178,7 @@ static void replay_entry(struct replay *replay, uint64_t number, const struct re
     uint32_t runs_cut;
     enum weft_status status = weft_doc_apply_within(&result, &runs_cut, replay->doc, &replay->cuts,
                                                     entry->delta.data, entry->delta.size);
-    if (status == WEFT_NO_MEMORY || status == WEFT_COLLECTED) {
+    if (status == WEFT_NO_MEMORY || status == WEFT_UNSUPPORTED) {
         replay->status = status;
         return;
     }

@@ -361,7 +361,7 @@ static void read_part(struct reading *reading, const struct record_recovery *rec
                                                      record->delta.size, note_unplaced, reading)
                              : weft_doc_apply(&result, reading->doc, WEFT_APPLY_PARK,
                                               record->delta.data, record->delta.size);
-    if (status == WEFT_NO_MEMORY || status == WEFT_COLLECTED)
+    if (status == WEFT_NO_MEMORY)
         reading->status = status;
 }
 

@@ -279,7 +279,7 @@ static bool has_anything(const struct member *member, const struct peer_message 
     if (heartbeat->journal > 0 || (member->flags & PEER_COPYING))
         return true;
     // After a restart, the lag may only mean that earlier feeds are unknown, even empty ones.
-    bool is_empty = (member->flags & PEER_EXTENDED) && (member->flags & PEER_CATCHING_UP);
+    bool is_empty = member->flags & PEER_CATCHING_UP;
     return member->lag > 0 && !is_empty;
 }
 
@@ -330,11 +330,6 @@ static void request_copies(struct node *node)
         bool is_source = member->incarnation == catch_up->source;
         if (member->state != MEMBER_HERE || (member->pipe_count == 0 && !is_source))
             continue;
-        if (!(member->flags & PEER_EXTENDED)) {
-            node_log(node, NODE_LOG_WARNING, "recovery_not_copied",
-                     "peer=%s reason=\"its version cannot send recovery copies\"", member->name);
-            continue;
-        }
         enum fetch_outcome outcome = fetch_add(node, is_source ? FETCH_COPIES : FETCH_LOCAL_COPIES,
                                                member->incarnation, span_of_text(""), NULL);
         catch_up->copy_fetches += outcome == FETCH_ADDED;

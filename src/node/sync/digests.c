@@ -145,10 +145,8 @@ void digests_check(struct node *node, struct member *member, struct peer_list di
         struct document *document = documents_find(node, item.document);
         if (status == WEFT_OK && digests_equal(&own, &item)) {
             node->metrics.digests_equal++;
-            if (document && document->room) {
+            if (document && document->room)
                 document->room->strikes = 0;
-                document->room->collected &= !document->room->doc; // it is complete after all
-            }
         } else if (status == WEFT_OK || status == WEFT_NOT_FOUND) {
             // If the list is full, a later heartbeat adds it.
             (void)fetch_add(node, FETCH_DIGEST, member->incarnation, item.document, &item.digest);
@@ -165,7 +163,6 @@ void digests_fetched(struct node *node, struct span name, const struct weft_dige
         return;
     if (memcmp(own.bytes, digest->bytes, sizeof(own.bytes)) == 0) {
         node->metrics.digests_behind++;
-        room->collected = false; // this peer had all the text
         room->strikes = 0;
         node_log_document(node, NODE_LOG_WARNING, "digest_healed", name, NULL);
         return;

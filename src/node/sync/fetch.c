@@ -252,10 +252,15 @@ static bool prepare(struct node *node, struct fetch *fetch)
     return encode_request(node, fetch);
 }
 
+/// Returns whether this node knows a member first hand, and not only from the lists of others.
+static bool is_known(const struct member *member)
+{
+    return member->met || member->contact;
+}
+
 static bool goes_in_batch(const struct fetch *fetch, const struct member *member)
 {
-    return is_for_copies(fetch) ||
-           (fetch->reason == FETCH_COMPARE && (member->flags & PEER_EXTENDED));
+    return is_for_copies(fetch) || (fetch->reason == FETCH_COMPARE && is_known(member));
 }
 
 /// Returns whether this node can take another batch from a member. While memory is short, it takes
@@ -321,7 +326,7 @@ void fetch_run(struct node *node)
         if (!is_due(node, fetch))
             continue;
         struct member *member = choose(node, fetch);
-        if (member && is_for_copies(fetch) && !(member->flags & PEER_EXTENDED))
+        if (member && is_for_copies(fetch) && !is_known(member))
             member = NULL; // it was removed, and is now known only from others: no batch reaches it
         if (member && !goes_in_batch(fetch, member))
             send_single(node, fetch, member);
@@ -332,8 +337,7 @@ void fetch_run(struct node *node)
     }
     for (uint32_t i = 0; members_or_contact(node, i); i++) {
         struct member *member = members_or_contact(node, i);
-        while ((member->flags & PEER_EXTENDED) && may_send_batch(node, member) &&
-               send_batch(node, member))
+        while (is_known(member) && may_send_batch(node, member) && send_batch(node, member))
             member->fetches++;
     }
 }
@@ -446,9 +450,9 @@ static void receive_document(struct node *node, struct fetch *fetch, const struc
         return;
     }
     if (!good || (status == WEFT_MALFORMED && !rebuild_install(node, fetch, room))) {
-        // A document with collected text may stay unreadable until somebody renews it, so it must
+        // A document in an unsupported format may stay unreadable for good, so it must
         // not keep a comparison of all documents from finishing.
-        if (status == WEFT_MALFORMED && room->collected && fetch->reason == FETCH_COMPARE)
+        if (status == WEFT_MALFORMED && room->unsupported && fetch->reason == FETCH_COMPARE)
             end(node, fetch, true);
         else
             fail(node, fetch);
@@ -459,8 +463,7 @@ static void receive_document(struct node *node, struct fetch *fetch, const struc
         checkpoint_room(node, room, true);
     room_settle(node, room);
     // A node that is copying fetches all recovery copies at the end.
-    if (fetch->missed_epoch && !catch_up_is_copying(node) && member &&
-        (member->flags & PEER_EXTENDED))
+    if (fetch->missed_epoch && !catch_up_is_copying(node) && member && is_known(member))
         (void)fetch_add(node, FETCH_COPIES, member->incarnation, fetch_name(fetch), NULL);
     end(node, fetch, true);
 }

@@ -282,13 +282,13 @@ static bool has_nothing(const struct weft_doc *doc)
     return weft_doc_stats(doc).atoms == 0 && weft_epoch_compare(&epoch, &first) == 0;
 }
 
-/// Returns whether a peer's document has less than the stored one, which is intact except for its
-/// collected text. Replacing it would lose edits that weft 0.9 can still read.
+/// Returns whether a peer's document has less than the stored one, which is intact but in an
+/// unsupported format. Replacing it would lose edits that another version can read.
 static bool would_lose_edits(struct node *node, const struct weft_doc *doc, const struct room *room)
 {
     struct weft_epoch epoch = weft_doc_epoch(doc);
     struct doc_store_head head;
-    return room->collected &&
+    return room->unsupported &&
            doc_store_head(&head, &node->storage.doc_store, document_name(room->document)) ==
                WEFT_OK &&
            weft_epoch_compare(&epoch, &head.epoch) == 0 && weft_doc_stats(doc).atoms < head.atoms;

@@ -117,9 +117,7 @@ void spread_reply(struct node *node, struct member *member, const struct peer_me
         member->access_retry_ms = node->now_ms + PULL_RETRY_MS;
     if (member->contact && member->contact->job.stage == JOB_IDLE)
         member->contact->failures = 0;
-    member->access_old = message->wall_ms == 0;
-    if (!member->access_old)
-        compare_clocks(node, member, message->wall_ms);
+    compare_clocks(node, member, message->wall_ms);
     member->access_inflight = false;
     member->access_synced =
         !message->more && !member->access_partial && edits == node->access.edits;
@@ -137,13 +135,12 @@ bool spread_ready(const struct node *node)
            (was_complete(node) && node->now_ms - node->started_ms >= ACCESS_WAIT_MS);
 }
 
-uint32_t spread_count(const struct node *node, uint64_t edits, bool skip_old)
+uint32_t spread_count(const struct node *node, uint64_t edits)
 {
     uint32_t count = 1;
     for (uint32_t i = 0; i < node->cluster.member_count; i++) {
         const struct member *member = node->cluster.members[i];
-        count += member->state == MEMBER_HERE && member->access_edits >= edits &&
-                 !(skip_old && member->access_old);
+        count += member->state == MEMBER_HERE && member->access_edits >= edits;
     }
     return count;
 }

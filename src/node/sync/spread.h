@@ -24,8 +24,7 @@ void spread_changed(struct node *node);
 /// out. A node that has never had the list waits for it without a timeout.
 bool spread_ready(const struct node *node);
 /// Returns how many members, including this node, have confirmed this many edits of the list.
-/// @param skip_old Leaves out members that run weft 0.9, because they cannot enforce the edit.
-uint32_t spread_count(const struct node *node, uint64_t edits, bool skip_old);
+uint32_t spread_count(const struct node *node, uint64_t edits);
 /// Returns whether a reachable member has not confirmed them yet.
 bool spread_waits(const struct node *node, uint64_t edits);
 

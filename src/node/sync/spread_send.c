@@ -29,7 +29,7 @@ static enum weft_status read_missing(uint32_t *count_out, struct node *node, str
     for (*count_out = 0;; ++*count_out) {
         uint32_t size = 0;
         size_t at = node->scratch.size;
-        member->access_partial = at >= PULL_BYTES && !member->access_old;
+        member->access_partial = at >= PULL_BYTES;
         if (member->access_partial)
             break;
         status = weft_buffer_append(&node->scratch, &size, sizeof(size));

@@ -73,7 +73,7 @@ groups:
       summary: "{{ $labels.instance }} is not linked to all other nodes"
       runbook: >-
         Compare `weft cluster members DIR` on all nodes. Check the network between their gossip and pull ports (9339,
-        9341). If the log says `peer-refused`, the cluster keys differ.
+        9341). If the log says `peer-refused`, the cluster keys or the versions differ.
   - alert: WeftLags
     expr: weft_peer_lag_ops > 0
     for: 1m

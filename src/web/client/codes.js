@@ -16,7 +16,6 @@ export const UPGRADE_REQUIRED = 4426;
 export const INTERNAL = 4500;
 export const DRAINING = 4503;
 export const BEHIND = 4504;
-export const UPGRADING = 4505;
 export const STORAGE_FULL = 4507;
 export const SLOW_CONSUMER = 4508;
 export const MISSING = 4510;

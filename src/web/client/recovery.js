@@ -6,12 +6,12 @@ import { writeVersion } from "./versions.js";
 
 export const REFUSED = "refused"; // the reason of a copy with edits that the user may not make
 
-/** Runs a call that applies a saved delta. Returns false if weft 0.9 collected its text, so that it cannot be read. */
-export function unlessCollected(call) {
+/** Runs a call that applies a saved delta. Returns false if it has a format that this version cannot read. */
+export function unlessUnsupported(call) {
   try {
     return call();
   } catch (error) {
-    if (error.status !== "COLLECTED") throw error;
+    if (error.status !== "UNSUPPORTED") throw error;
     return false;
   }
 }
@@ -39,7 +39,7 @@ export function copyOfReplica(replica, { reason, version }) {
  * text, another tab has moved that text to an earlier copy. doc: an empty one.
  */
 export function copyOfRows(doc, rows, { epoch, delta = null, at = Date.now(), reason }, copies) {
-  const isMissing = (each) => unlessCollected(() => doc.apply(each.delta, { patches: false }).parked > 0);
+  const isMissing = (each) => unlessUnsupported(() => doc.apply(each.delta, { patches: false }).parked > 0);
   if ((delta === null ? rows : [{ delta }, ...rows]).filter(isMissing).length > 0)
     copies.filter((each) => sameEpoch(each.epoch, epoch)).forEach(isMissing);
   return { epoch: epoch ?? FIRST_EPOCH, text: doc.text(), delta: doc.deltaSince(), at, reason };

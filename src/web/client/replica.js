@@ -11,7 +11,7 @@
 // no other replica uses (docs/decisions/0012-each-page-is-an-agent.md).
 import { authorDelta } from "./author.js";
 import { Ledger } from "./ledger.js";
-import { unlessCollected } from "./recovery.js";
+import { unlessUnsupported } from "./recovery.js";
 
 const NOTHING_BYTES = 1; // of a version vector without agents
 
@@ -46,7 +46,7 @@ export class Replica {
     let first = null;
     let skipped = false;
     for (const { delta, own } of rows) {
-      if (!unlessCollected(() => this.doc.apply(delta, { patches: false }))) {
+      if (!unlessUnsupported(() => this.doc.apply(delta, { patches: false }))) {
         skipped = true;
         continue;
       }

@@ -15,7 +15,7 @@ import { compareEpochs, erases, FIRST_EPOCH, latestEpoch, rowsOf, sameEpoch } fr
 import { inTime, Persistence } from "./persistence.js";
 import { Replica } from "./replica.js";
 import { Merged } from "./merged.js";
-import { copyOfReplica, copyOfRows, REFUSED, unlessCollected } from "./recovery.js";
+import { copyOfReplica, copyOfRows, REFUSED, unlessUnsupported } from "./recovery.js";
 import { applyBeginning, changesUpon, makeChanges } from "./renewal.js";
 import { Room } from "./room.js";
 import { Tabs } from "./tabs.js";
@@ -130,7 +130,7 @@ export class Replication {
     hold(() => {
       if (this.right !== MANAGE) this.#document.emit("access", this.#document.access);
       if (error) this.persistence.refused(error);
-      if (skipped) this.on.failed({ reason: "copy_skipped", detail: "weft 0.9 collected text of the saved copy" });
+      if (skipped) this.on.failed({ reason: "copy_skipped", detail: "another version of weft saved this copy" });
       if (!this.#document.destroyed) this.#startSyncing();
     });
   }
@@ -357,7 +357,7 @@ export class Replication {
   }
 
   take(rows) {
-    const isNew = (row) => row.by !== this.replica.agent && unlessCollected(() => this.#apply(row.delta));
+    const isNew = (row) => row.by !== this.replica.agent && unlessUnsupported(() => this.#apply(row.delta));
     const news = this.#gather(() => rows.filter(isNew));
     if (news.length > 0) this.room.widened();
   }

@@ -24,7 +24,6 @@ const STATUS = [
   "CONFLICT",
   "STORAGE",
   "BEHIND",
-  "COLLECTED",
 ];
 const SIDES = ["before", "after"];
 const SCRATCH_SIZE = 4096; // bytes for arguments; longer ones are allocated for the call

@@ -81,7 +81,7 @@ static enum weft_status decode(decoder *decode_bytes, const uint8_t *bytes, size
     enum weft_status status = decode_bytes((struct span){copy, size});
     free(copy);
     cr_assert(status == WEFT_OK || status == WEFT_MALFORMED || status == WEFT_UNSUPPORTED ||
-              status == WEFT_COLLECTED || status == WEFT_LIMIT);
+              status == WEFT_LIMIT);
     return status;
 }
 
@@ -127,7 +127,7 @@ static bool ends_before_shard(struct span bytes)
     case PEER_ENTRIES:
         return message.shard.size == 0;
     case PEER_HEARTBEAT:
-        return (message.flags & (PEER_EXTENDED | PEER_SHARDED)) == PEER_EXTENDED;
+        return !(message.flags & PEER_SHARDED);
     case PEER_PULL_CHANGED:
         return message.followed_incarnation != 0 && slot_set_is_empty(message.slots);
     case PEER_PULL_COPIES:

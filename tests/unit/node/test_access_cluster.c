@@ -176,43 +176,6 @@ Test(access_cluster, the_control_socket_waits_for_the_list_too)
     cr_expect_not_null(strstr(b->response.body, "group:docs"));
 }
 
-Test(access_cluster, nodes_of_weft_0_9_count_only_for_changes_that_they_enforce)
-{
-    static const struct {
-        const struct endpoint *endpoint;
-        const char *credential;
-        const char *who;
-        enum right right;
-        int in_force;
-    } changes[] = {
-        {&endpoint_revoke, MANAGER, "17", RIGHT_NONE, 1},
-        {&endpoint_revoke, MANAGER, "group:docs", RIGHT_NONE, 2},
-        {&endpoint_grant, MANAGER, "18", RIGHT_READ, 2},
-        {&endpoint_grant, MANAGER, "18", RIGHT_COMMENT, 1},
-        {&endpoint_grant, "bob manage:notes temporary expires:9999999999", "19", RIGHT_READ, 1},
-        {&endpoint_grant, "bob manage:notes temporary expires:9999999999", "19", RIGHT_NONE, 2},
-    };
-    struct rig *a = rig_start_guarded("a", NULL);
-    rig_start_guarded("b", "a");
-    rig_mesh(1000);
-    // b has confirmed everything, in the way of weft 0.9.
-    a->spread_fails = true;
-    a->node->cluster.members[0]->access_old = true;
-    a->node->cluster.members[0]->access_edits = UINT64_MAX;
-    for (size_t i = 0; i < sizeof(changes) / sizeof(*changes); i++) {
-        char expected[32];
-        bool grants = changes[i].endpoint == &endpoint_grant;
-        submit_as(a, changes[i].credential,
-                  (struct request_params){.endpoint = changes[i].endpoint,
-                                          .grantee = rig_text(changes[i].who),
-                                          .right = changes[i].right,
-                                          .prefix = rig_text(grants ? "notes" : "")});
-        rig_mesh(1500);
-        snprintf(expected, sizeof(expected), "\"in_force\":%d,", changes[i].in_force);
-        cr_expect_not_null(strstr(a->response.body, expected), "%zu: %s", i, a->response.body);
-    }
-}
-
 static uint64_t wall_ms_ahead(struct clock *clock)
 {
     return 3600000 + 1000000 + ((struct rig *)clock)->now_ms;

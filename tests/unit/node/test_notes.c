@@ -7,7 +7,7 @@
 #include <weft/rich.h>
 
 #include "codec/record.h"
-#include "node/members/members.h"
+#include "node/storage/journal.h"
 #include "rig.h"
 
 TestSuite(notes, .fini = rig_finish_all);
@@ -141,71 +141,20 @@ Test(notes, a_recovery_copy_is_restored_with_its_formatting_and_comments)
     author_finish(&author);
 }
 
-Test(notes, notes_wait_until_every_member_understands_them)
+Test(notes, a_node_announces_the_kinds_that_it_knows)
 {
     struct rig *a = rig_start("a", NULL, NULL);
-    struct rig *b = rig_start("b", NULL, "a");
-    struct author author;
-    rig_mesh(2000);
-    write_content(&author);
-    // This is all that differs in a heartbeat of version 0.9.
-    members_find(a->node, b->node->storage.incarnation)->flags &= ~(uint32_t)PEER_KNOWS_NOTES;
-    cr_assert_eq(send_all(&author, a, 0), WIRE_UPGRADING);
-    rig_greet(a, 2, 0);
-    cr_assert_eq(a->message.limits.kinds, 0x77);
-    rig_put(a, "plain", "Text still works");
-    cr_assert_eq(rig_request(a, &endpoint_patch_data, "plain", "{\"title\":1}"), 503);
-    cr_assert_not_null(strstr(a->response.body, "upgrading"));
-    cr_assert_eq(stored_format(a), RECORD_FORMAT_FIRST);
-    rig_mesh(2000);
-    cr_assert_eq(send_all(&author, a, 1), 0);
-    cr_assert_eq(stored_format(a), RECORD_FORMAT_NOTES);
-    rig_greet(a, 3, 0);
+    rig_greet(a, 0, 0);
     cr_assert_eq(a->message.limits.kinds, 0x1ff);
-    rig_mesh(2000);
-    cr_assert_eq(stored_format(b), RECORD_FORMAT_NOTES);
-    author_finish(&author);
 }
 
-Test(notes, files_wait_until_every_member_understands_them)
+Test(notes, a_node_raises_an_older_format_when_it_starts)
 {
     struct rig *a = rig_start("a", NULL, NULL);
-    struct rig *b = rig_start("b", NULL, "a");
-    struct request_params params = {
-        .endpoint = &endpoint_put_file,
-        .document = rig_text("plain"),
-        .file = rig_text("bddd813c634239723171ef3fee98579b94964e3bb1cb3e427262c8c068d52319"),
-        .body = rig_text("abc")};
-    rig_mesh(2000);
-    members_find(a->node, b->node->storage.incarnation)->flags &= ~(uint32_t)PEER_KNOWS_NOTES;
-    rig_submit(a, &params);
-    cr_assert_not_null(strstr(a->response.body, "upgrading"));
-    cr_assert_eq(stored_format(a), RECORD_FORMAT_FIRST);
-    rig_mesh(2000);
-    rig_submit(a, &params);
-    rig_mesh(2000);
-    cr_assert_eq(a->response.status, 201);
-    cr_assert_eq(stored_format(a), RECORD_FORMAT_NOTES);
-    cr_assert_eq(stored_format(b), RECORD_FORMAT_NOTES);
-}
-
-Test(notes, a_member_that_is_down_counts_as_old_only_until_notes_are_in_use)
-{
-    struct rig *a = rig_start("a", NULL, NULL);
-    struct rig *b = rig_start("b", NULL, "a");
-    struct author author;
-    rig_mesh(2000);
-    rig_put(a, "plain", "A node with documents knows its cluster at once");
-    write_content(&author);
-    for (uint32_t round = 0; round < 2; round++) {
-        rig_cut(a, b);
-        a->parted[b->index] = b->parted[a->index] = true;
-        rig_restart(a);
-        rig_mesh(8000);
-        cr_assert_eq(send_all(&author, a, 2 * round), round == 0 ? WIRE_UPGRADING : 0);
-        a->parted[b->index] = b->parted[a->index] = false;
-        rig_mesh(8000);
-        cr_assert_eq(send_all(&author, a, 2 * round + 1), 0);
-    }
-    author_finish(&author);
+    cr_assert_eq(journal_put_meta(a->node, RECORD_META_FORMAT, 1), WEFT_OK);
+    rig_put(a, "plain", "text");
+    cr_assert_eq(stored_format(a), 1);
+    rig_restart(a);
+    cr_assert_eq(stored_format(a), RECORD_FORMAT);
+    cr_assert(rig_shows(a, "plain", "text"));
 }

@@ -451,17 +451,6 @@ static uint64_t grant_end_ms(struct node *node, const struct request_params *par
     return principal_right_until(NULL, node, params->who, request_grant_needs(node, params));
 }
 
-/// Returns whether weft 0.9 stores a change without enforcing it. It cannot end one link or lock a
-/// person out, and it knows neither temporary grants nor the right to comment.
-static bool is_new_kind(struct node *node, const struct request_params *params)
-{
-    if (params->endpoint != &endpoint_revoke)
-        return params->right == RIGHT_COMMENT || grant_end_ms(node, params) != RULE_FOREVER;
-    return params->link_key.size > 0 ||
-           (params->grantee.size > 0 &&
-            rule_key_of(params->grantee, RULE_REVOKE).whom == WHOM_PERSON);
-}
-
 static void put_unconfirmed_shards(struct json *json, const struct node *node, uint64_t edits)
 {
     json_name(json, "unconfirmed_shards");
@@ -490,8 +479,7 @@ bool request_respond_spread(struct node *node, struct request *request)
     weft_buffer_init(&body, &node->allocator);
     struct json json = {&body, false};
     json_raw(&json, "{");
-    json_add_u64(&json, "in_force",
-                 spread_count(node, request->list_edits, is_new_kind(node, &request->params)));
+    json_add_u64(&json, "in_force", spread_count(node, request->list_edits));
     json_add_u64(&json, "of", members_count(node) + 1);
     if (node->cluster.contact_count > 0)
         put_unconfirmed_shards(&json, node, request->list_edits);

@@ -14,7 +14,6 @@
 #include "node/access/principal.h"
 #include "node/access/sender.h"
 #include "node/members/members.h"
-#include "node/members/upgrade.h"
 #include "node/requests/base.h"
 #include "node/requests/request.h"
 #include "node/rooms/authors.h"
@@ -158,7 +157,7 @@ static enum weft_status revoke_links(struct node *node, struct span name)
 /// Ends a document's links and its epoch.
 static enum weft_status end_document(struct node *node, struct room *room, bool erases)
 {
-    struct weft_epoch next = epoch_next(node, room, erases ? EPOCH_ERASED : EPOCH_DELETED);
+    struct weft_epoch next = epoch_next(node, room, erases);
     enum weft_status status = revoke_links(node, document_name(room->document));
     if (status)
         return status;
@@ -252,8 +251,7 @@ static void attribute(struct attribution *out, struct node *node,
         params->who &&
         right_includes(principal_right(node, params->who, span_of_text("*")), RIGHT_MANAGE);
     // A recovery copy has its receipts already, unless the requester adds edits to it.
-    out->has_receipt =
-        upgrade_is_complete(node) && (endpoint != &endpoint_restore_copy || params->body.size > 0);
+    out->has_receipt = endpoint != &endpoint_restore_copy || params->body.size > 0;
     if ((may_name || (is_guest && out->has_receipt)) &&
         !span_equal(params->author, (struct span){sender->name, sender->name_size}))
         out->on_behalf = params->author;
@@ -310,11 +308,6 @@ static bool refuse_unfit(struct node *node, struct request *request, struct room
     if (grows && !request_edits_list(&request->params) &&
         !edit_fits(node, room, request->params.json ? request->params.body.size : 0, &code)) {
         request_fail(node, request, code, NULL);
-        return true;
-    }
-    if (!upgrade_is_complete(node) && ((request->params.endpoint->flags & ENDPOINT_WRITES_NOTES) ||
-                                       request_has_rich_body(&request->params, room->doc))) {
-        request_fail(node, request, WIRE_UPGRADING, NULL);
         return true;
     }
     if (!matches(room, request->params.if_match)) {

@@ -11,7 +11,6 @@
 #include "node/basics/erasure.h"
 #include "node/basics/json.h"
 #include "node/members/members.h"
-#include "node/members/upgrade.h"
 #include "node/requests/request.h"
 #include "node/rooms/edit.h"
 #include "node/rooms/epoch.h"
@@ -31,9 +30,7 @@ static bool admit(struct node *node, struct request *request, const struct room 
 {
     struct span body = request->params.body;
     struct weft_epoch added = owner->head.epoch; // in which the requester added the file
-    if (!upgrade_is_complete(node))
-        request_fail(node, request, WIRE_UPGRADING, NULL);
-    else if (request->params.after.size > 0 && !epoch_from_hex(&added, request->params.after))
+    if (request->params.after.size > 0 && !epoch_from_hex(&added, request->params.after))
         request_fail(node, request, WIRE_BAD_REQUEST, "epoch must have 48 hex digits");
     else if (added.counter > owner->head.epoch.counter)
         request_fail(node, request, WIRE_BEHIND, NULL);

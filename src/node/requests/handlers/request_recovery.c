@@ -20,7 +20,6 @@
 #include "node/basics/erasure.h"
 #include "node/basics/json.h"
 #include "node/limits.h"
-#include "node/members/upgrade.h"
 #include "node/requests/request.h"
 #include "node/rooms/edit.h"
 #include "node/rooms/recovery.h"
@@ -28,9 +27,6 @@
 #include "node/storage/doc_store.h"
 
 // ----------------------------------------------------------------------------------------- reading
-
-/// Says why a recovery copy cannot be read after WEFT_COLLECTED.
-#define RECOVERY_COLLECTED "weft 0.9 collected text of this copy, so only that version can read it"
 
 #define RECOVERY_EPOCH_DIGITS (2 * WIRE_EPOCH_SIZE)
 
@@ -113,9 +109,7 @@ void handle_get_copy(struct node *node, struct request_id id, const struct reque
     weft_buffer_init(&body, &node->allocator);
     enum weft_status status = doc_store_recovery_text(
         &body, &node->storage.doc_store, params->document, &epoch, RECOVERY_READ_BYTES);
-    if (status == WEFT_COLLECTED) {
-        request_refuse(node, id, WIRE_INVALID_EDIT, RECOVERY_COLLECTED);
-    } else if (status) {
+    if (status) {
         request_refuse(node, id, request_code_of(status),
                        status == WEFT_NOT_FOUND ? "no such recovery copy"
                        : status == WEFT_LIMIT ? "read it from the directory: weft recovery cat DIR"
@@ -202,7 +196,7 @@ static enum weft_status gather(struct weft_doc **doc_out, struct times *times, s
     enum weft_status status =
         doc_store_recovery_document(doc_out, &late, times, &node->storage.doc_store, name,
                                     &options->epoch, RECOVERY_READ_BYTES);
-    if (status == WEFT_OK && node->guard && upgrade_is_complete(node))
+    if (status == WEFT_OK && node->guard)
         status = sender_record_late(*doc_out, late);
     if (delta.size == 0)
         return status;
@@ -442,9 +436,6 @@ void request_refuse_recovery(struct node *node, struct request_id id, enum weft_
     case WEFT_UNSUPPORTED:
         request_refuse(node, id, WIRE_BAD_REQUEST,
                        "the body is not a valid delta, or the copy is damaged");
-        break;
-    case WEFT_COLLECTED:
-        request_refuse(node, id, WIRE_INVALID_EDIT, RECOVERY_COLLECTED);
         break;
     case WEFT_LIMIT:
         request_refuse(node, id, WIRE_TOO_LARGE, NULL);

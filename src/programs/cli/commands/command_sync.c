@@ -148,8 +148,8 @@ static void pair_documents(struct pass *pass)
         const char *name = json_object_iter_key(at);
         const json_t *row = json_object_iter_value(at);
         bool is_titled = random_part(name) && !json_object_get(pass->files, name);
-        if (json_object_get(pass->paths, name) ||
-            slot_is_shared(span_of_text(name)) || json_is_true(json_object_get(row, "trashed")))
+        if (json_object_get(pass->paths, name) || slot_is_shared(span_of_text(name)) ||
+            json_is_true(json_object_get(row, "trashed")))
             continue;
         if (!sync_folder_allows(name))
             sync_report(pass->sync, EXIT_FINE, name, "skipped: this is no name for a visible file");
@@ -389,11 +389,10 @@ const struct command sync_command = {
     .name = "sync",
     .arguments = "URL DIR",
     .summary = "Make a folder of files and the documents equal, in both directions.",
-    .details =
-        "Edits on both sides merge without conflict markers, even after weeks offline. Rich "
-        "documents become Markdown files. Hidden and binary files, symbolic links and the "
-        "trash are skipped. DIR/.weft remembers what was synced. It is safe to "
-        "interrupt this command and to run it again.",
+    .details = "Edits on both sides merge without conflict markers, even after weeks offline. Rich "
+               "documents become Markdown files. Hidden and binary files, symbolic links and the "
+               "trash are skipped. DIR/.weft remembers what was synced. It is safe to "
+               "interrupt this command and to run it again.",
     .options = sync_options,
     .examples = {"weft sync http://127.0.0.1:9338 notes",
                  "weft sync http://127.0.0.1:9338 notes --watch --author Ada"},

@@ -364,9 +364,6 @@ static int list_copies(struct source *node, struct listing *listing)
 
 static int list_files(struct source *node, struct listing *listing)
 {
-    int code = remote_call(&node->remote, &(struct remote_request){.path = {"/v1/files?limit=1"}});
-    if (code != EXIT_FINE || node->remote.status == 404) // weft 0.9 has no files
-        return code;
     return source_files(node, "", add_file, listing);
 }
 

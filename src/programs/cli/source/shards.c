@@ -39,10 +39,6 @@ int shards_fetch(struct shards *shards_out, struct remote *remote, bool optional
     int code = remote_call(remote, &request);
     if (code != EXIT_FINE)
         return code;
-    if (remote->status == 404 && remote->shard[0] == '\0') { // weft 0.9
-        *shards_out = (struct shards){.count = 0};
-        return EXIT_FINE;
-    }
     if (remote->status != 200)
         return optional ? EXIT_UNREACHABLE : remote_refusal(remote, &request);
     json_t *response = json_loadb((const char *)remote->body.data, remote->body.size, 0, NULL);

@@ -177,7 +177,6 @@ const ADVICE = {
   unauthorized: "You don't have access to this document. Ask for a new link, or sign in again.",
   forbidden: null, // the page shows this in place of the text
   too_large: "This document has reached its size limit. Delete some text, or continue in a new document.",
-  upgrading: "The server is being upgraded. Your changes are saved on this device and will be sent afterwards.",
   storage_full: "The server is full. Your changes are saved on this device and will be sent when there's room.",
   not_saved:
     "This browser can't store your changes. Stay online until they reach the server, or download the text " +

@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: MIT
-// What a node does with text that weft 0.9 collected. The bytes are those of
-// tests/golden/collected.txt, which that version wrote.
+// What a node does with a format that it cannot read. The bytes are those of
+// tests/golden/collected.txt, which weft 0.9 wrote.
 #include <criterion/criterion.h>
 #include <string.h>
 
 #include "base/hex.h"
 #include "codec/record.h"
 #include "node/rooms/checkpoint.h"
-#include "node/rooms/edit.h"
-#include "node/rooms/epoch.h"
 #include "node/rooms/room.h"
 #include "node/state.h"
 #include "rig.h"
 
-TestSuite(collected, .fini = rig_finish_all);
+TestSuite(unsupported, .fini = rig_finish_all);
 
 static const char delta_hex[] =
     "000002010000000000000002000000000000000307020339801801f00101007864dd01006f6e652073656e74fe00"
@@ -25,7 +23,7 @@ static const char structure_hex[] =
 static const char tombs_hex[] =
     "ff01010000000000000001005a3cdd0548c9dc774ee59784c8a0796ac88337b40776f0d1b9d6a6d4545424f40100"
     "6400";
-static const char advice[] = "renew the document";
+static const char advice[] = "another version of weft";
 
 static struct span decode(uint8_t bytes[static 128], const char *hex)
 {
@@ -59,7 +57,7 @@ static void store_collected(struct rig *rig)
     rig_restart(rig);
 }
 
-Test(collected, a_stored_document_is_refused_with_advice_and_others_still_work)
+Test(unsupported, a_stored_document_is_refused_with_advice_and_others_still_work)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     rig_put(rig, document, "text");
@@ -72,7 +70,7 @@ Test(collected, a_stored_document_is_refused_with_advice_and_others_still_work)
     cr_assert(rig_shows(rig, "other", "still fine"));
 }
 
-Test(collected, a_peer_repairs_the_document_only_if_no_edit_is_lost)
+Test(unsupported, a_peer_repairs_the_document_only_if_no_edit_is_lost)
 {
     for (int behind = 0; behind < 2; behind++) {
         struct rig *a = rig_start("a", NULL, NULL);
@@ -95,7 +93,7 @@ Test(collected, a_peer_repairs_the_document_only_if_no_edit_is_lost)
     }
 }
 
-Test(collected, a_delta_from_a_client_is_refused_with_advice)
+Test(unsupported, a_delta_from_a_client_is_refused)
 {
     uint8_t bytes[128];
     struct rig *rig = rig_start("a", NULL, NULL);
@@ -109,36 +107,5 @@ Test(collected, a_delta_from_a_client_is_refused_with_advice)
     rig_settle(rig);
     const struct wire_message *error = rig_find(rig, 0, WIRE_ERROR);
     cr_assert_not_null(error);
-    cr_assert_eq(error->code, WIRE_INVALID_EDIT);
-    cr_assert_not_null(memmem(error->detail.data, error->detail.size, advice, strlen(advice)));
-}
-
-Test(collected, a_document_that_a_peer_cannot_send_is_refused_with_advice)
-{
-    uint8_t bytes[128];
-    struct rig *rig = rig_start("a", NULL, NULL);
-    struct room *room = open_room(rig);
-    cr_assert_eq(edit_admit_loose(rig->node, room, decode(bytes, delta_hex), true), EDIT_LEFT_OUT);
-    rig_wait(rig, 5000);
-    cr_assert_eq(rig_request(rig, &endpoint_get_text, document, ""), 503, "it is not missing");
-    cr_assert_not_null(strstr(rig->response.body, advice), "%s", rig->response.body);
-    rig_put(rig, "other", "fine");
-    cr_assert(rig_shows(rig, "other", "fine"));
-}
-
-Test(collected, a_recovery_copy_is_refused_with_the_reason)
-{
-    uint8_t bytes[128];
-    struct rig *rig = rig_start("a", NULL, NULL);
-    rig_put(rig, document, "text");
-    rig_request(rig, &endpoint_delete_document, document, "");
-    epoch_save_to_recovery(rig->node, open_room(rig), &(struct weft_epoch){0},
-                           decode(bytes, delta_hex));
-    rig_put(rig, "other", "fine");
-    rig_submit(rig, &(struct request_params){
-                        .endpoint = &endpoint_get_copy,
-                        .document = rig_text(document),
-                        .after = rig_text("000000000000000000000000000000000000000000000000")});
-    cr_assert_eq(rig->response.status, 422);
-    cr_assert_not_null(strstr(rig->response.body, "weft 0.9 collected"), "%s", rig->response.body);
+    cr_assert_eq(error->code, WIRE_BAD_REQUEST);
 }
