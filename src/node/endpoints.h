@@ -14,6 +14,7 @@
 #include "node/node.h"
 #include "node/ports.h"
 
+struct audit_event;
 struct request;
 struct room;
 
@@ -56,6 +57,11 @@ enum endpoint_flag {
     ENDPOINT_FORMATS = 1 << 9,        // Accept chooses params->format
     ENDPOINT_ALL_DOCUMENTS = 1 << 10, // looks at all documents, so the node must have caught up
     ENDPOINT_FILE = 1 << 11,          // the path ends with the hash of a file
+    ENDPOINT_ANY_HOST = 1 << 12,      // answers under any host name, and through any proxy
+    ENDPOINT_NEEDS_LIST = 1 << 13,    // waits for the access list, even from the control socket
+    ENDPOINT_REVOKES = 1 << 14, // responds only once new tokens count as later than its revocation
+    ENDPOINT_ONLY_CREATES = 1 << 15, // is audited only if it creates the document, as `audit`
+    ENDPOINT_HAS_RECEIPTS = 1 << 16, // adds stored edits, whose senders are recorded already
 };
 
 /// Chooses between rows with the same method and path.
@@ -82,7 +88,7 @@ enum parameter_type {
     PARAMETER_EVENT_ID, // struct span: the header field Last-Event-ID overrides it
     PARAMETER_NUMBER,   // uint32_t
     PARAMETER_AGENT,    // uint64_t: 16 hex digits
-    PARAMETER_SORT,     // bool: true for "changed", the only value
+    PARAMETER_SORT,     // enum request_sort: "changed" is the only value
     PARAMETER_FLAG,     // bool: 1 or 0
     PARAMETER_FILTER,   // enum request_filter: 1 or 0
     PARAMETER_RIGHT,    // enum right: its name
@@ -115,8 +121,12 @@ struct endpoint {
 
     /// Returns the right that a request needs, and to what, if that depends on its parameters.
     struct grant (*needs)(struct node *node, const struct request_params *params);
-    /// ENDPOINT_READ: tries to respond without opening the document.
-    /// @return Whether it responded.
+    /// Adds to the event for the audit log what only this row knows.
+    void (*describe)(struct audit_event *event, struct node *node,
+                     const struct request_params *params);
+    /// ENDPOINT_READ: tries to respond without opening the document. ENDPOINT_HTTP: does the node's
+    /// part of the work.
+    /// @return Whether it responded, or will.
     bool (*shortcut)(struct node *node, struct request_id id, const struct request_params *params);
     /// ENDPOINT_EDIT: responds to the handler's error. NULL: request_refuse_edit().
     void (*refuse)(struct node *node, struct request_id id, enum weft_status status);

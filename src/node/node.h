@@ -128,6 +128,12 @@ enum request_check {
     CHECK_RIGHT,      // the body has not been read yet, or io/http has the handler
 };
 
+/// The order of a list.
+enum request_sort {
+    SORT_BY_NAME,
+    SORT_BY_CHANGE, // the latest first
+};
+
 /// Which documents a list has, depending on some property.
 enum request_filter {
     FILTER_ALL,
@@ -143,43 +149,61 @@ static inline bool request_filter_allows(enum request_filter filter, bool has_pr
 
 #define REQUEST_SEQ_OF_BASE UINT64_MAX // as `seq`: the one that follows the version in `base`
 
+/// The texts of a request, each a `struct span` in its parameters, and empty if it is not given.
+/// From `after` on, they are the query parameters and JSON members of the same names. A request
+/// that has to wait copies all of them.
+#define REQUEST_TEXTS(X)                                                                           \
+    X(document)     /* the name in the path */                                                     \
+    X(path_shard)   /* the NAME of a path below /shard/NAME/ */                                    \
+    X(file)         /* the hash of one of the document's files, in hex */                          \
+    X(display_name) /* X-Weft-Author */                                                            \
+    X(if_match)     /* the digest in hex that the text must still have */                          \
+    X(has)          /* the digest in hex that the requester has; 304 if it is current */           \
+    X(invitation)   /* the response of create_link, as JSON */                                     \
+    X(after)        /* where a list continues */                                                   \
+    X(at)           /* a version, a time or a label */                                             \
+    X(author)       /* whose edits to take back */                                                 \
+    X(base)         /* the token of the version that the request starts from */                    \
+    X(epoch)        /* in hex */                                                                   \
+    X(from)         /* the document whose history is imported */                                   \
+    X(label)        /* of a version */                                                             \
+    X(link)         /* the key or the address of a link */                                         \
+    X(node)         /* the name of a member */                                                     \
+    X(pattern)      /* of the documents in a grant or a revocation */                              \
+    X(prefix)       /* of the names in a list or a stream */                                       \
+    X(search)       /* the words that a list searches for */                                       \
+    X(shard)        /* its name */                                                                 \
+    X(since)        /* where a stream continues; a time */                                         \
+    X(slots)        /* numbers and ranges */                                                       \
+    X(to)           /* a shard, or a directory */                                                  \
+    X(who)          /* a subject, an email address, group:NAME or anyone */
+
 /// An HTTP request, parsed as its row in node/endpoints.def describes. Spans are borrowed for the
 /// step.
 struct request_params {
     const struct endpoint *endpoint;
-    struct principal *who;  // set by the node
-    struct span credential; // a token, a link's key or a pass; empty: none
+    struct principal *principal; // set by the node
+    struct span credential;      // a token, a link's key or a pass; empty: none
     struct span body;
     enum request_check check;
     bool cookie; // the credential is a cookie, which counts as missing if it is not valid
 
-    // A request that has to wait copies all spans from `document` to `has`.
-    struct span document;
-    struct span shard;    // the NAME of a path below /shard/NAME/, or empty
-    struct span file;     // the hash of one of its files, in hex
-    struct span prefix;   // of names, or a pattern
-    struct span after;    // where a list or stream continues; a version; a recovery copy's epoch
-    struct span label;    // of a version, or the text that a list searches for
-    struct span grantee;  // a subject, an email address, group:NAME or anyone
-    struct span link_key; // the key or address of a link to revoke
-    struct span target;   // of an operation: a node, directory or author; or a new link as JSON
-    struct span author;   // display name of the person who edits, or empty
-    struct span base;     // the token of the version that the request starts from, or empty
-    struct span if_match; // the digest in hex that the text must still have, or empty
-    struct span has;      // the digest in hex that the requester has; 304 if it is current
+#define REQUEST_TEXT_FIELD(name) struct span name;
+    REQUEST_TEXTS(REQUEST_TEXT_FIELD)
+#undef REQUEST_TEXT_FIELD
 
     enum right right; // to grant; RIGHT_NONE removes the grant
     // For an edit, the agent that makes the operations; 0: one of the node's. For a stream, the
     // agent whose next seq each event includes.
     uint64_t agent;
     uint64_t seq; // with an agent: seq of the first operation; a document that has it has the edit
-    uint32_t limit;      // rows of a list, or characters of a text; 0: the default
-    uint32_t wait_level; // 1 durable (default), n >= 2: respond after replicated:n
-    uint32_t wait_ms;    // reads: how long to wait for a commit before refusing; 0: no limit
-    enum request_filter trashed; // for lists
+    uint32_t limit;         // rows of a list, or characters of a text; 0: the default
+    uint32_t wait_level;    // 1 durable (default), n >= 2: respond after replicated:n
+    uint32_t wait_ms;       // reads: how long to wait for a commit before refusing; 0: no limit
+    enum request_sort sort; // for lists
+    enum request_filter trashed; // the same
     enum doc_format format;      // of the body of the request or of the response
     bool rich;          // Markdown in the body creates a rich document, or converts a plain one
-    bool latest;        // a list starts with the latest change
     bool without_index; // set by the node: the search index could not answer
     bool head;          // only the size of the body is needed
     bool trusted;       // from the control socket: may do everything

@@ -189,7 +189,7 @@ class Row:
     def fields(self, option):
         """Yields (name, schema, required, description) for the row's `query` or `members`."""
         listed = re.search(rf"\.{option}\s*=\s*{{(.*?)}}", self.options, re.S)
-        for macro, name in re.findall(r'(\w+)\("(.*?)"', listed[1] if listed else ""):
+        for macro, name in re.findall(r"(\w+)\((\w+)\)", listed[1] if listed else ""):
             yield name, *lookup("TYPES", macro), lookup("PARAMETERS", f"{self.name}.{name}", name)
 
     def request(self):

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The browsers of upgrade.py. The arguments are the origins of three nodes that run the last release. Whenever this
-// program prints a line, upgrade.py takes its next step and answers with a line: it upgrades the nodes, lets each person
-// return, and then stops its writers.
+// program prints a line, upgrade.py takes its next step and answers with a line: it upgrades the nodes, lets each
+// person return, and then stops its writers.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -350,7 +350,7 @@ static void do_harm(struct cluster *cluster, struct sim_node *node, uint64_t kin
         rot(cluster);
 }
 
-static void go_on(void *context, uint64_t a, uint64_t b, void *owned)
+static void next_step(void *context, uint64_t a, uint64_t b, void *owned)
 {
     struct cluster *cluster = context;
     struct world *world = &cluster->world;
@@ -361,8 +361,8 @@ static void go_on(void *context, uint64_t a, uint64_t b, void *owned)
         return;
     struct sim_node *node = cluster->nodes[world_random(world, cluster->node_count)];
     do_harm(cluster, node, world_random(world, cluster->plan.rot ? KINDS + 2 : KINDS));
-    world_after(world, world_between(world, 1000, cluster->plan.pace_us_max / 4), go_on, cluster, 0,
-                0, NULL);
+    world_after(world, world_between(world, 1000, cluster->plan.pace_us_max / 4), next_step,
+                cluster, 0, 0, NULL);
 }
 
 void fault_plan_fork(struct fault_plan *plan)
@@ -473,7 +473,7 @@ void faults_start(struct cluster *cluster)
         world_after(&cluster->world, 2000000, undelete_some, cluster, 0, 0, NULL);
     if (cluster->plan.renews)
         world_after(&cluster->world, 2000000, renew_some, cluster, 0, 0, NULL);
-    world_after(&cluster->world, 500000, go_on, cluster, 0, 0, NULL);
+    world_after(&cluster->world, 500000, next_step, cluster, 0, 0, NULL);
 }
 
 void faults_heal(struct cluster *cluster)

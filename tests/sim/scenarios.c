@@ -472,7 +472,7 @@ static void change_right(struct cluster *cluster, uint32_t slot, const char *who
                          const struct request_params *how)
 {
     struct request_params change = *how;
-    change.grantee = (struct span){(const uint8_t *)who, strlen(who) - 1};
+    change.who = (struct span){(const uint8_t *)who, strlen(who) - 1};
     if (submit(cluster, slot, &change) != 200)
         world_fail(&cluster->world, "n%u changes no rights", slot);
 }
@@ -498,7 +498,7 @@ static void link_ends(struct cluster *cluster, const uint32_t here[2], const cha
     char before[96];
     char after[96];
     const struct request_params revoke = {.endpoint = &endpoint_revoke,
-                                          .prefix = span_of_text(by_creator ? "" : "si*")};
+                                          .pattern = span_of_text(by_creator ? "" : "si*")};
     for (uint32_t i = 0; i < 2; i++)
         sim_clock_jump(&cluster->nodes[here[i]]->clock);
     make_link(before, cluster, here[0], who);
@@ -516,9 +516,9 @@ static void rights_change(struct cluster *cluster)
 {
     static char people[24][8]; // a subject and a space: a credential that grants nothing
     const struct request_params grant = {
-        .endpoint = &endpoint_grant, .right = RIGHT_WRITE, .prefix = span_of_text("si*")};
+        .endpoint = &endpoint_grant, .right = RIGHT_WRITE, .pattern = span_of_text("si*")};
     const struct request_params grant_nothing = {.endpoint = &endpoint_grant,
-                                                 .prefix = span_of_text("si*")};
+                                                 .pattern = span_of_text("si*")};
     const struct request_params revoke = {.endpoint = &endpoint_revoke};
     struct world *world = &cluster->world;
     cluster->network.weather.loss_per_mille = 500;
@@ -683,7 +683,7 @@ static void large_document(struct cluster *cluster)
         request_large(cluster, 1 + i % 2,
                       &(struct request_params){.endpoint = verbs[i],
                                                .label = span_of_text("first"),
-                                               .after = span_of_text("first")});
+                                               .at = span_of_text("first")});
     request_large(cluster, 1, &(struct request_params){.endpoint = &endpoint_renew_document});
     request_large(cluster, 2, &(struct request_params){.endpoint = &endpoint_delete_document});
 }

@@ -75,9 +75,8 @@ void shards_move(struct sim_node *node, uint32_t first, uint32_t last, uint32_t 
     snprintf(slots, sizeof(slots), "%u-%u", first, last);
     world_note(&cluster->world, "n%u is asked to move slots %s to %c", node->slot, slots,
                *shards_name(shard).data);
-    struct request_params params = {.endpoint = &endpoint_move_slots,
-                                    .prefix = span_of_text(slots),
-                                    .target = shards_name(shard)};
+    struct request_params params = {
+        .endpoint = &endpoint_move_slots, .slots = span_of_text(slots), .to = shards_name(shard)};
     cluster->writes_under_way++;
     sim_request_send(node, &params, move_answered, cluster, 0);
 }

@@ -13,8 +13,6 @@
 #define WATCH_US_MAX 20000000    // after which a watcher goes away
 #define STREAM_FULL_PER_MILLE 50 // how often a watcher has no room
 
-enum request_span { ASK_DOCUMENT, ASK_BODY, ASK_PREFIX, ASK_AFTER, ASK_IF_MATCH, ASK_SPANS };
-
 struct request {
     struct request *next; // of those that wait at the node
     struct sim_node *node;
@@ -98,34 +96,31 @@ void sim_request_send(struct sim_node *node, const struct request_params *params
                       sim_request_done *done, void *context, uint64_t tag)
 {
     struct cluster *cluster = node->cluster;
-    struct span spans[ASK_SPANS] = {params->document, params->body, params->prefix, params->after,
-                                    params->if_match};
+    struct request_params copy = *params;
+#define ADDRESS(name) &copy.name,
+    struct span *spans[] = {REQUEST_TEXTS(ADDRESS) & copy.body};
+#undef ADDRESS
     size_t size = 0;
-    for (int i = 0; i < ASK_SPANS; i++)
-        size += spans[i].size;
+    for (size_t i = 0; i < sizeof(spans) / sizeof(*spans); i++)
+        size += spans[i]->size;
     struct request *request = world_resize(NULL, sizeof(*request) + size);
     *request = (struct request){.next = node->requests,
                                 .node = node,
                                 .boot = node->boot,
                                 .id = ++cluster->next_request,
-                                .params = *params,
                                 .done = done,
                                 .context = context,
                                 .tag = tag};
     request->result.slot = node->slot;
     uint8_t *at = request->bytes;
-    for (int i = 0; i < ASK_SPANS; i++) {
-        if (spans[i].size > 0)
-            memcpy(at, spans[i].data, spans[i].size);
-        spans[i].data = spans[i].data == NULL ? NULL : at;
-        at += spans[i].size;
+    for (size_t i = 0; i < sizeof(spans) / sizeof(*spans); i++) {
+        if (spans[i]->size > 0)
+            memcpy(at, spans[i]->data, spans[i]->size);
+        spans[i]->data = spans[i]->data == NULL ? NULL : at;
+        at += spans[i]->size;
     }
+    request->params = copy;
     request->params.trusted = params->credential.size == 0;
-    request->params.document = spans[ASK_DOCUMENT];
-    request->params.body = spans[ASK_BODY];
-    request->params.prefix = spans[ASK_PREFIX];
-    request->params.after = spans[ASK_AFTER];
-    request->params.if_match = spans[ASK_IF_MATCH];
     node->requests = request;
     if (node->node == NULL) {
         finish_later(request);

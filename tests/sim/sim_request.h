@@ -26,8 +26,8 @@ struct sim_request_result {
 /// Called once. Spans are borrowed for the call.
 typedef void sim_request_done(void *context, uint64_t tag, const struct sim_request_result *result);
 
-/// Asks; what `params` names is copied, but for `credential`, `grantee` and `target`, which must
-/// stay. Without a credential it comes through the control socket.
+/// Asks; what `params` names is copied, but for `credential`, which must stay.
+/// Without a credential it comes through the control socket.
 void sim_request_send(struct sim_node *node, const struct request_params *params,
                       sim_request_done *done, void *context, uint64_t tag);
 

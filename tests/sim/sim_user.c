@@ -197,7 +197,7 @@ static void change_text(struct intent *intent, const struct marker_list *read)
 }
 
 /// The second half of read, change, write: only if nobody changed it meanwhile, or blindly.
-static void put_back(void *context, uint64_t slot, const struct sim_request_result *result)
+static void copy_restored(void *context, uint64_t slot, const struct sim_request_result *result)
 {
     struct intent *read = context;
     struct cluster *cluster = read->cluster;
@@ -240,7 +240,7 @@ static void read_change_write(struct cluster *cluster, struct sim_node *node, ui
     struct intent *intent = intent_create(cluster, &endpoint_get_text, document);
     struct request_params params = {.endpoint = &endpoint_get_text,
                                     .document = cluster_document_name(document)};
-    sim_request_send(node, &params, put_back, intent, node->slot);
+    sim_request_send(node, &params, copy_restored, intent, node->slot);
 }
 
 void sim_user_insert(struct cluster *cluster, struct sim_node *node, uint32_t document,
@@ -306,7 +306,7 @@ static void choose_copy(void *context, uint64_t slot, const struct sim_request_r
     if (result->status == 200 && !cluster->quiet && found) {
         epoch_hex(hex, &epoch);
         send(cluster->nodes[slot], intent_create(cluster, &endpoint_restore_copy, listed->document),
-             &(struct request_params){.after = span_of_text(hex)});
+             &(struct request_params){.epoch = span_of_text(hex)});
     }
     intent_destroy(listed);
 }
@@ -349,7 +349,7 @@ static void do_something(struct cluster *cluster, struct sim_node *node)
     }
 }
 
-static void go_on(void *context, uint64_t a, uint64_t b, void *owned)
+static void next_step(void *context, uint64_t a, uint64_t b, void *owned)
 {
     struct cluster *cluster = context;
     struct world *world = &cluster->world;
@@ -361,11 +361,11 @@ static void go_on(void *context, uint64_t a, uint64_t b, void *owned)
     struct sim_node *node = cluster_pick_node(cluster);
     if (node != NULL)
         do_something(cluster, node);
-    world_after(world, world_between(world, THINK_US_MIN, THINK_US_MAX), go_on, cluster, 0, 0,
+    world_after(world, world_between(world, THINK_US_MIN, THINK_US_MAX), next_step, cluster, 0, 0,
                 NULL);
 }
 
 void sim_user_start(struct cluster *cluster)
 {
-    world_after(&cluster->world, 1000000, go_on, cluster, 0, 0, NULL);
+    world_after(&cluster->world, 1000000, next_step, cluster, 0, 0, NULL);
 }

@@ -178,7 +178,7 @@ static void take_list(void *context, uint64_t tag, const struct sim_request_resu
     while ((at = find_string(hex, EPOCH_HEX, "epoch", at, end)) != NULL) {
         struct request_params params = {.endpoint = &endpoint_get_copy,
                                         .document = cluster_document_name((uint32_t)tag),
-                                        .after = {(const uint8_t *)hex, EPOCH_HEX}};
+                                        .epoch = {(const uint8_t *)hex, EPOCH_HEX}};
         survey->pending++;
         sim_request_send(cluster->nodes[result->slot], &params, take_copy, survey, tag);
     }

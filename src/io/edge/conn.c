@@ -46,12 +46,12 @@ size_t edge_conn_waiting(const struct edge_conn *conn)
 }
 
 static void become_ready(uv_poll_t *poll, int status, int events);
-static void go_on(uv_idle_t *again);
+static void on_idle(uv_idle_t *again);
 
 static void fail(struct edge_conn *conn)
 {
     conn->failed = true; // reported later, because the owner may be inside a step of the node
-    uv_idle_start(&conn->again, go_on);
+    uv_idle_start(&conn->again, on_idle);
 }
 
 /// Waits for what is possible now.
@@ -285,7 +285,7 @@ static void work(struct edge_conn *conn, enum got got)
     if (conn->closed)
         return;
     if (more)
-        uv_idle_start(&conn->again, go_on);
+        uv_idle_start(&conn->again, on_idle);
     else if (!conn->failed)
         uv_idle_stop(&conn->again);
     if (got == GOT_END)
@@ -295,7 +295,7 @@ static void work(struct edge_conn *conn, enum got got)
     watch(conn);
 }
 
-static void go_on(uv_idle_t *again)
+static void on_idle(uv_idle_t *again)
 {
     struct edge_conn *conn = again->data;
     if (conn->failed) {

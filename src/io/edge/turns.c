@@ -74,7 +74,7 @@ static void enqueue(struct client_behind *client, struct span bytes)
 
 /// Handles messages of an address that had to wait, until it has used its share of this turn. Its
 /// clients take turns.
-static void go_on(struct edges *edges, uint32_t index)
+static void resume_owner(struct edges *edges, uint32_t index)
 {
     struct owner *owner = &edges->places.by_hash[index];
     struct usage *first;
@@ -96,7 +96,7 @@ void edges_resume(uv_timer_t *timer)
     edges->budget.work_ns = 0; // they have a share of their own, before anything new is read
     for (uint32_t i = 0; i < QUOTA_OWNERS_MAX; i++)
         if (edges->places.by_hash[i].paused)
-            go_on(edges, i);
+            resume_owner(edges, i);
 }
 
 void edges_take_frame(struct client_behind *client, struct span bytes)

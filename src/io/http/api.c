@@ -49,6 +49,9 @@ struct http_api {
 
 // --------------------------------------------------------------------------------------- admission
 
+static void dispatch(struct http_api *api, struct http_connection *connection,
+                     const struct request_params *params);
+
 static void refuse_method(struct http_connection *connection, const struct http_head *head)
 {
     char allow[HTTP_ALLOW_BYTES];
@@ -252,8 +255,8 @@ static void api_began(void *context, struct http_connection *connection,
     bool allowed = known && http_origin_allowed(&api->config.origins, head);
     if (allowed && route.kind != HTTP_ROUTE_ASSET)
         http_share(connection);
-    if (route.endpoint == &endpoint_get_ready) {
-        handle_get_ready(api, connection, NULL); // a load balancer may use any host name
+    if (route.endpoint && (route.endpoint->flags & ENDPOINT_ANY_HOST)) {
+        dispatch(api, connection, &(struct request_params){.endpoint = route.endpoint});
     } else if (http_is_proxied(&api->config.origins, head)) {
         http_problem(connection, 403, WIRE_FORBIDDEN,
                      "on this node everybody may do everything, so it answers only this machine "
@@ -357,8 +360,8 @@ static void begin_backup(void *context, struct http_connection *connection,
         http_requests_forward(&api->requests, connection, response);
         return;
     }
-    snprintf(path, sizeof(path), "%.*s", (int)reader.params.target.size,
-             (const char *)reader.params.target.data);
+    snprintf(path, sizeof(path), "%.*s", (int)reader.params.to.size,
+             (const char *)reader.params.to.data);
     http_backup_begin(&api->backup, connection, path);
 }
 

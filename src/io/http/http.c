@@ -14,7 +14,7 @@
 #define HTTP_SCAN_MS 1000
 #define HTTP_TURN_NS 4000000U // for requests in one turn; then others are served first
 
-static void go_on(uv_idle_t *idle);
+static void on_idle(uv_idle_t *idle);
 
 /// Returns the connection with a holding in its field `member`.
 #define CONNECTION_OF(pointer, member)                                                             \
@@ -42,7 +42,7 @@ void http_enqueue(struct http_connection *connection)
     struct http_queue *queue = queue_of(connection);
     if (list_has(&queue->connections, &connection->queue))
         return;
-    uv_idle_start(&connection->http->resume, go_on);
+    uv_idle_start(&connection->http->resume, on_idle);
     if (list_is_empty(&queue->connections))
         list_append(&connection->http->waiting, &queue->waiting);
     list_append(&queue->connections, &connection->queue);
@@ -247,7 +247,7 @@ static void rested(uv_timer_t *timer)
     struct http *http = timer->data;
     for (uint32_t i = 0; i < QUOTA_OWNERS_MAX; i++)
         http->places.by_hash[i].paused = false;
-    uv_idle_start(&http->resume, go_on);
+    uv_idle_start(&http->resume, on_idle);
 }
 
 /// Passes a request on, or asks for the next piece of a download. Counts what it cost (budget.h).
@@ -468,7 +468,7 @@ static void resume(struct http *http)
     }
 }
 
-static void go_on(uv_idle_t *idle)
+static void on_idle(uv_idle_t *idle)
 {
     struct http *http = idle->data;
     resume(http);
@@ -489,7 +489,7 @@ void http_next_request(struct http_connection *connection)
     if (connection->ahead.size > 0) {
         if (!is_resuming(connection)) {
             list_append(&http->resuming, &connection->resume);
-            uv_idle_start(&http->resume, go_on);
+            uv_idle_start(&http->resume, on_idle);
         }
     } else if (connection->ended && !connection->feeding) {
         http_close(connection);

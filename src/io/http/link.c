@@ -128,8 +128,8 @@ static void record(struct http_requests *requests, struct http_connection *conne
                          &(struct request_params){.endpoint = &endpoint_record_invitation,
                                                   .credential = params->credential,
                                                   .trusted = params->trusted,
-                                                  .link_key = span_of_text(key),
-                                                  .target = span_of_text(text)});
+                                                  .link = span_of_text(key),
+                                                  .invitation = span_of_text(text)});
     free(text);
 }
 

@@ -178,7 +178,7 @@ static void read_author(struct http_params_reader *reader)
              "X-Weft-Author must be 1 to 64 bytes of UTF-8, percent-encoded, without control "
              "characters");
     }
-    reader->params.author = name;
+    reader->params.display_name = name;
 }
 
 /// Returns the format that a media type names; DOC_FORMAT_COUNT if there is none.
@@ -230,9 +230,10 @@ static void read_fields(struct http_params_reader *reader)
     struct span none_match = reader->head->fields[HTTP_IF_NONE_MATCH];
     struct span digest;
     enum doc_format format;
-    if (endpoint == &endpoint_put_file)
+    if (endpoint->kind == ENDPOINT_WRITE)
         read_prefer(reader);
-    if (endpoint->kind == ENDPOINT_READ || endpoint == &endpoint_get_file) {
+    if (endpoint->kind == ENDPOINT_READ ||
+        (endpoint->kind == ENDPOINT_NODE && (endpoint->flags & ENDPOINT_FILE))) {
         reader->params.head = reader->head->method == HTTP_HEAD;
         if (endpoint->flags & ENDPOINT_FORMATS)
             reader->params.format = accepted_format(reader->head->fields[HTTP_ACCEPT]);
@@ -275,7 +276,7 @@ static const char *convert(void *field, enum parameter_type type, struct span va
     case PARAMETER_AGENT:
         return read_agent(field, value) ? NULL : "16 hex digits";
     case PARAMETER_SORT:
-        *(bool *)field = true;
+        *(enum request_sort *)field = SORT_BY_CHANGE;
         return span_is(value, "changed") ? NULL : "changed, or left out";
     case PARAMETER_FLAG:
         *(bool *)field = span_is(value, "1");
@@ -487,7 +488,7 @@ static void read_head(struct http_params_reader *reader, size_t body_size)
     read_query(reader);
     read_document(reader, route.name);
     reader->params.file = route.file;
-    reader->params.shard = reader->head->shard;
+    reader->params.path_shard = reader->head->shard;
     read_fields(reader);
 }
 

@@ -67,7 +67,7 @@ void http_removal_begin(struct http_removal *removal, struct loop *loop,
     struct request_params one = *params;
     one.endpoint = &endpoint_remove_copy;
     one.body = (struct span){NULL, 0};
-    while (body.size > 0 && next_copy(&body, &one.after, &one.document)) {
+    while (body.size > 0 && next_copy(&body, &one.epoch, &one.document)) {
         id.value++;
         loop_step(loop, &(struct node_event){.kind = NODE_REQUEST, .request = id, .params = &one});
     }

@@ -11,8 +11,5 @@ void client_edit_arrived(struct node *node, struct client_id id,
                          const struct wire_message *message);
 /// Handles a gathered edit and unpins its room.
 void client_edit_gathered(struct node *node, const struct queue_item *item, struct span delta);
-/// Handles a client's ORPHANS: edits of an epoch that ended.
-void client_edit_orphans(struct node *node, struct client_id client,
-                         const struct wire_message *message);
 
 #endif

@@ -1,15 +1,17 @@
 # SPDX-License-Identifier: MIT
 node_sources += files(
   'acks.c',
+  'client.c',
+  'client_delta.c',
   'client_edit.c',
+  'client_frame.c',
+  'client_recovery.c',
   'fanout.c',
   'here.c',
   'people.c',
   'presence.c',
   'presence_peers.c',
   'rights.c',
-  'client.c',
-  'client_frame.c',
   'subscription.c',
   'waiting.c',
 )

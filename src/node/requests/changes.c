@@ -224,7 +224,7 @@ static bool event_add(struct event *event, struct span name)
 {
     const struct request_params *params = &event->request->params;
     if (!span_begins(name, params->prefix) || !is_covered(event->node, name) ||
-        principal_right(event->node, params->who, name) < RIGHT_VIEW)
+        principal_right(event->node, params->principal, name) < RIGHT_VIEW)
         return false;
     if (event->count++ > 0)
         json_raw(&event->json, ",");
@@ -362,7 +362,7 @@ static bool serve(struct node *node, struct request *request)
     struct shared_changes *shared = node->requests.changes;
     struct follower *follower = request->follower;
     if (follower->phase == PHASE_WAITING) {
-        if (resume(node, follower, request->params.after) || follower->phase == PHASE_WAITING)
+        if (resume(node, follower, request->params.since) || follower->phase == PHASE_WAITING)
             return false;
         follower->next_ms = 0;
         return true;
@@ -491,7 +491,7 @@ static void destroy_follower(struct node *node, struct follower *follower)
     release_shared(node);
 }
 
-/// Starts a stream after `params->after`: a position, "now", or nothing, which means all documents.
+/// Starts a stream after `params->since`: a position, "now", or nothing, which means all documents.
 void handle_watch_changes(struct node *node, struct request_id id,
                           const struct request_params *params)
 {
@@ -506,7 +506,7 @@ void handle_watch_changes(struct node *node, struct request_id id,
     weft_buffer_init(&follower->after, &node->allocator);
     enum weft_status status = node->requests.changes ? WEFT_OK : create_shared(node);
     if (status == WEFT_OK)
-        status = resume(node, follower, params->after);
+        status = resume(node, follower, params->since);
     if (status == WEFT_MALFORMED)
         request_refuse(node, id, WIRE_BAD_REQUEST,
                        "since must be the id of an event of this stream, or now");

@@ -3,28 +3,29 @@
 #include "node/endpoints.h"
 
 #include "node/limits.h"
+#include "node/requests/old_copies.h"
 #include "node/requests/request.h"
 
 // A field of the wrong type does not compile.
 #define FIELD(field, type)                                                                         \
     _Generic(((struct request_params *)NULL)->field, type : offsetof(struct request_params, field))
-#define PARAMETER(name, type, required, offset)                                                    \
+#define PARAMETER(name, kind, required, type)                                                      \
     {                                                                                              \
-        name, PARAMETER_##type, required, offset                                                   \
+#name, PARAMETER_##kind, required, FIELD(name, type)                                       \
     }
 
-#define TEXT(name, field) PARAMETER(name, TEXT, false, FIELD(field, struct span))
-#define REQUIRED_TEXT(name, field) PARAMETER(name, TEXT, true, FIELD(field, struct span))
-#define LABEL(name, field) PARAMETER(name, LABEL, true, FIELD(field, struct span))
-#define EPOCH(name, field) PARAMETER(name, EPOCH, true, FIELD(field, struct span))
-#define PATH(name, field) PARAMETER(name, PATH, true, FIELD(field, struct span))
-#define EVENT_ID(name, field) PARAMETER(name, EVENT_ID, false, FIELD(field, struct span))
-#define NUMBER(name, field) PARAMETER(name, NUMBER, false, FIELD(field, uint32_t))
-#define AGENT(name, field) PARAMETER(name, AGENT, false, FIELD(field, uint64_t))
-#define SORT(name, field) PARAMETER(name, SORT, false, FIELD(field, bool))
-#define FLAG(name, field) PARAMETER(name, FLAG, false, FIELD(field, bool))
-#define FILTER(name, field) PARAMETER(name, FILTER, false, FIELD(field, enum request_filter))
-#define RIGHT(name, field) PARAMETER(name, RIGHT, true, FIELD(field, enum right))
+#define TEXT(name) PARAMETER(name, TEXT, false, struct span)
+#define REQUIRED_TEXT(name) PARAMETER(name, TEXT, true, struct span)
+#define LABEL(name) PARAMETER(name, LABEL, true, struct span)
+#define EPOCH(name) PARAMETER(name, EPOCH, true, struct span)
+#define PATH(name) PARAMETER(name, PATH, true, struct span)
+#define EVENT_ID(name) PARAMETER(name, EVENT_ID, false, struct span)
+#define NUMBER(name) PARAMETER(name, NUMBER, false, uint32_t)
+#define AGENT(name) PARAMETER(name, AGENT, false, uint64_t)
+#define SORT(name) PARAMETER(name, SORT, false, enum request_sort)
+#define FLAG(name) PARAMETER(name, FLAG, false, bool)
+#define FILTER(name) PARAMETER(name, FILTER, false, enum request_filter)
+#define RIGHT(name) PARAMETER(name, RIGHT, true, enum right)
 
 #define HANDLER_NODE(name) .handler.node = handle_##name
 #define HANDLER_READ(name) .handler.read = handle_##name

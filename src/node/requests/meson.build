@@ -1,17 +1,20 @@
 # SPDX-License-Identifier: MIT
 node_sources += files(
+  'authorize.c',
   'base.c',
   'change_log.c',
   'changes.c',
+  'dispatch.c',
   'download.c',
   'endpoints.c',
   'old_copies.c',
   'request.c',
+  'request_edit.c',
+  'request_wait.c',
   'response.c',
   'search.c',
   'watch.c',
   'handlers/request_access.c',
-  'handlers/request_edit.c',
   'handlers/request_file.c',
   'handlers/request_label.c',
   'handlers/request_list.c',
@@ -21,5 +24,6 @@ node_sources += files(
   'handlers/request_recovery.c',
   'handlers/request_rich.c',
   'handlers/request_shards.c',
+  'handlers/request_text.c',
   'handlers/request_version.c',
 )

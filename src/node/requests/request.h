@@ -2,27 +2,22 @@
 // Requests over HTTP. A request that reads a document waits while the document has edits that are
 // not on disk. A request that edits is answered when its edit is on disk. Private to node/.
 //
-//   endpoints.c        the rows of node/endpoints.def
-//   request.c          receives requests, calls their handlers, waits for commits and replicas
-//   response.c         responses and problems
-//   request_access.c   who may do what; the access list
-//   request_read.c     the text, the history and the digest
-//   request_edit.c     what all edits share; editing the text, and ending epochs
-//   request_patch.c    the changes of a PATCH, and of a PUT with a base
-//   request_list.c     the list of documents
-//   request_label.c    labels
-//   request_rich.c     Markdown, HTML and JSON; comments; small data
-//   request_file.c     the files of documents
-//   request_version.c  reading and restoring earlier versions
-//   request_recovery.c recovery copies
-//   request_members.c  the cluster and this node
-//   request_shards.c   redirects to other shards; the map of shards
-//   base.c             version tokens, and editing an earlier version
-//   search.c           the search index
-//   old_copies.c       what is left of documents that have moved to another shard
-//   download.c         a large text
-//   watch.c            the changes of one document
-//   changes.c          the names of documents that change
+// From the top to the bottom:
+//
+//   endpoints.c     the rows of node/endpoints.def
+//   dispatch.c      checks requests, and calls their handlers
+//   request_edit.c  what all edits share
+//   request_wait.c  waits for commits and replicas
+//   handlers/       a file for each subject
+//   base.c          version tokens, and editing an earlier version
+//   search.c        the search index
+//   old_copies.c    what is left of documents that have moved to another shard
+//   download.c      a large text
+//   watch.c         the changes of one document
+//   changes.c       the names of documents that change
+//   authorize.c     who may do what; the audit log
+//   request.c       the requests that wait
+//   response.c      responses and problems
 //
 // May include: node/endpoints.h, node/endpoints.def, node/state.h.
 #ifndef WEFT_NODE_REQUEST_H
@@ -96,6 +91,10 @@ struct room *request_open_document(struct node *node, struct request_id id, stru
 /// Copies the body of a request that waits.
 /// @return false if it was refused.
 bool request_save_body(struct node *node, struct request *request, struct span body);
+/// Frees the copy of a body that is not needed any more.
+void request_drop_body(struct node *node, struct request *request);
+/// Reserves a place in the pending batch, so that adding a request after its edit cannot fail.
+WEFT_MUST_USE enum weft_status request_reserve(struct node *node);
 /// Frees a request without answering it.
 void request_destroy(struct node *node, struct request *request);
 /// Refuses a request as request_refuse() does, unless its requester has left, and frees it.
@@ -215,9 +214,9 @@ bool request_redirect(struct node *node, struct request_id id, const struct requ
                       bool of_document);
 
 /// Finds out who sent a request, and refuses bad credentials. The node must have a guard.
-/// @return false if the request was refused. Otherwise the caller owns params->who.
+/// @return false if the request was refused. Otherwise the caller owns params->principal.
 bool request_authenticate(struct node *node, struct request_id id, struct request_params *params);
-/// Returns whether params->who has the right that the request needs.
+/// Returns whether params->principal has the right that the request needs.
 bool request_is_allowed(struct node *node, const struct request_params *params);
 /// Checks that right.
 /// @return false if the request was refused.
@@ -235,6 +234,11 @@ void request_audit(struct node *node, const struct request_params *params, struc
 struct grant request_watch_needs(struct node *node, const struct request_params *params);
 struct grant request_grant_needs(struct node *node, const struct request_params *params);
 struct grant request_revoke_needs(struct node *node, const struct request_params *params);
+// What the audit log says about changes of the access list.
+void request_describe_grant(struct audit_event *event, struct node *node,
+                            const struct request_params *params);
+void request_describe_revoke(struct audit_event *event, struct node *node,
+                             const struct request_params *params);
 // Responses to errors of changing the access list.
 void request_refuse_grant(struct node *node, struct request_id id, enum weft_status status);
 void request_refuse_invitation(struct node *node, struct request_id id, enum weft_status status);

@@ -3,6 +3,8 @@
 #include "node/requests/request.h"
 #include "node/sync/catch_up.h"
 
+#include <assert.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -251,4 +253,28 @@ void request_respond_state(struct node *node, struct request_id id, uint16_t sta
     struct request_head head = request_head_of(&room->head.epoch, &digest);
     head.version = token;
     request_respond_json(node, id, status, &json, &head, durability);
+}
+
+void request_refuse_edit(struct node *node, struct request_id id, enum weft_status status)
+{
+    const char *problem = node->requests.outcome.problem;
+    assert(status != WEFT_OK);
+    if (status == WEFT_CONFLICT && problem)
+        request_refuse(node, id, WIRE_AGENT_CONFLICT, problem);
+    else if (status == WEFT_CONFLICT)
+        request_refuse_condition(node, id, "exists",
+                                 "the document exists already, with another text");
+    else if (status == WEFT_NO_MEMORY)
+        request_refuse_memory(node, id);
+    else if (status == WEFT_UNSUPPORTED && problem)
+        request_refuse_type(node, id, problem);
+    else
+        request_refuse(node, id, request_code_of(status), problem);
+}
+
+void request_put_comment_id(struct json *json, struct weft_id id)
+{
+    char text[40];
+    snprintf(text, sizeof(text), "%" PRIx64 ".%" PRIu64, id.agent, id.seq);
+    json_add_string(json, "id", span_of_text(text));
 }

@@ -338,14 +338,14 @@ bool search_submit(struct node *node, struct request_id id, const struct request
         return false;
     // The index handles these documents before the query. If so many are being edited that this
     // would delay queries, the next rounds keep them up to date.
-    struct round round = run_round(node, SEARCH_REFRESH_MS, params->who);
+    struct round round = run_round(node, SEARCH_REFRESH_MS, params->principal);
     if (round.put_count + feed->log.count > SEARCH_EAGER_DOCUMENTS)
         feed->eager_until_ms = node->now_ms + SEARCH_EAGER_MS;
     if (feed->state != SEARCH_READY || (feed->lag == SEARCH_LACKS_NAMES && after == 0))
         return false;
     weft_buffer_init(&patterns, &node->allocator);
     struct search_query query = {.request = id,
-                                 .words = params->label,
+                                 .words = params->search,
                                  .prefix = params->prefix,
                                  .patterns = &patterns,
                                  .with_trashed = request_filter_allows(params->trashed, true),
@@ -354,7 +354,7 @@ bool search_submit(struct node *node, struct request_id id, const struct request
                                  .limit = request_list_limit(params)};
     if (shard_map_is_active(node)) // slots that are being copied may be served by the time it ends
         query.left_out = slot_set_difference(slot_set_all(), node->access.map->wanted);
-    bool submitted = list_patterns(&patterns, node, params->who) == WEFT_OK &&
+    bool submitted = list_patterns(&patterns, node, params->principal) == WEFT_OK &&
                      feed->index->query(feed->index, &query) == WEFT_OK;
     weft_buffer_finish(&patterns);
     struct request *request = submitted ? request_create(node, id, params) : NULL;

@@ -173,7 +173,7 @@ static bool is_current(struct room *room, struct span token)
                       (struct span){(const uint8_t *)etag, ETAG_BYTES - 1});
 }
 
-/// Starts a stream. If `params->after` is a current token, the text is left out.
+/// Starts a stream. If `params->since` is a current token, the text is left out.
 void handle_watch_document(struct node *node, struct request_id id,
                            const struct request_params *params, struct room *room)
 {
@@ -186,7 +186,7 @@ void handle_watch_document(struct node *node, struct request_id id,
     request->room = room;
     room_pin(node, room);
     request->filtered = request_only_views(node, params) && has_hidden_text(room->doc);
-    if (!put_text(node, &text, room, !is_current(room, params->after), request->filtered) ||
+    if (!put_text(node, &text, room, !is_current(room, params->since), request->filtered) ||
         !put_end(&text, request)) {
         request_fail_memory(node, request);
         weft_buffer_finish(&text);

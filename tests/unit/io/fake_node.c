@@ -171,14 +171,11 @@ static void add_span(char *text, size_t size, const char *name, struct span span
 
 static void describe(char *text, size_t size, const struct request_params *params)
 {
-    snprintf(text, size, "%s%s", params->endpoint->name, params->latest ? " latest" : "");
-    add_span(text, size, "document", params->document);
-    add_span(text, size, "target", params->target);
-    add_span(text, size, "prefix", params->prefix);
-    add_span(text, size, "after", params->after);
-    add_span(text, size, "label", params->label);
-    add_span(text, size, "if_match", params->if_match);
-    add_span(text, size, "has", params->has);
+    snprintf(text, size, "%s%s", params->endpoint->name,
+             params->sort == SORT_BY_CHANGE ? " latest" : "");
+#define ADD(name) add_span(text, size, #name, params->name);
+    REQUEST_TEXTS(ADD)
+#undef ADD
     add_span(text, size, "credential", params->credential);
     size_t used = strlen(text);
     if (params->agent > 0) {

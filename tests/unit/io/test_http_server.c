@@ -110,7 +110,7 @@ static void requests_reach_the_node_correctly_parsed(void)
 {
     static const struct exchange exchanges[] = {
         {ASK("GET /v1/docs?prefix=a%26&after=b&limit=7&sort=changed&search=%C3%BC%20b", "", ""),
-         "list_documents latest prefix=a& after=b label=\u00fc b limit=7",
+         "list_documents latest after=b prefix=a& search=\u00fc b limit=7",
          "Cache-Control: no-cache"},
         {ASK("GET /v1/docs/a%2Fb%2F%2Fc%2F..%2Fd+&;e", "", ""), "document=a/b//c/../d+&;e ",
          "ETag: \"00112233445566778899aabbccddeeff\""},
@@ -154,7 +154,7 @@ static void requests_reach_the_node_correctly_parsed(void)
         {ASK("GET /v1/recovery?after=0%30a&limit=7", "", ""), "list_copies after=00a limit=7",
          NULL},
         {ASK("GET /v1/recovery/x?epoch=000000000000000100112233445566778899aabbccddeeff", "", ""),
-         "get_copy document=x after=000000000000000100112233445566778899aabbccddeeff", NULL},
+         "get_copy document=x epoch=000000000000000100112233445566778899aabbccddeeff", NULL},
         {ASK("GET /v1/cluster/members", "", ""), "list_members", NULL},
         {ASK("GET /v1/docs/late", "", ""), "\r\n\r\nlate", NULL},
         {"GET /v1/docs HTTP/1.0\r\n\r\n", "list", "Connection: close"},
@@ -476,10 +476,10 @@ static void a_change_feed_streams_and_its_reader_may_leave(void)
     const char *text =
         ask(fake_node_port(fake), ASK("GET /v1/docs/x/changes", "Last-Event-ID: 12\r\n", ""));
     tap_checks(has(text, "text/event-stream") && has(text, "Transfer-Encoding: chunked") &&
-                   has(text, "after=12") && has(text, "data: piece") && has(text, "\r\n0\r\n\r\n"),
+                   has(text, "since=12") && has(text, "data: piece") && has(text, "\r\n0\r\n\r\n"),
                "%s", text);
     text = ask(fake_node_port(fake), "GET /v1/docs/x/changes?since=5 HTTP/1.0\r\n\r\n");
-    tap_checks(!has(text, "chunked") && has(text, "after=5") && count_of(text, "data: piece") == 3,
+    tap_checks(!has(text, "chunked") && has(text, "since=5") && count_of(text, "data: piece") == 3,
                "%s", text);
     closed_before = fake_node_count(fake).requests_closed;
     int fd = fake_connect(fake_node_port(fake));
@@ -645,10 +645,9 @@ static void a_node_is_operated_by_programs_and_not_by_pages(void)
         {"GET /readyz HTTP/1.1\r\nHost: any.example\r\nConnection: close\r\n\r\n", "200 OK",
          "Content-Length: 0"},
         {ASK("POST /v1/cluster/leave", "", ""), "leave", NULL},
-        {ASK("POST /v1/cluster/forget?node=n%201", "", ""), "forget_node target=n 1", NULL},
+        {ASK("POST /v1/cluster/forget?node=n%201", "", ""), "forget_node node=n 1", NULL},
         {ASK("POST /v1/cluster/forget", "", ""), "400", "the parameter node"},
-        {ASK("POST /v1/cluster/forget?node=" LONG_NAME, "", ""), "forget_node target=\303\244",
-         NULL},
+        {ASK("POST /v1/cluster/forget?node=" LONG_NAME, "", ""), "forget_node node=\303\244", NULL},
         {ASK("POST /v1/recoveries/remove", "Content-Length: 51\r\n", EPOCH " a\n"),
          "{\"removed\":1,\"refused\":0}", NULL},
         {ASK("POST /v1/recoveries/remove", "Content-Length: 2\r\n", "a\n"), "400", "1 to 1000"},

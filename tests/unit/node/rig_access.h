@@ -27,7 +27,7 @@ static inline uint16_t call_as(struct rig *rig, const char *credential,
                                              .document = rig_text(name),
                                              .body = rig_text("text"),
                                              .right = RIGHT_READ,
-                                             .grantee = rig_text("eve")});
+                                             .who = rig_text("eve")});
 }
 
 static inline uint16_t grant(struct rig *rig, const char *who, enum right right,
@@ -35,9 +35,9 @@ static inline uint16_t grant(struct rig *rig, const char *who, enum right right,
 {
     return submit_as(rig, MANAGER,
                      (struct request_params){.endpoint = &endpoint_grant,
-                                             .grantee = rig_text(who),
+                                             .who = rig_text(who),
                                              .right = right,
-                                             .prefix = rig_text(pattern)});
+                                             .pattern = rig_text(pattern)});
 }
 
 /// Locks somebody out, and waits until the second of the revocation is over.
@@ -45,7 +45,7 @@ static inline uint16_t revoke(struct rig *rig, const char *who)
 {
     uint32_t responses = rig->response.count;
     submit_as(rig, MANAGER,
-              (struct request_params){.endpoint = &endpoint_revoke, .grantee = rig_text(who)});
+              (struct request_params){.endpoint = &endpoint_revoke, .who = rig_text(who)});
     uint64_t left_ms = 1000 - rig->node->clock->wall_ms(rig->node->clock) % 1000;
     if (rig->response.count == responses && rig->node->cluster.member_count == 0)
         rig_wait(rig, left_ms + 100);
@@ -56,7 +56,7 @@ static inline uint16_t revoke_links(struct rig *rig, const char *credential, con
 {
     return submit_as(
         rig, credential,
-        (struct request_params){.endpoint = &endpoint_revoke, .prefix = rig_text(pattern)});
+        (struct request_params){.endpoint = &endpoint_revoke, .pattern = rig_text(pattern)});
 }
 
 static inline void join(struct rig *rig, uint32_t slot, const char *name)

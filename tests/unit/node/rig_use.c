@@ -159,7 +159,7 @@ bool rig_keeps(struct rig *rig, const char *text)
         at += strlen("\"epoch\":\"");
         rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_copy,
                                                  .document = rig_text(document),
-                                                 .after = {(const uint8_t *)at, 48}});
+                                                 .epoch = {(const uint8_t *)at, 48}});
         cr_assert_eq(rig->response.status, 200);
         if (strstr(rig->response.body, text))
             return true;

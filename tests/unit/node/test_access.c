@@ -117,7 +117,7 @@ Test(access, lists_show_only_viewable_documents_and_end_on_a_viewable_name)
             struct request_params params = {.endpoint = &endpoint_list_documents,
                                             .after = rig_text(next),
                                             .limit = 1,
-                                            .latest = latest};
+                                            .sort = latest ? SORT_BY_CHANGE : SORT_BY_NAME};
             cr_assert_eq(submit_as(rig, "17 read:b/* view:b/2 write:team/x", params), 200);
             const char *name = strstr(rig->response.body, "\"name\":\"");
             if (name)
@@ -130,7 +130,7 @@ Test(access, lists_show_only_viewable_documents_and_end_on_a_viewable_name)
         }
         cr_expect_str_eq(found, "b/1b/2cteam/x");
     }
-    struct request_params params = {.endpoint = &endpoint_list_documents, .latest = true};
+    struct request_params params = {.endpoint = &endpoint_list_documents, .sort = SORT_BY_CHANGE};
     cr_assert_eq(submit_as(rig, "17 view:z", params), 200);
     cr_expect_not_null(strstr(rig->response.body, "\"first_line\""));
     cr_expect_null(strstr(rig->response.body, "changed_by"), "who wrote is not for viewers");
@@ -146,9 +146,9 @@ Test(access, a_very_long_pattern_does_not_cut_lists_short)
     cr_assert_eq(call_as(rig, MANAGER, &endpoint_put_text, document), 201);
     rig_wait(rig, 5000);
     struct request_params params = {.endpoint = &endpoint_grant,
-                                    .grantee = rig_text("anyone"),
+                                    .who = rig_text("anyone"),
                                     .right = RIGHT_VIEW,
-                                    .prefix = rig_text(pattern)};
+                                    .pattern = rig_text(pattern)};
     cr_assert_eq(submit_as(rig, "eve manage:e*", params), 200);
     cr_assert_eq(call_as(rig, "17 read:notes", &endpoint_list_documents, ""), 200);
     cr_expect_not_null(strstr(rig->response.body, "\"name\":\"notes\""));
@@ -272,14 +272,14 @@ Test(access, a_revocation_voids_earlier_tokens_and_links_made_with_them)
     cr_expect_eq(call_as(rig, "- read:notes by:18 issued:5", &endpoint_get_text, document), 200);
     cr_assert_eq(submit_as(rig, MANAGER,
                            (struct request_params){.endpoint = &endpoint_revoke,
-                                                   .prefix = rig_text("notes")}),
+                                                   .pattern = rig_text("notes")}),
                  200);
     cr_expect_eq(call_as(rig, "- read:notes by:18 issued:5", &endpoint_get_text, document), 403);
     cr_expect_eq(call_as(rig, "18 read:notes issued:5", &endpoint_get_text, document), 200);
     cr_expect_eq(call_as(rig, "- manage:* by:18 issued:5", &endpoint_get_text, document), 200);
     cr_assert_eq(
         submit_as(rig, MANAGER,
-                  (struct request_params){.endpoint = &endpoint_revoke, .prefix = rig_text("*")}),
+                  (struct request_params){.endpoint = &endpoint_revoke, .pattern = rig_text("*")}),
         200);
     cr_expect_eq(call_as(rig, "- manage:* by:18 issued:5", &endpoint_get_text, document), 403);
 }
@@ -303,7 +303,7 @@ Test(access, names_that_imitate_list_entries_or_groups_gain_no_rights)
 Test(access, locking_out_someone_called_before_does_not_revive_links)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
-    struct request_params unshare = {.endpoint = &endpoint_revoke, .prefix = rig_text(document)};
+    struct request_params unshare = {.endpoint = &endpoint_revoke, .pattern = rig_text(document)};
     cr_assert_eq(call_as(rig, MANAGER, &endpoint_put_text, document), 201);
     cr_assert_eq(submit_as(rig, MANAGER, unshare), 200);
     cr_assert_eq(revoke(rig, "before"), 200);
@@ -324,9 +324,9 @@ Test(access, a_link_issued_for_an_operator_grants_no_operator_rights)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
     struct request_params params = {.endpoint = &endpoint_grant,
-                                    .grantee = rig_text("ops"),
+                                    .who = rig_text("ops"),
                                     .right = RIGHT_OPERATE,
-                                    .prefix = rig_text("*")};
+                                    .pattern = rig_text("*")};
     cr_expect_eq(submit_as(rig, MANAGER, params), 403);
     cr_assert_eq(submit_as(rig, "17 operate", params), 200);
     cr_expect_eq(call_as(rig, "ops view:notes", &endpoint_get_status, ""), 200);
@@ -378,9 +378,9 @@ Test(access, the_limits_for_documents_do_not_keep_people_from_being_locked_out)
     struct rig *a = rig_start_guarded("a", NULL);
     struct rig *b = rig_start_guarded("b", "a");
     struct request_params params = {.endpoint = &endpoint_grant,
-                                    .grantee = {memset(name, 'x', sizeof name), sizeof name},
+                                    .who = {memset(name, 'x', sizeof name), sizeof name},
                                     .right = RIGHT_READ,
-                                    .prefix = rig_text("eve")};
+                                    .pattern = rig_text("eve")};
     a->node->limits.document_bytes_max = b->node->limits.document_bytes_max = 64 << 10;
     rig_mesh(8000);
     (void)submit_as(a, "eve manage:eve", params);

@@ -36,7 +36,7 @@ Test(access_cluster, a_revocation_reports_how_many_nodes_enforce_it)
     rig_join(b, 0, document);
     uint32_t answers = a->response.count;
     struct request_params params = {
-        .endpoint = &endpoint_revoke, .grantee = rig_text("17"), .credential = rig_text(MANAGER)};
+        .endpoint = &endpoint_revoke, .who = rig_text("17"), .credential = rig_text(MANAGER)};
     rig_step(a, &(struct node_event){
                     .kind = NODE_REQUEST, .request = {++a->next_request}, .params = &params});
     rig_settle(a);
@@ -162,7 +162,7 @@ Test(access_cluster, the_control_socket_waits_for_the_list_too)
                                                      &endpoint_create_link};
     struct rig *a = rig_start_guarded("a", NULL);
     struct rig *b = rig_start_guarded("b", "a");
-    struct request_params params = {.trusted = true, .grantee = rig_text("group:docs")};
+    struct request_params params = {.trusted = true, .who = rig_text("group:docs")};
     cr_assert_eq(grant(a, "group:docs", RIGHT_READ, "*"), 200);
     for (size_t i = 0; i < sizeof(waiting) / sizeof(*waiting); i++) {
         params.endpoint = waiting[i];
@@ -304,7 +304,7 @@ Test(access_cluster, a_copy_that_a_client_kept_cannot_restore_an_erased_document
                         .endpoint = &endpoint_restore_copy,
                         .document = rig_text(document),
                         .body = span_of_buffer(&author.delta),
-                        .after = rig_text("000000000000000000000000000000000000000000000000")});
+                        .epoch = rig_text("000000000000000000000000000000000000000000000000")});
     cr_assert_eq(rig->response.status, 404, "%s", rig->response.body);
     cr_assert_not(rig_shows(rig, document, "a secret"));
     author_finish(&author);

@@ -20,7 +20,7 @@ static uint16_t put_as(struct rig *rig, const char *credential, const char *auth
     return submit_as(rig, credential,
                      (struct request_params){.endpoint = &endpoint_put_text,
                                              .document = rig_text(document),
-                                             .author = rig_text(author),
+                                             .display_name = rig_text(author),
                                              .body = rig_text(text)});
 }
 
@@ -339,7 +339,7 @@ Test(authorship, late_edits_in_a_restored_copy_are_marked)
     send_all(&eve, rig, "Eve", WIRE_ORPHANS);
     struct request_params restore = {.endpoint = &endpoint_restore_copy,
                                      .document = rig_text(document),
-                                     .after = rig_text(first_epoch),
+                                     .epoch = rig_text(first_epoch),
                                      .trusted = true};
     cr_assert_lt(submit_as(rig, "", restore), 300);
     uint64_t atoms = weft_doc_stats(doc_at(rig)).atoms;

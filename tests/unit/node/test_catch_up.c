@@ -122,8 +122,8 @@ Test(catch_up, a_node_does_not_catch_up_from_one_that_is_copying)
     assert_says_not_yet(c, document);
 
     // The operator declares the only complete node lost.
-    rig_submit(
-        b, &(struct request_params){.endpoint = &endpoint_forget_node, .target = rig_text("a")});
+    rig_submit(b,
+               &(struct request_params){.endpoint = &endpoint_forget_node, .node = rig_text("a")});
     rig_mesh(5000);
     cr_assert_eq(node_unready(b->node), 0);
     cr_assert_eq(node_unready(c->node), 0);

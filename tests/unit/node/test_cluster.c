@@ -213,7 +213,7 @@ Test(cluster, the_greater_epoch_wins_and_the_other_is_kept)
     rig_submit(b, &(struct request_params){
                       .endpoint = &endpoint_get_copy,
                       .document = rig_text(document),
-                      .after = rig_text("000000000000000000000000000000000000000000000000")});
+                      .epoch = rig_text("000000000000000000000000000000000000000000000000")});
     cr_assert_str_eq(b->response.body, "common, and more");
 }
 

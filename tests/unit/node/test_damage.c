@@ -81,7 +81,7 @@ static const char *kept_text(struct rig *rig, const char *epoch)
 {
     rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_copy,
                                              .document = rig_text(document),
-                                             .after = rig_text(epoch)});
+                                             .epoch = rig_text(epoch)});
     return rig->response.status == 200 ? rig->response.body : "";
 }
 

@@ -54,9 +54,11 @@ static struct request_params request_for(const struct endpoint *row)
                                    .document = rig_text(names_document(row) ? document : ""),
                                    .file = rig_text(row->flags & ENDPOINT_FILE ? HASH : ""),
                                    .prefix = rig_text(document),
-                                   .grantee = rig_text(row == &endpoint_revoke ? "" : "eve"),
+                                   .pattern = rig_text(document),
+                                   .who = rig_text(row == &endpoint_revoke ? "" : "eve"),
                                    .right = RIGHT_READ,
-                                   .target = rig_text("nobody"),
+                                   .node = rig_text("nobody"),
+                                   .from = rig_text("nobody"),
                                    .body = rig_text("text")};
 }
 

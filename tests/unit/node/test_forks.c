@@ -657,7 +657,7 @@ Test(forks, a_copy_that_nodes_began_with_different_branches_reads_the_same_at_al
     for (size_t i = 0; i < 2; i++) {
         rig_submit(rigs[i], &(struct request_params){.endpoint = &endpoint_get_copy,
                                                      .document = rig_text(document),
-                                                     .after = rig_text(epoch)});
+                                                     .epoch = rig_text(epoch)});
         cr_assert_eq(rigs[i]->response.status, 200);
     }
     cr_expect_str_eq(rigs[0]->response.body, rigs[1]->response.body);

@@ -136,7 +136,7 @@ Test(journal, a_full_disk_still_serves_reads_and_recovers_automatically)
     cr_assert_eq(rig->response.status, 200);
     cr_assert(rig_keeps(rig, "kept"));
     params.endpoint = &endpoint_remove_copy;
-    params.after = rig_text("000000000000000000000000000000000000000000000000");
+    params.epoch = rig_text("000000000000000000000000000000000000000000000000");
     rig_submit(rig, &params);
     cr_assert_eq(rig->response.status, 200);
     cr_assert_not(rig_keeps(rig, "kept"));

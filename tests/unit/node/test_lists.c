@@ -16,7 +16,7 @@ static void put_as(struct rig *rig, const char *name, const char *text, const ch
     rig_submit(rig, &(struct request_params){.endpoint = &endpoint_put_text,
                                              .document = rig_text(name),
                                              .body = rig_text(text),
-                                             .author = rig_text(author)});
+                                             .display_name = rig_text(author)});
     cr_assert_lt(rig->response.status, 300);
 }
 
@@ -27,7 +27,7 @@ static const char *names(struct rig *rig, struct request_params params)
     char after[128] = "";
     found[0] = '\0';
     params.endpoint = &endpoint_list_documents;
-    params.latest = true;
+    params.sort = SORT_BY_CHANGE;
     for (int page = 0; page < 100; page++) {
         params.after = rig_text(after);
         rig_submit(rig, &params);
@@ -82,7 +82,7 @@ Test(lists, recently_changed_documents_come_first_with_author_and_first_line)
         rig_wait(rig, 2000);
     }
     rig_submit(rig, &(struct request_params){.endpoint = &endpoint_list_documents,
-                                             .latest = true,
+                                             .sort = SORT_BY_CHANGE,
                                              .after = rig_text("Plan")});
     cr_expect_eq(rig->response.status, 400);
 }
@@ -122,8 +122,9 @@ Test(lists, searching_names_and_first_lines_ignores_case)
                     {"then wait", ""}};
     struct rig *rig = start_with_three();
     for (size_t i = 0; i < sizeof searches / sizeof *searches; i++)
-        cr_expect_str_eq(names(rig, (struct request_params){.label = rig_text(searches[i].search)}),
-                         searches[i].names, "%s", searches[i].search);
+        cr_expect_str_eq(
+            names(rig, (struct request_params){.search = rig_text(searches[i].search)}),
+            searches[i].names, "%s", searches[i].search);
     cr_expect_str_eq(names(rig, (struct request_params){.prefix = rig_text("M")}), " Minutes");
 }
 
@@ -153,7 +154,7 @@ Test(lists, titles_trash_kinds_and_open_comments_come_from_the_catalog)
         cr_expect_str_eq(names(rig, (struct request_params){.trashed = FILTER_WITH}), " Plan");
         cr_expect_str_eq(names(rig, (struct request_params){.trashed = FILTER_WITHOUT}),
                          " Minutes Rich Old");
-        cr_expect_str_eq(names(rig, (struct request_params){.label = rig_text("budg")}), " Plan");
+        cr_expect_str_eq(names(rig, (struct request_params){.search = rig_text("budg")}), " Plan");
         rig_wait(rig, 2000);
         rig_restart(rig);
     }
@@ -357,7 +358,7 @@ static int expect_latest(struct rig *rig, const char *credential, const char *fi
     uint32_t responses = rig->response.count;
     int ticks = 0;
     rig_submit(rig, &(struct request_params){.endpoint = &endpoint_list_documents,
-                                             .latest = true,
+                                             .sort = SORT_BY_CHANGE,
                                              .limit = 2,
                                              .credential = rig_text(credential)});
     for (; rig->response.count == responses && ticks < 10; ticks++)

@@ -74,8 +74,8 @@ Test(members, a_node_that_starts_alone_lists_known_members_as_down)
     rig_restart(a); // what it heard meanwhile has not displaced b
     rig_settle(a);
     expect_members(a, 2, 0);
-    rig_submit(
-        a, &(struct request_params){.endpoint = &endpoint_forget_node, .target = rig_text("b")});
+    rig_submit(a,
+               &(struct request_params){.endpoint = &endpoint_forget_node, .node = rig_text("b")});
     rig_wait(a, 1000);
     rig_restart(a);
     expect_members(a, 1, 0);
@@ -160,12 +160,12 @@ Test(members, leave_and_forget_end_a_membership)
     rig_mesh(2000);
     cr_assert(lists(a, "\"left\""));
     cr_assert_eq(node_metrics(a->node)->members, 1);
-    rig_submit(
-        a, &(struct request_params){.endpoint = &endpoint_forget_node, .target = rig_text("b")});
+    rig_submit(a,
+               &(struct request_params){.endpoint = &endpoint_forget_node, .node = rig_text("b")});
     cr_assert_eq(a->response.status, 404);
     cr_assert(strstr(a->response.body, "it has left"));
-    rig_submit(
-        a, &(struct request_params){.endpoint = &endpoint_forget_node, .target = rig_text("c")});
+    rig_submit(a,
+               &(struct request_params){.endpoint = &endpoint_forget_node, .node = rig_text("c")});
     cr_assert_eq(a->response.status, 200);
     cr_assert(lists(a, "\"forgotten\""));
     cr_assert_eq(node_metrics(a->node)->members, 0);
@@ -178,8 +178,8 @@ Test(members, a_forgotten_member_rejoins_when_it_is_heard_from)
     struct rig *c = rig_start("c", NULL, "a");
     rig_mesh(3000);
     rig_cut(a, c);
-    rig_submit(
-        a, &(struct request_params){.endpoint = &endpoint_forget_node, .target = rig_text("c")});
+    rig_submit(a,
+               &(struct request_params){.endpoint = &endpoint_forget_node, .node = rig_text("c")});
     cr_assert_eq(a->response.status, 200);
     cr_assert(lists(a, "\"forgotten\""));
     rig_mesh(20000);
@@ -199,8 +199,8 @@ Test(members, a_forgotten_seed_is_still_dialed)
     rig_mesh(3000);
     switch_off(a);
     rig_cut(a, b);
-    rig_submit(
-        b, &(struct request_params){.endpoint = &endpoint_forget_node, .target = rig_text("a")});
+    rig_submit(b,
+               &(struct request_params){.endpoint = &endpoint_forget_node, .node = rig_text("a")});
     cr_assert_eq(b->response.status, 200);
     rig_wait(b, 8000);
     a->gossip[0] = 't';
@@ -218,8 +218,8 @@ Test(members, a_forgotten_member_that_is_no_seed_is_not_dialed)
     switch_off(b);
     rig_restart(a); // it now knows b from its store
     rig_wait(a, 1000);
-    rig_submit(
-        a, &(struct request_params){.endpoint = &endpoint_forget_node, .target = rig_text("b")});
+    rig_submit(a,
+               &(struct request_params){.endpoint = &endpoint_forget_node, .node = rig_text("b")});
     cr_assert_eq(a->response.status, 200);
     b->gossip[0] = 't';
     b->seed = NULL;
@@ -369,8 +369,8 @@ Test(members, pages_from_any_member_are_allowed_until_that_member_is_forgotten)
     rig_submit(c, &(struct request_params){.endpoint = &endpoint_leave_cluster});
     rig_mesh(2000);
     cr_assert_str_eq(pages_of(a), "http://a:9338 http://b:9338 http://c:9338");
-    rig_submit(
-        a, &(struct request_params){.endpoint = &endpoint_forget_node, .target = rig_text("b")});
+    rig_submit(a,
+               &(struct request_params){.endpoint = &endpoint_forget_node, .node = rig_text("b")});
     cr_assert_str_eq(pages_of(a), "http://a:9338 http://c:9338");
 }
 

@@ -135,7 +135,7 @@ Test(notes, a_recovery_copy_is_restored_with_its_formatting_and_comments)
     rig_mesh(1000);
     rig_submit(a, &(struct request_params){.endpoint = &endpoint_restore_copy,
                                            .document = rig_text(document),
-                                           .after = rig_text(first_epoch)});
+                                           .epoch = rig_text(first_epoch)});
     cr_assert_lt(a->response.status, 300);
     check_content(a, 1);
     author_finish(&author);

@@ -24,7 +24,7 @@ Test(past, deleted_text_stays_readable_as_a_recovery_copy)
     cr_assert_not_null(strstr(rig->response.body, first_epoch));
     rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_copy,
                                              .document = rig_text(document),
-                                             .after = rig_text(first_epoch)});
+                                             .epoch = rig_text(first_epoch)});
     cr_assert_eq(rig->response.status, 200);
     cr_assert_str_eq(rig->response.body, "old text");
     cr_assert_str_eq(rig->response.epoch, first_epoch);
@@ -67,7 +67,7 @@ static uint16_t request_past_text(struct rig *rig, const char *at)
 {
     rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_past_text,
                                              .document = rig_text(document),
-                                             .after = rig_text(at)});
+                                             .at = rig_text(at)});
     return rig->response.status;
 }
 
@@ -128,7 +128,7 @@ Test(past, a_renewed_document_keeps_its_text_and_loses_its_past)
     cr_assert_str_eq(a->response.etag, b->response.etag);
     rig_submit(a, &(struct request_params){.endpoint = &endpoint_get_copy,
                                            .document = rig_text(document),
-                                           .after = rig_text(first_epoch)});
+                                           .epoch = rig_text(first_epoch)});
     cr_assert_str_eq(a->response.body, "what stays");
     rig_restart(a);
     cr_assert(rig_shows(a, document, "what stays"));

@@ -490,7 +490,8 @@ Test(presence, only_part_of_a_crowd_is_reported_so_that_messages_fit)
 static const char *here(struct rig *rig)
 {
     static char said[256];
-    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_list_documents, .latest = true});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_list_documents,
+                                             .sort = SORT_BY_CHANGE});
     const char *at = strstr(rig->response.body, "\"here\":");
     said[0] = '\0';
     if (at)

@@ -32,11 +32,11 @@ static bool first_copy(struct rig *rig, char epoch_out[49])
     return epoch != NULL;
 }
 
-static uint16_t take_away(struct rig *rig, const char *epoch)
+static uint16_t remove_copy(struct rig *rig, const char *epoch)
 {
     rig_submit(rig, &(struct request_params){.endpoint = &endpoint_remove_copy,
                                              .document = rig_text(document),
-                                             .after = rig_text(epoch)});
+                                             .epoch = rig_text(epoch)});
     return rig->response.status;
 }
 
@@ -65,16 +65,16 @@ Test(recovery, removing_a_copy_frees_space)
     for (late[0] = 0; late[0] < 20; late[0]++) {
         while (!hand_in(rig, document, (struct span){late, sizeof late})) {
             cr_assert(first_copy(rig, epoch));
-            cr_assert_eq(take_away(rig, epoch), 200);
+            cr_assert_eq(remove_copy(rig, epoch), 200);
             refused++;
         }
     }
     cr_assert_gt(refused, 1);
     while (first_copy(rig, epoch))
-        cr_assert_eq(take_away(rig, epoch), 200);
+        cr_assert_eq(remove_copy(rig, epoch), 200);
     cr_assert_eq(recovery_bytes(rig->node), 0);
-    cr_assert_eq(take_away(rig, epoch), 404);
-    cr_assert_eq(take_away(rig, "none"), 400);
+    cr_assert_eq(remove_copy(rig, epoch), 404);
+    cr_assert_eq(remove_copy(rig, "none"), 400);
 }
 
 Test(recovery, a_copy_with_many_parts_is_removed_in_steps)
@@ -88,7 +88,7 @@ Test(recovery, a_copy_with_many_parts_is_removed_in_steps)
                      WEFT_OK);
     rig_put(rig, document, "text"); // with the same batch
     cr_assert(first_copy(rig, epoch));
-    cr_assert_eq(take_away(rig, epoch), 200);
+    cr_assert_eq(remove_copy(rig, epoch), 200);
     cr_assert_not(first_copy(rig, epoch));
     cr_assert_eq(recovery_bytes(rig->node), 0);
 }
@@ -100,9 +100,9 @@ Test(recovery, a_copy_that_a_document_depends_on_is_kept_until_its_epoch_ends)
     rig_put(rig, document, "text");
     const struct doc_store_copy left_out = doc_store_left_out(&(struct weft_epoch){0});
     epoch_hex(copy, &left_out.name);
-    cr_assert_eq(take_away(rig, copy), 409);
+    cr_assert_eq(remove_copy(rig, copy), 409);
     delete (rig);
-    cr_assert_eq(take_away(rig, copy), 404);
+    cr_assert_eq(remove_copy(rig, copy), 404);
 }
 
 Test(recovery, a_copy_remains_if_its_removal_fails)
@@ -113,10 +113,10 @@ Test(recovery, a_copy_remains_if_its_removal_fails)
     delete (rig);
     cr_assert(first_copy(rig, epoch));
     sim_store_fail_next(rig->store, WEFT_LIMIT);
-    cr_assert_eq(take_away(rig, epoch), 507);
+    cr_assert_eq(remove_copy(rig, epoch), 507);
     cr_assert(rig_keeps(rig, "text"));
     cr_assert_gt(recovery_bytes(rig->node), 0);
-    cr_assert_eq(take_away(rig, epoch), 200);
+    cr_assert_eq(remove_copy(rig, epoch), 200);
     cr_assert_not(first_copy(rig, epoch));
 }
 
@@ -154,11 +154,11 @@ Test(recovery, other_documents_still_get_a_share_when_one_has_used_all_the_space
 
 // ------------------------------------------------------------------------------------ putting back
 
-static uint16_t put_back(struct rig *rig, const char *epoch)
+static uint16_t restore_copy(struct rig *rig, const char *epoch)
 {
     rig_submit(rig, &(struct request_params){.endpoint = &endpoint_restore_copy,
                                              .document = rig_text(document),
-                                             .after = rig_text(epoch)});
+                                             .epoch = rig_text(epoch)});
     return rig->response.status;
 }
 
@@ -202,13 +202,13 @@ Test(recovery, a_deleted_document_is_restored_with_its_history)
     rig_submit(rig, &(struct request_params){.endpoint = &endpoint_put_text,
                                              .document = rig_text(document),
                                              .body = rig_text("It was so, and more.\n"),
-                                             .author = rig_text("Ada")});
+                                             .display_name = rig_text("Ada")});
     read_times(rig, before);
     rig_wait(rig, 5000);
     cr_assert_eq(delete (rig), 200);
     rig_wait(rig, 5000);
     cr_assert(first_copy(rig, epoch));
-    cr_assert_eq(put_back(rig, epoch), 201);
+    cr_assert_eq(restore_copy(rig, epoch), 201);
     read_times(rig, after);
     cr_assert_str_eq(after, before);
     cr_assert(rig_shows(rig, document, "It was so, and more.\n"));
@@ -218,7 +218,7 @@ Test(recovery, a_deleted_document_is_restored_with_its_history)
     cr_assert_eq(sscanf(field, "\"version\":\"%1000[^\"]", version), 1);
 
     strcpy(etag, rig->response.etag);
-    cr_assert_eq(put_back(rig, epoch), 200, "twice is once");
+    cr_assert_eq(restore_copy(rig, epoch), 200, "twice is once");
     cr_assert(labels_say(rig, "\"label\":\"first\""));
     cr_assert_str_eq(rig->response.etag, etag);
     rig_submit(rig, &(struct request_params){.endpoint = &endpoint_restore_version,
@@ -241,7 +241,7 @@ Test(recovery, text_written_after_a_deletion_is_kept_next_to_the_restored_text)
     cr_assert_eq(delete (rig), 200);
     cr_assert(first_copy(rig, epoch));
     rig_put(rig, document, "A fragment. ");
-    cr_assert_eq(put_back(rig, epoch), 200);
+    cr_assert_eq(restore_copy(rig, epoch), 200);
     cr_assert(rig_shows(rig, document, "What was there. A fragment. ") ||
               rig_shows(rig, document, "A fragment. What was there. "));
 }
@@ -259,8 +259,8 @@ Test(recovery, a_copy_restored_on_both_sides_of_a_partition_appears_once)
     rig_mesh(1000);
     rig_cut(a, b);
     cr_assert(first_copy(b, epoch));
-    cr_assert_eq(put_back(a, epoch), 201);
-    cr_assert_eq(put_back(b, epoch), 201);
+    cr_assert_eq(restore_copy(a, epoch), 201);
+    cr_assert_eq(restore_copy(b, epoch), 201);
     rig_put(a, document, "It was so, and more. A\n");
     rig_put(b, document, "B It was so, and more.\n");
     rig_mesh(20000);
@@ -275,13 +275,13 @@ Test(recovery, a_copy_is_restored_only_once_across_several_deletions)
     cr_assert_eq(create(rig, "It was so.\n"), 201);
     cr_assert_eq(delete (rig), 200);
     cr_assert(first_copy(rig, first));
-    cr_assert_eq(put_back(rig, first), 201);
+    cr_assert_eq(restore_copy(rig, first), 201);
     char second[64];
     strcpy(second, rig->response.epoch);
     rig_put(rig, document, "It was so, and more.\n");
     cr_assert_eq(delete (rig), 200);
-    cr_assert_eq(put_back(rig, first), 201);
-    cr_assert_eq(put_back(rig, second), 200);
+    cr_assert_eq(restore_copy(rig, first), 201);
+    cr_assert_eq(restore_copy(rig, second), 200);
     cr_assert(rig_shows(rig, document, "It was so, and more.\n"));
 }
 
@@ -290,12 +290,12 @@ Test(recovery, an_impossible_restore_is_refused_and_changes_nothing)
     struct rig *rig = rig_start("a", NULL, NULL);
     const char *none = "000000000000000000000000000000000000000000000000";
     char epoch[49];
-    cr_assert_eq(put_back(rig, none), 404);
-    cr_assert_eq(put_back(rig, "none"), 404);
+    cr_assert_eq(restore_copy(rig, none), 404);
+    cr_assert_eq(restore_copy(rig, "none"), 404);
     rig_put(rig, document, "text");
     cr_assert_eq(rig_request(rig, &endpoint_renew_document, document, ""), 200);
     cr_assert(first_copy(rig, epoch));
-    cr_assert_eq(put_back(rig, epoch), 412, "the text is there");
+    cr_assert_eq(restore_copy(rig, epoch), 412, "the text is there");
     cr_assert_neq(strstr(rig->response.body, "\"exists\""), NULL);
     cr_assert(rig_shows(rig, document, "text"));
     cr_assert_eq(delete (rig), 200);
@@ -316,7 +316,7 @@ Test(recovery, an_impossible_restore_is_refused_and_changes_nothing)
         if (i == 0)
             cr_assert_eq(delete (rig), 200);
     }
-    cr_assert_eq(put_back(rig, epoch), 409);
+    cr_assert_eq(restore_copy(rig, epoch), 409);
     cr_assert(rig_shows(rig, document, "two"));
 }
 
@@ -340,15 +340,15 @@ Test(recovery, restoring_edits_that_missed_a_renewal_does_not_duplicate_the_text
     for (int renewed = 0; renewed < 2; renewed++) {
         cr_assert(rig_keeps(a, "text and more"));
         cr_assert(first_copy(b, epoch));
-        cr_assert_eq(put_back(a, epoch), 412);
-        cr_assert_eq(put_back(b, epoch), 412);
+        cr_assert_eq(restore_copy(a, epoch), 412);
+        cr_assert_eq(restore_copy(b, epoch), 412);
         cr_assert(rig_shows(b, document, renewed ? "text, again" : "text"));
         rig_put(a, document, "text, again");
         cr_assert_eq(rig_request(a, &endpoint_renew_document, document, ""), 200);
         rig_mesh(5000);
     }
     cr_assert_eq(rig_request(a, &endpoint_delete_document, document, ""), 200);
-    cr_assert_eq(put_back(a, epoch), 201, "it goes on with nothing any more");
+    cr_assert_eq(restore_copy(a, epoch), 201, "it goes on with nothing any more");
     cr_assert(rig_shows(a, document, "text and more"));
     author_finish(&author);
 }
@@ -377,10 +377,10 @@ Test(recovery, a_restore_includes_the_edits_that_only_the_requester_has)
         .endpoint = &endpoint_restore_copy,
         .document = rig_text(document),
         .body = rig_text("no delta"),
-        .after = rig_text("000000000000000000000000000000000000000000000000")};
+        .epoch = rig_text("000000000000000000000000000000000000000000000000")};
     rig_submit(rig, &asked);
     cr_assert_eq(rig->response.status, 400);
-    cr_assert_eq(put_back(rig, (const char *)asked.after.data), 201);
+    cr_assert_eq(restore_copy(rig, (const char *)asked.epoch.data), 201);
     asked.body = span_of_buffer(&all);
     rig_submit(rig, &asked);
     cr_assert_eq(rig->response.status, 200);
@@ -406,7 +406,7 @@ Test(recovery, a_restore_is_atomic_when_memory_runs_out)
     uint64_t after = 0;
     for (; status != 201; after++) {
         rig->memory.fail_from = rig->memory.calls + after;
-        status = put_back(rig, epoch);
+        status = restore_copy(rig, epoch);
         rig->memory.fail_from = UINT64_MAX;
         bool there = rig_shows(rig, document, "It was so, and more.\n");
         cr_assert(there || rig_request(rig, &endpoint_get_text, document, "") == 404,
@@ -430,6 +430,6 @@ Test(recovery, a_copy_that_does_not_fit_is_refused)
     cr_assert(first_copy(rig, epoch));
     text[0] = 'y';
     rig_put(rig, document, text);
-    cr_assert_eq(put_back(rig, epoch), 413);
+    cr_assert_eq(restore_copy(rig, epoch), 413);
     cr_assert(rig_shows(rig, document, text));
 }

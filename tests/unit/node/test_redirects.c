@@ -49,7 +49,7 @@ static struct rig *start_split(void)
 
 static uint16_t request_at(struct rig *rig, const char *shard, const struct endpoint *endpoint)
 {
-    rig_submit(rig, &(struct request_params){.endpoint = endpoint, .shard = rig_text(shard)});
+    rig_submit(rig, &(struct request_params){.endpoint = endpoint, .path_shard = rig_text(shard)});
     return rig->response.status;
 }
 
@@ -72,7 +72,7 @@ Test(redirects, every_row_that_names_a_document_redirects)
             continue;
         rig_submit(rig, &(struct request_params){.endpoint = *row,
                                                  .document = rig_text(document),
-                                                 .shard = rig_text("a"),
+                                                 .path_shard = rig_text("a"),
                                                  .file = rig_text(hash)});
         cr_expect_eq(rig->response.status, 307, "%s", (*row)->name);
         cr_expect_str_eq(rig->response.location, URL_B);
@@ -80,7 +80,7 @@ Test(redirects, every_row_that_names_a_document_redirects)
     cr_assert_not_null(strstr(rig->response.body, "\"reason\":\"moved\",\"detail\":\"" URL_B "\""));
     rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_text,
                                              .document = rig_text(STAYS),
-                                             .shard = rig_text("b")});
+                                             .path_shard = rig_text("b")});
     cr_assert_str_eq(rig->response.body, "stays");
 }
 
@@ -175,7 +175,7 @@ Test(redirects, a_prefix_selects_among_the_recovery_copies_of_this_shard)
     assign(rig, "246-1023", "b"); // all of them but "three"
     rig_settle(rig);
     struct request_params list = {
-        .endpoint = &endpoint_list_copies, .shard = rig_text("a"), .prefix = rig_text("t")};
+        .endpoint = &endpoint_list_copies, .path_shard = rig_text("a"), .prefix = rig_text("t")};
     rig_submit(rig, &list);
     cr_assert_not_null(strstr(rig->response.body, "\"three\""));
     cr_assert_null(strstr(rig->response.body, "\"two\""));
@@ -183,7 +183,7 @@ Test(redirects, a_prefix_selects_among_the_recovery_copies_of_this_shard)
     rig_submit(rig, &list);
     cr_assert_eq(rig->response.status, 200);
     cr_assert_null(strstr(rig->response.body, "\"document\""), "%s", rig->response.body);
-    list.shard = rig_text("");
+    list.path_shard = rig_text("");
     rig_submit(rig, &list);
     cr_assert_eq(rig->response.status, 409);
 }
@@ -210,8 +210,8 @@ static const char *follow(struct rig *rig, char id[1000])
     static char events[4000];
     uint32_t first = rig->streamed.count;
     rig_submit(rig, &(struct request_params){.endpoint = &endpoint_watch_changes,
-                                             .shard = rig_text("a"),
-                                             .after = rig_text(id)});
+                                             .path_shard = rig_text("a"),
+                                             .since = rig_text(id)});
     cr_assert_eq(rig->response.status, 200, "%s", rig->response.body);
     for (int i = 0; i < 3; i++)
         rig_wait(rig, 100);
@@ -244,8 +244,8 @@ Test(redirects, operators_read_and_edit_the_map_without_access_control)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct request_params move = {
-        .endpoint = &endpoint_move_slots, .prefix = rig_text("0-9"), .target = rig_text("b")};
-    struct request_params removal = {.endpoint = &endpoint_remove_shard, .target = rig_text("b")};
+        .endpoint = &endpoint_move_slots, .slots = rig_text("0-9"), .to = rig_text("b")};
+    struct request_params removal = {.endpoint = &endpoint_remove_shard, .shard = rig_text("b")};
     request_at(rig, "", &endpoint_list_shards);
     cr_assert_str_eq(rig->response.body,
                      "{\"shard\":\"a\",\"waiting\":\"\",\"old_copies\":0,\"shards\":[]}\n");
@@ -259,7 +259,7 @@ Test(redirects, operators_read_and_edit_the_map_without_access_control)
     cr_assert_not_null(strstr(rig->response.body, URL_B "\",\"slots\":\"\",\"incoming\":\"0-9\""));
     rig_submit(rig, &removal);
     cr_assert_eq(rig->response.status, 400);
-    move.prefix = rig_text("1024");
+    move.slots = rig_text("1024");
     rig_submit(rig, &move);
     cr_assert_eq(rig->response.status, 400);
 }

@@ -176,7 +176,7 @@ Test(requests, the_answer_to_an_edit_stays_short_with_many_authors)
         rig_submit(rig, &(struct request_params){.endpoint = &endpoint_put_text,
                                                  .document = rig_text(document),
                                                  .body = rig_text(name),
-                                                 .author = rig_text(name)});
+                                                 .display_name = rig_text(name)});
         bool whole = i < EDIT_RESPONSE_AGENTS_MAX / 2;
         cr_assert(!whole || strstr(rig->response.body, "\"version\":\""));
     }
@@ -361,10 +361,10 @@ Test(requests, missing_documents_are_404)
         cr_assert_eq(rig_request(rig, rows[i], document, ""), 404, "%s", rows[i]->name);
     rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_copy,
                                              .document = rig_text(document),
-                                             .after = rig_text(first_epoch)});
+                                             .epoch = rig_text(first_epoch)});
     cr_assert_eq(rig->response.status, 404);
     rig_submit(rig, &(struct request_params){.endpoint = &endpoint_forget_node,
-                                             .target = rig_text("nobody")});
+                                             .node = rig_text("nobody")});
     cr_assert_eq(rig->response.status, 404);
     rig_wait(rig, 100);
     cr_assert_eq(node_metrics(rig->node)->documents_loaded, 0, "asking leaves nothing behind");
@@ -382,7 +382,7 @@ Test(requests, names_and_sizes_are_checked)
     cr_assert_eq(rig_request(rig, &endpoint_put_text, document, "\xff\xfe"), 400);
     rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_copy,
                                              .document = rig_text(document),
-                                             .after = rig_text("xyz")});
+                                             .epoch = rig_text("xyz")});
     cr_assert_eq(rig->response.status, 400);
 }
 

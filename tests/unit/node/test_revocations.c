@@ -30,9 +30,9 @@ static uint16_t grant_as(struct rig *rig, const char *credential, const char *wh
 {
     return submit_as(rig, credential,
                      (struct request_params){.endpoint = &endpoint_grant,
-                                             .grantee = rig_text(who),
+                                             .who = rig_text(who),
                                              .right = right,
-                                             .prefix = rig_text(pattern)});
+                                             .pattern = rig_text(pattern)});
 }
 
 /// Makes a link to read `pattern`, as a node does. Its time is as wrong as possible.
@@ -50,8 +50,7 @@ Test(revocations, a_revoked_person_gets_nothing_from_the_list_until_they_are_adm
 {
     struct rig *rig = rig_start_guarded("a", NULL);
     const char *again = "c3 email:Cem@Example.org group:docs read:own" LATER;
-    struct request_params admit = {.endpoint = &endpoint_admit,
-                                   .grantee = rig_text("CEM@example.org")};
+    struct request_params admit = {.endpoint = &endpoint_admit, .who = rig_text("CEM@example.org")};
     cr_assert_eq(grant(rig, "group:docs", RIGHT_WRITE, "notes"), 200);
     cr_assert_eq(revoke(rig, "cem@example.org"), 200);
     cr_expect_eq(right_of(rig, again, "notes"), RIGHT_NONE);
@@ -82,7 +81,7 @@ Test(revocations, the_response_waits_until_a_new_token_works)
     rig_wait(rig, 1300 - wall_ms(rig) % 1000);
     uint32_t responses = rig->response.count;
     submit_as(rig, MANAGER,
-              (struct request_params){.endpoint = &endpoint_revoke, .grantee = rig_text("17")});
+              (struct request_params){.endpoint = &endpoint_revoke, .who = rig_text("17")});
     for (int i = 0; i < 20 && rig->response.count == responses; i++)
         rig_wait(rig, 100);
     cr_assert_eq(rig->response.count, responses + 1);
@@ -198,14 +197,14 @@ Test(revocations, one_link_ends_with_those_made_from_it_and_no_others)
     make_link(one, rig, "17", "notes", "a");
     make_link(other, rig, "17", "notes", "b");
     make_link(child, rig, "17\nlink:a", "notes", "c");
-    struct request_params params = {.endpoint = &endpoint_revoke, .link_key = rig_text(one)};
+    struct request_params params = {.endpoint = &endpoint_revoke, .link = rig_text(one)};
     cr_expect_eq(submit_as(rig, "eve manage:other", params), 403);
     cr_assert_eq(right_of(rig, child, "notes"), RIGHT_READ);
     cr_assert_eq(submit_as(rig, "bob manage:notes", params), 200);
     cr_expect_eq(right_of(rig, one, "notes"), RIGHT_NONE);
     cr_expect_eq(right_of(rig, child, "notes"), RIGHT_NONE);
     cr_expect_eq(right_of(rig, other, "notes"), RIGHT_READ);
-    params.link_key = rig_text("17 read:notes");
+    params.link = rig_text("17 read:notes");
     cr_expect_eq(submit_as(rig, MANAGER, params), 400, "a token is not a link");
 }
 
@@ -262,7 +261,7 @@ Test(revocations, passing_a_temporary_right_on_does_not_free_it_from_its_source)
                                    (struct grant){rig_text("notes"), RIGHT_WRITE}),
                   0);
     cr_expect(span_is(by, "eve\nanna\nlink:a\n"), "%.*s", (int)by.size, by.data);
-    struct request_params params = {.endpoint = &endpoint_revoke, .link_key = rig_text(link)};
+    struct request_params params = {.endpoint = &endpoint_revoke, .link = rig_text(link)};
     cr_assert_eq(submit_as(rig, MANAGER, params), 200);
     cr_expect_eq(right_of(rig, "eve view:x", "notes"), RIGHT_NONE);
     cr_expect_eq(right_of(rig, "19 view:x", "notes"), RIGHT_NONE);

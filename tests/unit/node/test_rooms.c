@@ -289,7 +289,7 @@ Test(rooms, orphans_of_an_ended_epoch_are_readable_as_a_recovery_copy)
     cr_assert_eq(ack->number, 3);
     rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_copy,
                                              .document = rig_text(document),
-                                             .after = rig_text(zeros)});
+                                             .epoch = rig_text(zeros)});
     cr_assert_eq(rig->response.status, 200);
     cr_assert_not_null(strstr(rig->response.body, "mine"));
     cr_assert_str_eq(rig->response.epoch, zeros);

@@ -82,7 +82,7 @@ static void expect_changes(struct rig *rig, const char *expected, char *place_ou
 static void follow(struct rig *rig, const char *since)
 {
     rig_submit(rig, &(struct request_params){.endpoint = &endpoint_watch_changes,
-                                             .after = rig_text(since)});
+                                             .since = rig_text(since)});
     cr_assert_eq(rig->response.status, 200, "%s", rig->response.body);
     rig_wait(rig, 100);
 }
@@ -118,7 +118,7 @@ Test(streams, a_program_can_follow_changes_and_switch_nodes)
     follow(b, "now");
     expect_changes(b, "", NULL);
     rig_submit(b, &(struct request_params){.endpoint = &endpoint_watch_changes,
-                                           .after = rig_text("yesterday")});
+                                           .since = rig_text("yesterday")});
     cr_assert_eq(b->response.status, 400);
 }
 
@@ -153,7 +153,7 @@ Test(streams, all_followers_get_a_burst_of_changes_within_two_seconds)
     uint64_t first = rig->next_request + 1;
     for (int i = 0; i < followers; i++)
         rig_submit(rig, &(struct request_params){.endpoint = &endpoint_watch_changes,
-                                                 .after = rig_text("now")});
+                                                 .since = rig_text("now")});
     rig_wait(rig, 100);
     rig_put_many(rig, "n", documents, "first", "");
     rig_put_many(rig, "n", documents, "second", "");
@@ -172,7 +172,7 @@ Test(streams, a_round_for_many_followers_is_spread_over_several_turns)
     struct rig *rig = rig_start("a", NULL, NULL);
     for (int i = 0; i < followers; i++)
         rig_submit(rig, &(struct request_params){.endpoint = &endpoint_watch_changes,
-                                                 .after = rig_text("now")});
+                                                 .since = rig_text("now")});
     for (int i = 0; i < 10; i++)
         rig_wait(rig, 100);
     rig_put_many(rig, "n", 1, "text", "");
@@ -325,7 +325,7 @@ Test(streams, a_download_ends_early_if_its_reader_is_locked_out)
     struct rig *rig = rig_start_guarded("a", NULL);
     struct request_id id = begin_download(rig, "17 write:*");
     rig_submit(rig, &(struct request_params){.endpoint = &endpoint_revoke,
-                                             .grantee = rig_text("17"),
+                                             .who = rig_text("17"),
                                              .credential = rig_text("1 manage:*")});
     cr_assert_eq(rig->response.status, 200);
     cr_assert_eq(finish_download(rig, id), rig->streamed.items[0].size);

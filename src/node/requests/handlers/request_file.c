@@ -30,7 +30,7 @@ static bool admit(struct node *node, struct request *request, const struct room 
 {
     struct span body = request->params.body;
     struct weft_epoch added = owner->head.epoch; // in which the requester added the file
-    if (request->params.after.size > 0 && !epoch_from_hex(&added, request->params.after))
+    if (request->params.epoch.size > 0 && !epoch_from_hex(&added, request->params.epoch))
         request_fail(node, request, WIRE_BAD_REQUEST, "epoch must have 48 hex digits");
     else if (added.counter > owner->head.epoch.counter)
         request_fail(node, request, WIRE_BEHIND, NULL);

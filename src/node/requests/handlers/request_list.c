@@ -147,7 +147,7 @@ static void put_row(struct listing *listing, const struct row *row)
         json_raw(json, ",\"damaged\":true}");
         return;
     }
-    enum right right = principal_right(listing->node, listing->params->who, row->name);
+    enum right right = principal_right(listing->node, listing->params->principal, row->name);
     uint64_t entry_ms =
         row->late ? doc_store_entry_ms(&listing->node->storage.doc_store, row->late) : 0;
     json_add_epoch(json, "epoch", &head->epoch);
@@ -194,8 +194,8 @@ static bool is_wanted(const struct listing *listing, const struct row *row)
         shown.trashed = heading.trashed;
     }
     // Somebody who may only view a document cannot see its text while it is in the trash.
-    if (shown.trashed && listing->params->label.size > 0 &&
-        principal_right(listing->node, listing->params->who, row->name) < RIGHT_READ)
+    if (shown.trashed && listing->params->search.size > 0 &&
+        principal_right(listing->node, listing->params->principal, row->name) < RIGHT_READ)
         return false;
     return !row->empty && span_begins(row->name, listing->params->prefix) &&
            request_filter_allows(listing->params->trashed, shown.trashed) &&
@@ -224,9 +224,9 @@ static bool spend(struct listing *listing)
 /// Records where the page ends: after a document that the requester may view.
 static void note_last(struct listing *listing, struct span name, const struct doc_store_head *head)
 {
-    if (listing->params->latest && !head)
+    if (listing->params->sort == SORT_BY_CHANGE && !head)
         return; // it is damaged, so its place is not known: it may be shown twice
-    if (listing->params->latest) {
+    if (listing->params->sort == SORT_BY_CHANGE) {
         listing->last_size = write_place(listing->last, (struct place){head->wall_ms, name});
     } else {
         memcpy(listing->last, name.data, name.size);
@@ -240,7 +240,7 @@ static bool list_visit(void *context, struct span name, const struct doc_store_h
     if (listing->only.size > 0 && !span_equal(name, listing->only))
         return false;
     if (!record_name_valid(name) ||
-        principal_right(listing->node, listing->params->who, name) < RIGHT_VIEW)
+        principal_right(listing->node, listing->params->principal, name) < RIGHT_VIEW)
         return true;
     struct row row = row_of(listing->node, name, head);
     bool shown = is_wanted(listing, &row);
@@ -275,7 +275,7 @@ static enum weft_status list_allowed(struct listing *listing, struct span after,
         after = (struct span){passed, params->prefix.size + 1};
     }
     while (status == WEFT_OK && !listing->more && !listing->exhausted &&
-           principal_next(node, params->who, after, &pattern) && spend(listing)) {
+           principal_next(node, params->principal, after, &pattern) && spend(listing)) {
         bool open = pattern.data[pattern.size - 1] == '*';
         struct span start = {pattern.data, pattern.size - open};
         size_t common = start.size < params->prefix.size ? start.size : params->prefix.size;
@@ -401,7 +401,7 @@ static enum doc_store_choice choose_recent(void *context, uint64_t wall_ms, stru
         return DOC_STORE_STOP;
     pass(listing, (struct place){wall_ms, name});
     bool allowed = span_begins(name, listing->params->prefix) &&
-                   principal_right(listing->node, listing->params->who, name) >= RIGHT_VIEW;
+                   principal_right(listing->node, listing->params->principal, name) >= RIGHT_VIEW;
     return allowed ? DOC_STORE_VISIT : DOC_STORE_SKIP;
 }
 
@@ -441,12 +441,6 @@ static void continue_later(const struct listing *listing, struct request_id id)
 
 // ------------------------------------------------------------------------------------- the request
 
-uint32_t request_list_limit(const struct request_params *params)
-{
-    uint32_t limit = params->limit ? params->limit : LIST_DEFAULT;
-    return limit < LIST_MAX ? limit : LIST_MAX;
-}
-
 /// Ends a list and responds with it.
 /// @param gap Why a search may have missed something; NULL if it has not.
 static void respond(struct node *node, struct request_id id, struct json *json, struct span next,
@@ -467,7 +461,7 @@ static void list_catalog(struct node *node, struct request_id id,
     struct weft_buffer body;
     uint8_t search[LIST_SEARCH_BYTES_MAX];
     struct place after = {0};
-    if (params->latest && !read_place(&after, params->after)) {
+    if (params->sort == SORT_BY_CHANGE && !read_place(&after, params->after)) {
         request_refuse(node, id, WIRE_BAD_REQUEST, LIST_AFTER_WRONG);
         return;
     }
@@ -476,13 +470,14 @@ static void list_catalog(struct node *node, struct request_id id,
     struct listing listing = {.node = node,
                               .json = &json,
                               .params = params,
-                              .search = {search, fold_for_search(search, params->label)},
+                              .search = {search, fold_for_search(search, params->search)},
                               .limit = request_list_limit(params),
                               .budget = UINT32_MAX};
     pass(&listing, after);
     json_raw(&json, "{\"documents\":[");
-    enum weft_status status =
-        params->latest ? list_latest(&listing) : list_allowed(&listing, params->after, list_visit);
+    enum weft_status status = params->sort == SORT_BY_CHANGE
+                                  ? list_latest(&listing)
+                                  : list_allowed(&listing, params->after, list_visit);
     json.failed |= status != WEFT_OK;
     if (listing.exhausted && listing.last_size == 0 && !json.failed) {
         weft_buffer_finish(&body);
@@ -490,7 +485,7 @@ static void list_catalog(struct node *node, struct request_id id,
         return;
     }
     struct span next = {listing.last, listing.more || listing.exhausted ? listing.last_size : 0};
-    respond(node, id, &json, next, params->label.size > 0 ? search_gap(node) : NULL);
+    respond(node, id, &json, next, params->search.size > 0 ? search_gap(node) : NULL);
 }
 
 void request_list_found(struct node *node, const struct node_event *event)
@@ -547,10 +542,10 @@ void handle_list_documents(struct node *node, struct request_id id,
 {
     struct request_params latest = *params;
     uint64_t rank;
-    latest.latest = true;
-    if (params->label.size == 0)
+    latest.sort = SORT_BY_CHANGE;
+    if (params->search.size == 0)
         list_catalog(node, id, params);
-    else if (params->label.size > LIST_SEARCH_BYTES_MAX)
+    else if (params->search.size > LIST_SEARCH_BYTES_MAX)
         request_refuse(node, id, WIRE_BAD_REQUEST, "search must have at most 256 bytes");
     else if (!read_rank(&rank, params->after))
         list_catalog(node, id, &latest);

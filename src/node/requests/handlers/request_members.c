@@ -167,12 +167,12 @@ static void respond_members(struct node *node, struct request_id id, const struc
 void handle_list_members(struct node *node, struct request_id id,
                          const struct request_params *params)
 {
-    respond_members(node, id, params->who, false);
+    respond_members(node, id, params->principal, false);
 }
 
 void handle_get_status(struct node *node, struct request_id id, const struct request_params *params)
 {
-    respond_members(node, id, params->who, true);
+    respond_members(node, id, params->principal, true);
 }
 
 void handle_leave_cluster(struct node *node, struct request_id id,
@@ -192,7 +192,7 @@ void handle_forget_node(struct node *node, struct request_id id,
                         const struct request_params *params)
 {
     bool up = false;
-    const char *problem = members_forget(node, params->target, &up);
+    const char *problem = members_forget(node, params->node, &up);
     if (problem) {
         request_refuse(node, id, WIRE_NO_DOCUMENT, problem);
         return;

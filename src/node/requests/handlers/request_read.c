@@ -85,7 +85,8 @@ static bool respond_without_text(struct node *node, struct request_id id,
 /// the right to read that.
 static bool has_token(const struct node *node, const struct request_params *params)
 {
-    return params->limit == 0 && principal_right(node, params->who, params->document) >= RIGHT_READ;
+    return params->limit == 0 &&
+           principal_right(node, params->principal, params->document) >= RIGHT_READ;
 }
 
 bool request_read_stored_text(struct node *node, struct request_id id,
@@ -144,12 +145,6 @@ static void respond_format(struct node *node, struct request_id id,
         request_respond(node, id, 304, names->content_type, (struct span){0}, &head, durability);
     else
         request_respond_format(node, id, room->doc, params, &head, durability);
-}
-
-bool request_is_hidden(const struct node *node, const struct request_params *params,
-                       const struct weft_doc *doc)
-{
-    return request_only_views(node, params) && summary_is_trashed(doc);
 }
 
 void handle_get_text(struct node *node, struct request_id id, const struct request_params *params,

@@ -78,8 +78,8 @@ void handle_list_copies(struct node *node, struct request_id id,
 {
     struct weft_buffer body;
     struct doc_store_recovery after;
-    bool goes_on = params->after.size > 0;
-    if (goes_on &&
+    bool continues = params->after.size > 0;
+    if (continues &&
         (params->after.size <= RECOVERY_EPOCH_DIGITS || !read_after(&after, params->after))) {
         request_refuse(node, id, WIRE_BAD_REQUEST, LIST_AFTER_WRONG);
         return;
@@ -89,7 +89,7 @@ void handle_list_copies(struct node *node, struct request_id id,
     struct listing listing = {
         .node = node, .prefix = params->prefix, .json = &json, .limit = request_list_limit(params)};
     json_raw(&json, "{\"recovery\":[");
-    if (doc_store_recoveries(&node->storage.doc_store, params->document, goes_on ? &after : NULL,
+    if (doc_store_recoveries(&node->storage.doc_store, params->document, continues ? &after : NULL,
                              recovery_visit, &listing))
         json.failed = true;
     request_put_next(&json, listing.more ? (struct span){listing.last, listing.last_size}
@@ -102,7 +102,7 @@ void handle_get_copy(struct node *node, struct request_id id, const struct reque
     struct request_head head = {0};
     struct weft_epoch epoch;
     struct weft_buffer body;
-    if (!epoch_from_hex(&epoch, params->after)) {
+    if (!epoch_from_hex(&epoch, params->epoch)) {
         request_refuse(node, id, WIRE_BAD_REQUEST, "epoch must be the 48 hex digits of an epoch");
         return;
     }
@@ -126,7 +126,7 @@ void handle_get_copy(struct node *node, struct request_id id, const struct reque
 // ------------------------------------------------------------------------------------ putting back
 
 /// A copy, with its operations moved to the document's epoch.
-struct put_back {
+struct copy {
     struct weft_doc *doc;
     struct times times; // when the operations arrived
 };
@@ -210,7 +210,7 @@ static enum weft_status gather(struct weft_doc **doc_out, struct times *times, s
 
 /// Moves a history and its times into the room's document and epoch.
 /// @param copy_out Initialized by the caller.
-static enum weft_status carry_over(struct put_back *copy_out, struct node *node,
+static enum weft_status carry_over(struct copy *copy_out, struct node *node,
                                    const struct room *room, const struct weft_doc *doc,
                                    const struct times *times)
 {
@@ -226,10 +226,9 @@ static enum weft_status carry_over(struct put_back *copy_out, struct node *node,
 }
 
 /// Reads a copy.
-/// @param copy_out The caller must call put_back_finish(), even after an error.
-static enum weft_status read_copy(struct put_back *copy_out, struct node *node,
-                                  const struct room *room, const struct weft_epoch *epoch,
-                                  struct span delta)
+/// @param copy_out The caller must call copy_finish(), even after an error.
+static enum weft_status read_copy(struct copy *copy_out, struct node *node, const struct room *room,
+                                  const struct weft_epoch *epoch, struct span delta)
 {
     struct span name = document_name(room->document);
     struct weft_doc_options options = doc_store_options(&node->storage.doc_store, name, epoch);
@@ -249,7 +248,7 @@ static enum weft_status read_copy(struct put_back *copy_out, struct node *node,
     return status;
 }
 
-static void put_back_finish(struct put_back *copy)
+static void copy_finish(struct copy *copy)
 {
     times_finish(&copy->times);
     weft_doc_destroy(copy->doc);
@@ -280,8 +279,8 @@ static enum weft_status stage_times(struct node *node, struct room *room, const 
     times_init(&part, &node->allocator);
     for (size_t i = 0; i < times_count(times) && status == WEFT_OK; i++) {
         const struct times_step *flag = times_at(times, i);
-        bool goes_on = i > 0 && times_at(times, i - 1)->agent == flag->agent;
-        uint64_t from = goes_on ? times_at(times, i - 1)->next : 0;
+        bool continues = i > 0 && times_at(times, i - 1)->agent == flag->agent;
+        uint64_t from = continues ? times_at(times, i - 1)->next : 0;
         status = times_note(&part, flag->agent, from, flag->next, flag->second);
         if (status == WEFT_OK &&
             (times_count(&part) >= TIMES_PER_ENTRY || i + 1 == times_count(times))) {
@@ -354,8 +353,10 @@ static enum weft_status check_size(const struct node *node, const struct room *r
 }
 
 /// Applies the operations of a copy that the document lacks.
-static enum weft_status put_in(struct node *node, struct room *room,
-                               const struct request_params *params, const struct put_back *copy)
+/// @param event For the log.
+static enum weft_status apply_copy(struct node *node, struct room *room,
+                                   const struct request_params *params, const struct copy *copy,
+                                   const char *event)
 {
     struct span name = document_name(room->document);
     struct weft_apply_result result = {0};
@@ -372,11 +373,9 @@ out:
     weft_buffer_finish(&delta);
     if (status || result.atoms_applied == 0)
         return status;
-    node_log_document(node, NODE_LOG_NOTICE,
-                      params->endpoint == &endpoint_restore_copy ? "recovery_restored"
-                                                                 : "history_imported",
-                      name, "copy=%.*s atoms=%llu left_out=%u", (int)params->after.size,
-                      (const char *)params->after.data, (unsigned long long)result.atoms_applied,
+    node_log_document(node, NODE_LOG_NOTICE, event, name, "copy=%.*s atoms=%llu left_out=%u",
+                      (int)params->epoch.size, (const char *)params->epoch.data,
+                      (unsigned long long)result.atoms_applied,
                       result.runs_invalid + result.runs_missing);
     return stage_times(node, room, &copy->times);
 }
@@ -404,17 +403,17 @@ enum weft_status handle_restore_copy(struct node *node, const struct request_par
 {
     (void)agent; // the operations keep their own
     struct weft_epoch epoch;
-    struct put_back copy;
-    if (!epoch_from_hex(&epoch, params->after))
+    struct copy copy;
+    if (!epoch_from_hex(&epoch, params->epoch))
         return WEFT_RANGE;
     if (was_renewed(node, room, epoch))
         return WEFT_INVALID;
     enum weft_status status = read_copy(&copy, node, room, &epoch, params->body);
     if (status == WEFT_OK)
-        status = put_in(node, room, params, &copy);
+        status = apply_copy(node, room, params, &copy, "recovery_restored");
     else if (status == WEFT_NOT_FOUND)
         status = WEFT_RANGE;
-    put_back_finish(&copy);
+    copy_finish(&copy);
     return status;
 }
 
@@ -477,19 +476,19 @@ enum weft_status handle_import_history(struct node *node, const struct request_p
 {
     (void)agent; // the operations keep their own
     struct weft_epoch epoch;
-    if (!epoch_from_hex(&epoch, params->after) || !record_name_valid(params->target))
+    if (!epoch_from_hex(&epoch, params->epoch) || !record_name_valid(params->from))
         return WEFT_MALFORMED;
     if (weft_doc_stats(room->doc).atoms > 0)
         return WEFT_INVALID;
-    if (span_equal(params->target, params->document) &&
+    if (span_equal(params->from, params->document) &&
         epoch.counter < erasure_before(&room->head.epoch))
         return WEFT_RANGE;
     if (params->body.size == 0)
         return WEFT_OK; // the requester only wants to know whether it may import
     struct weft_doc_options options =
-        doc_store_options(&node->storage.doc_store, params->target, &epoch);
+        doc_store_options(&node->storage.doc_store, params->from, &epoch);
     struct weft_doc *original = NULL;
-    struct put_back copy = {.doc = NULL};
+    struct copy copy = {.doc = NULL};
     struct times times;
     times_init(&times, &node->allocator);
     times_init(&copy.times, &node->allocator);
@@ -502,9 +501,9 @@ enum weft_status handle_import_history(struct node *node, const struct request_p
     status = carry_over(&copy, node, room, original, &times);
     if (status)
         goto out;
-    status = put_in(node, room, params, &copy);
+    status = apply_copy(node, room, params, &copy, "history_imported");
 out:
-    put_back_finish(&copy);
+    copy_finish(&copy);
     times_finish(&times);
     weft_doc_destroy(original);
     return status;
@@ -529,7 +528,7 @@ void request_refuse_import(struct node *node, struct request_id id, enum weft_st
 void handle_remove_copy(struct node *node, struct request *request, struct room *room)
 {
     struct weft_epoch copy;
-    if (!epoch_from_hex(&copy, request->params.after)) {
+    if (!epoch_from_hex(&copy, request->params.epoch)) {
         request_fail(node, request, WIRE_BAD_REQUEST, "no such epoch");
         return;
     }

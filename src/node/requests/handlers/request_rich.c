@@ -339,13 +339,6 @@ static void add_to_quote(void *context, const uint8_t *text, size_t size)
     list->json.failed |= weft_buffer_append(&list->quote, text, size) != WEFT_OK;
 }
 
-void request_put_comment_id(struct json *json, struct weft_id id)
-{
-    char text[40];
-    snprintf(text, sizeof(text), "%" PRIx64 ".%" PRIu64, id.agent, id.seq);
-    json_add_string(json, "id", span_of_text(text));
-}
-
 static bool put_comment(void *context, const struct weft_rich_comment *comment)
 {
     struct comment_list *list = context;

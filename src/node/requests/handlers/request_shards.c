@@ -88,7 +88,7 @@ static bool expects_everything(const struct request_params *params)
 {
     uint32_t flags = params->endpoint->flags;
     bool backs_up_directory = (flags & ENDPOINT_OPERATION) && params->trusted;
-    return (flags & ENDPOINT_ALL_DOCUMENTS) && params->shard.size == 0 && !backs_up_directory;
+    return (flags & ENDPOINT_ALL_DOCUMENTS) && params->path_shard.size == 0 && !backs_up_directory;
 }
 
 bool request_redirect(struct node *node, struct request_id id, const struct request_params *params,
@@ -103,7 +103,7 @@ bool request_redirect(struct node *node, struct request_id id, const struct requ
     }
     if (params->endpoint->flags & ENDPOINT_ACCESS_LIST)
         return false;
-    struct span name = params->shard;
+    struct span name = params->path_shard;
     // This is no redirect even if one other shard serves everything. The node there may have
     // another map, and below its prefix it would answer with a part, which looks like the whole.
     if (map && expects_everything(params) && slot_set_count(map->served) < SLOT_COUNT) {
@@ -128,7 +128,8 @@ void handle_list_shards(struct node *node, struct request_id id,
     json_add_string(&json, "shard", span_of_text(node->shard));
     char waiting[HANDOVER_STATUS_BYTES] = "";
     // It names internal addresses, which guests do not see in the list of members either.
-    if (!node->guard || principal_signed_in(params->who) || principal_operates(node, params->who))
+    if (!node->guard || principal_signed_in(params->principal) ||
+        principal_operates(node, params->principal))
         handover_status(waiting, node);
     json_add_string(&json, "waiting", span_of_text(waiting));
     json_name(&json, "old_copies");
@@ -145,11 +146,11 @@ enum weft_status handle_move_slots(struct node *node, const struct request_param
 {
     (void)room;
     struct slot_set slots;
-    if (!slot_set_parse(&slots, params->prefix) || slot_set_is_empty(slots)) {
+    if (!slot_set_parse(&slots, params->slots) || slot_set_is_empty(slots)) {
         node->requests.outcome.problem = "slots must be numbers or ranges from 0 to 1023: 0-99,512";
         return WEFT_MALFORMED;
     }
-    enum weft_status status = shard_map_move(node, slots, params->target, agent);
+    enum weft_status status = shard_map_move(node, slots, params->to, agent);
     if (status == WEFT_NOT_FOUND)
         node->requests.outcome.problem = NO_SHARD;
     return status;
@@ -159,7 +160,7 @@ enum weft_status handle_remove_shard(struct node *node, const struct request_par
                                      struct room *room, uint64_t agent)
 {
     (void)room;
-    enum weft_status status = shard_map_remove(node, params->target, agent);
+    enum weft_status status = shard_map_remove(node, params->shard, agent);
     if (status == WEFT_NOT_FOUND)
         node->requests.outcome.problem = "no such shard";
     if (status != WEFT_CONFLICT)

@@ -146,7 +146,7 @@ static enum weft_status respond_past(struct node *node, struct request_id id,
 {
     struct weft_buffer *version = &node->version;
     struct request_head head = {0};
-    enum weft_status status = find_version(version, room, params->after);
+    enum weft_status status = find_version(version, room, params->at);
     if (status)
         return status;
     if (version->size <= 1)
@@ -227,7 +227,7 @@ enum weft_status handle_undo_author(struct node *node, const struct request_para
     struct weft_buffer steps;
     if (weft_doc_stats(room->doc).atoms == 0)
         return WEFT_NOT_FOUND;
-    enum weft_status status = find_version_before(&node->version, room, params->after);
+    enum weft_status status = find_version_before(&node->version, room, params->since);
     if (status == WEFT_NO_MEMORY)
         return status;
     if (status) {
@@ -236,7 +236,7 @@ enum weft_status handle_undo_author(struct node *node, const struct request_para
         return WEFT_MALFORMED;
     }
     weft_buffer_init(&steps, &node->allocator);
-    status = past_steps_of(&steps, room->doc, params->target, span_of_buffer(&node->version));
+    status = past_steps_of(&steps, room->doc, params->author, span_of_buffer(&node->version));
     if (status == WEFT_OK && steps.size == 0) {
         node->requests.outcome.problem = "nobody with that name has edited the document since then";
         status = WEFT_RANGE;

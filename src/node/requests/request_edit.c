@@ -1,16 +1,12 @@
 // SPDX-License-Identifier: MIT
-// What all edits share, and the handlers that edit the text or end an epoch.
+// What all edits share: their conditions, their author, and staging them.
 //
 // If a PUT or PATCH names an agent, a seq and the version of the text that it changes, it creates
 // the same operations at every node. They depend only on the document's operations, the agent and
 // the request. So the request can be repeated at any node (docs/decisions/0008).
 #include <assert.h>
 #include <stdio.h>
-#include <string.h>
 
-#include <weft/rich.h>
-
-#include "node/access/list.h"
 #include "node/access/principal.h"
 #include "node/access/sender.h"
 #include "node/members/members.h"
@@ -18,192 +14,8 @@
 #include "node/requests/request.h"
 #include "node/rooms/authors.h"
 #include "node/rooms/edit.h"
-#include "node/rooms/epoch.h"
 #include "node/rooms/heal.h"
-#include "node/rooms/room.h"
-#include "node/storage/doc_store.h"
 #include "node/storage/journal.h"
-#include "node/sync/spread.h"
-
-/// Creates an empty document. A document exists only if it has an operation, so this adds a
-/// character and deletes it again.
-static enum weft_status begin_empty(struct weft_doc *doc, uint64_t agent)
-{
-    enum weft_status status = weft_doc_set_agent(doc, agent);
-    if (status)
-        return status;
-    status = weft_doc_insert(doc, WEFT_SCALARS, 0, (const uint8_t *)"\n", 1);
-    if (status)
-        return status;
-    return weft_doc_delete(doc, WEFT_SCALARS, 0, 1);
-}
-
-enum weft_status request_change_text(struct node *node, const struct request_params *params,
-                                     struct weft_doc *doc, uint64_t agent)
-{
-    if (request_has_rich_body(params, doc))
-        return request_put_rich(node, params, doc, agent);
-    enum weft_status status = weft_doc_set_agent(doc, agent);
-    if (status)
-        return status;
-    if (params->json)
-        status = request_apply_patch(node, params, doc);
-    else if (params->base.size > 0)
-        status = request_replace_lines(node, params->body, doc);
-    else
-        status = weft_doc_replace_text(doc, params->body.data, params->body.size);
-    if (status)
-        return status;
-    return weft_doc_stats(doc).atoms > 0 ? WEFT_OK : begin_empty(doc, agent);
-}
-
-enum weft_status handle_put_text(struct node *node, const struct request_params *params,
-                                 struct room *room, uint64_t agent)
-{
-    return request_change_text(node, params, room->doc, agent);
-}
-
-enum weft_status handle_patch_text(struct node *node, const struct request_params *params,
-                                   struct room *room, uint64_t agent)
-{
-    return request_change_text(node, params, room->doc, agent);
-}
-
-// ------------------------------------------------------------------------------------------ CREATE
-
-enum weft_status request_check_includes(struct node *node, const struct weft_doc *doc,
-                                        const struct weft_doc *part)
-{
-    struct weft_buffer version;
-    enum weft_order order;
-    weft_buffer_init(&version, &node->allocator);
-    enum weft_status status = weft_doc_version(&version, part);
-    if (status)
-        goto out;
-    node->version.size = 0;
-    status = weft_doc_version(&node->version, doc);
-    if (status)
-        goto out;
-    status = weft_version_compare(&order, version.data, version.size, node->version.data,
-                                  node->version.size);
-    if (status == WEFT_OK && order != WEFT_ORDER_EQUAL && order != WEFT_ORDER_BEFORE)
-        status = WEFT_CONFLICT;
-out:
-    weft_buffer_finish(&version);
-    return status;
-}
-
-enum weft_status request_was_created_so(struct node *node, struct span name,
-                                        const struct weft_doc *in, struct span text)
-{
-    struct weft_epoch epoch = weft_doc_epoch(in);
-    struct weft_doc_options options = doc_store_options(&node->storage.doc_store, name, &epoch);
-    struct weft_doc *doc;
-    enum weft_status status = weft_doc_create(&doc, &options);
-    if (status)
-        return status;
-    status = weft_doc_insert_initial(doc, text.data, text.size);
-    if (status == WEFT_OK)
-        status = request_check_includes(node, in, doc);
-    weft_doc_destroy(doc);
-    return status;
-}
-
-static enum weft_status create_text(struct node *node, struct room *room, struct span text,
-                                    uint64_t agent)
-{
-    if (weft_doc_stats(room->doc).atoms > 0)
-        return request_was_created_so(node, document_name(room->document), room->doc, text);
-    if (text.size == 0)
-        return begin_empty(room->doc, agent);
-    return weft_doc_insert_initial(room->doc, text.data, text.size);
-}
-
-enum weft_status handle_create_document(struct node *node, const struct request_params *params,
-                                        struct room *room, uint64_t agent)
-{
-    if (request_has_rich_body(params, room->doc))
-        return request_create_rich(node, params, room);
-    return create_text(node, room, params->body, agent);
-}
-
-// ----------------------------------------------------------------------------------- DELETE, RENEW
-
-/// Revokes the links to a document, so that they do not open a later one with the same name. The
-/// revocation comes before the deletion in this node's feed, and is in the same batch.
-static enum weft_status revoke_links(struct node *node, struct span name)
-{
-    static const struct span none;
-    struct room *list = node->access.list;
-    if (!node->guard || pattern_is_open(name))
-        return WEFT_OK; // in a link, such a name is a pattern for other documents
-    if (!list || !list->doc)
-        return WEFT_NO_MEMORY;
-    if (heal_is_cut(list, authors_agent(node, list, none, none)))
-        authors_forget(node);
-    uint64_t before = weft_doc_stats(list->doc).atoms;
-    struct access_change change = {.verb = ACCESS_REVOKE, .pattern = name};
-    enum weft_status status =
-        access_list_edit(node, &change, authors_agent(node, list, none, none));
-    if (weft_doc_stats(list->doc).atoms == before)
-        return status;
-    if (status)
-        journal_fail(node); // part of it was done: undo it with its batch
-    edit_stage_new(node, list, EDIT_MADE_HERE, 0);
-    spread_changed(node);
-    return status;
-}
-
-/// Ends a document's links and its epoch.
-static enum weft_status end_document(struct node *node, struct room *room, bool erases)
-{
-    struct weft_epoch next = epoch_next(node, room, erases);
-    enum weft_status status = revoke_links(node, document_name(room->document));
-    if (status)
-        return status;
-    return epoch_begin(node, room, &next, true, (struct span){0});
-}
-
-/// Starts the next epoch. The content moves to a recovery copy.
-enum weft_status handle_delete_document(struct node *node, const struct request_params *params,
-                                        struct room *room, uint64_t agent)
-{
-    (void)params;
-    (void)agent;
-    if (weft_doc_stats(room->doc).atoms == 0)
-        return WEFT_NOT_FOUND;
-    return end_document(node, room, false);
-}
-
-/// Also accepts a deleted document, which may have recovery copies.
-enum weft_status handle_erase_document(struct node *node, const struct request_params *params,
-                                       struct room *room, uint64_t agent)
-{
-    (void)params;
-    (void)agent;
-    return end_document(node, room, true);
-}
-
-/// Starts the next epoch with the same content.
-enum weft_status handle_renew_document(struct node *node, const struct request_params *params,
-                                       struct room *room, uint64_t agent)
-{
-    (void)agent; // belongs to the epoch that ends
-    if (weft_doc_stats(room->doc).atoms == 0)
-        return WEFT_NOT_FOUND;
-    enum weft_status status = epoch_renew(node, room);
-    if (status == WEFT_LIMIT)
-        node->requests.outcome.problem = "the formatting or the comments are too large to renew";
-    if (status || weft_doc_stats(room->doc).atoms > 0)
-        return status;
-    status = create_text(node, room, (struct span){0},
-                         authors_agent(node, room, params->author, (struct span){0}));
-    if (status)
-        journal_fail(node); // otherwise the document would be deleted
-    return status;
-}
-
-// --------------------------------------------------------------------------------------- all edits
 
 static bool matches(struct room *room, struct span if_match)
 {
@@ -241,25 +53,25 @@ static void attribute(struct attribution *out, struct node *node,
     const struct endpoint *endpoint = params->endpoint;
     struct sender *sender = &out->sender;
     char unnamed[PEER_NAME_BYTES_MAX + 16];
-    *out = (struct attribution){.name = params->author};
+    *out = (struct attribution){.name = params->display_name};
     if (!request_edits_list(params) && !(endpoint->flags & ENDPOINT_ENDS_EPOCH))
-        *sender = sender_of(node, params->who);
+        *sender = sender_of(node, params->principal);
     if (!sender->recorded)
         return;
     bool is_guest = sender->name_size == 0;
     bool may_name =
-        params->who &&
-        right_includes(principal_right(node, params->who, span_of_text("*")), RIGHT_MANAGE);
+        params->principal &&
+        right_includes(principal_right(node, params->principal, span_of_text("*")), RIGHT_MANAGE);
     // A recovery copy has its receipts already, unless the requester adds edits to it.
-    out->has_receipt = endpoint != &endpoint_restore_copy || params->body.size > 0;
+    out->has_receipt = !(endpoint->flags & ENDPOINT_HAS_RECEIPTS) || params->body.size > 0;
     if ((may_name || (is_guest && out->has_receipt)) &&
-        !span_equal(params->author, (struct span){sender->name, sender->name_size}))
-        out->on_behalf = params->author;
+        !span_equal(params->display_name, (struct span){sender->name, sender->name_size}))
+        out->on_behalf = params->display_name;
     if (is_guest && out->on_behalf.size == 0) {
         snprintf(unnamed, sizeof(unnamed), "HTTP via %s", node->name);
         sender_set_name(sender, span_of_text(unnamed));
     } else if (is_guest && may_name) {
-        sender_set_name(sender, principal_claims(params->who).subject);
+        sender_set_name(sender, principal_claims(params->principal).subject);
     }
     out->name =
         out->on_behalf.size > 0 ? out->on_behalf : (struct span){sender->name, sender->name_size};
@@ -332,23 +144,6 @@ static bool refuse_unfit(struct node *node, struct request *request, struct room
     return false;
 }
 
-void request_refuse_edit(struct node *node, struct request_id id, enum weft_status status)
-{
-    const char *problem = node->requests.outcome.problem;
-    assert(status != WEFT_OK);
-    if (status == WEFT_CONFLICT && problem)
-        request_refuse(node, id, WIRE_AGENT_CONFLICT, problem);
-    else if (status == WEFT_CONFLICT)
-        request_refuse_condition(node, id, "exists",
-                                 "the document exists already, with another text");
-    else if (status == WEFT_NO_MEMORY)
-        request_refuse_memory(node, id);
-    else if (status == WEFT_UNSUPPORTED && problem)
-        request_refuse_type(node, id, problem);
-    else
-        request_refuse(node, id, request_code_of(status), problem);
-}
-
 /// Responds to an edit that failed, or lets it wait for its commit.
 static void conclude(struct node *node, struct request *request, struct room *room,
                      enum weft_status status)
@@ -374,8 +169,8 @@ static void write_token(struct request *request, const struct room *room, struct
     const struct endpoint *endpoint = request->params.endpoint;
     if (base.size > 0)
         base_write_edited_token(&request->token, room, base, agent, end);
-    else if (endpoint == &endpoint_put_text ||
-             (endpoint == &endpoint_create_document && request->created))
+    else if (endpoint->body == BODY_TEXT &&
+             (endpoint->when != WHEN_IF_NONE_MATCH || request->created))
         base_write_token(&request->token, room, (struct span){0});
 }
 
@@ -397,8 +192,6 @@ static void make_edit(struct node *node, struct request *request, struct room *r
                                .request = request->id};
     uint64_t before = weft_doc_stats(room->doc).atoms;
     bool first = weft_doc_next_seq(room->doc, agent) == 0;
-    request->created = before == 0 && !ends;
-    request->status = request->created ? 201 : 200;
     node->metrics.deltas_received++;
     node->requests.outcome = (struct request_outcome){0};
     enum weft_status status = base.size > 0
@@ -412,17 +205,16 @@ static void make_edit(struct node *node, struct request *request, struct room *r
     if (status == WEFT_OK && (first || ends) && !by->has_receipt)
         introduce(node, room, params, agent, by->name);
     if (status == WEFT_OK && weft_doc_stats(room->doc).atoms > before)
-        sender_record(node, room, &by->sender, params->who, &edit);
+        sender_record(node, room, &by->sender, params->principal, &edit);
+    request->created =
+        status == WEFT_OK && before == 0 && !ends && weft_doc_stats(room->doc).atoms > 0;
     if (status == WEFT_OK) // the node's own agents have also introduced themselves by now
         write_token(request, room, base, agent,
                     params->agent ? end : weft_doc_next_seq(room->doc, agent));
     // Without a document, starting the next epoch has failed.
     uint64_t after = room->doc ? weft_doc_stats(room->doc).atoms : 0;
     request->repeated = !ends && after == before;
-    if (request->repeated && params->endpoint == &endpoint_import_history) {
-        request->created = false; // an empty body only checks whether the import would be accepted
-        request->status = 200;
-    }
+    request->status = request->created ? 201 : 200;
     if (status && after > before)
         journal_fail(node); // part of it was done: undo it with its batch
     if (after > before) {

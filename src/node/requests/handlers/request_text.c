@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: MIT
+// Edits the text, and ends epochs.
+
+#include "node/access/list.h"
+#include "node/requests/request.h"
+#include "node/rooms/authors.h"
+#include "node/rooms/edit.h"
+#include "node/rooms/epoch.h"
+#include "node/rooms/heal.h"
+#include "node/storage/doc_store.h"
+#include "node/storage/journal.h"
+#include "node/sync/spread.h"
+
+/// Creates an empty document. A document exists only if it has an operation, so this adds a
+/// character and deletes it again.
+static enum weft_status begin_empty(struct weft_doc *doc, uint64_t agent)
+{
+    enum weft_status status = weft_doc_set_agent(doc, agent);
+    if (status)
+        return status;
+    status = weft_doc_insert(doc, WEFT_SCALARS, 0, (const uint8_t *)"\n", 1);
+    if (status)
+        return status;
+    return weft_doc_delete(doc, WEFT_SCALARS, 0, 1);
+}
+
+enum weft_status request_change_text(struct node *node, const struct request_params *params,
+                                     struct weft_doc *doc, uint64_t agent)
+{
+    if (request_has_rich_body(params, doc))
+        return request_put_rich(node, params, doc, agent);
+    enum weft_status status = weft_doc_set_agent(doc, agent);
+    if (status)
+        return status;
+    if (params->json)
+        status = request_apply_patch(node, params, doc);
+    else if (params->base.size > 0)
+        status = request_replace_lines(node, params->body, doc);
+    else
+        status = weft_doc_replace_text(doc, params->body.data, params->body.size);
+    if (status)
+        return status;
+    return weft_doc_stats(doc).atoms > 0 ? WEFT_OK : begin_empty(doc, agent);
+}
+
+enum weft_status handle_put_text(struct node *node, const struct request_params *params,
+                                 struct room *room, uint64_t agent)
+{
+    return request_change_text(node, params, room->doc, agent);
+}
+
+enum weft_status handle_patch_text(struct node *node, const struct request_params *params,
+                                   struct room *room, uint64_t agent)
+{
+    return request_change_text(node, params, room->doc, agent);
+}
+
+// ------------------------------------------------------------------------------------------ CREATE
+
+enum weft_status request_check_includes(struct node *node, const struct weft_doc *doc,
+                                        const struct weft_doc *part)
+{
+    struct weft_buffer version;
+    enum weft_order order;
+    weft_buffer_init(&version, &node->allocator);
+    enum weft_status status = weft_doc_version(&version, part);
+    if (status)
+        goto out;
+    node->version.size = 0;
+    status = weft_doc_version(&node->version, doc);
+    if (status)
+        goto out;
+    status = weft_version_compare(&order, version.data, version.size, node->version.data,
+                                  node->version.size);
+    if (status == WEFT_OK && order != WEFT_ORDER_EQUAL && order != WEFT_ORDER_BEFORE)
+        status = WEFT_CONFLICT;
+out:
+    weft_buffer_finish(&version);
+    return status;
+}
+
+enum weft_status request_was_created_so(struct node *node, struct span name,
+                                        const struct weft_doc *in, struct span text)
+{
+    struct weft_epoch epoch = weft_doc_epoch(in);
+    struct weft_doc_options options = doc_store_options(&node->storage.doc_store, name, &epoch);
+    struct weft_doc *doc;
+    enum weft_status status = weft_doc_create(&doc, &options);
+    if (status)
+        return status;
+    status = weft_doc_insert_initial(doc, text.data, text.size);
+    if (status == WEFT_OK)
+        status = request_check_includes(node, in, doc);
+    weft_doc_destroy(doc);
+    return status;
+}
+
+static enum weft_status create_text(struct node *node, struct room *room, struct span text,
+                                    uint64_t agent)
+{
+    if (weft_doc_stats(room->doc).atoms > 0)
+        return request_was_created_so(node, document_name(room->document), room->doc, text);
+    if (text.size == 0)
+        return begin_empty(room->doc, agent);
+    return weft_doc_insert_initial(room->doc, text.data, text.size);
+}
+
+enum weft_status handle_create_document(struct node *node, const struct request_params *params,
+                                        struct room *room, uint64_t agent)
+{
+    if (request_has_rich_body(params, room->doc))
+        return request_create_rich(node, params, room);
+    return create_text(node, room, params->body, agent);
+}
+
+// ----------------------------------------------------------------------------------- DELETE, RENEW
+
+/// Revokes the links to a document, so that they do not open a later one with the same name. The
+/// revocation comes before the deletion in this node's feed, and is in the same batch.
+static enum weft_status revoke_links(struct node *node, struct span name)
+{
+    static const struct span none;
+    struct room *list = node->access.list;
+    if (!node->guard || pattern_is_open(name))
+        return WEFT_OK; // in a link, such a name is a pattern for other documents
+    if (!list || !list->doc)
+        return WEFT_NO_MEMORY;
+    if (heal_is_cut(list, authors_agent(node, list, none, none)))
+        authors_forget(node);
+    uint64_t before = weft_doc_stats(list->doc).atoms;
+    struct access_change change = {.verb = ACCESS_REVOKE, .pattern = name};
+    enum weft_status status =
+        access_list_edit(node, &change, authors_agent(node, list, none, none));
+    if (weft_doc_stats(list->doc).atoms == before)
+        return status;
+    if (status)
+        journal_fail(node); // part of it was done: undo it with its batch
+    edit_stage_new(node, list, EDIT_MADE_HERE, 0);
+    spread_changed(node);
+    return status;
+}
+
+/// Ends a document's links and its epoch.
+static enum weft_status end_document(struct node *node, struct room *room, bool erases)
+{
+    struct weft_epoch next = epoch_next(node, room, erases);
+    enum weft_status status = revoke_links(node, document_name(room->document));
+    if (status)
+        return status;
+    return epoch_begin(node, room, &next, true, (struct span){0});
+}
+
+/// Starts the next epoch. The content moves to a recovery copy.
+enum weft_status handle_delete_document(struct node *node, const struct request_params *params,
+                                        struct room *room, uint64_t agent)
+{
+    (void)params;
+    (void)agent;
+    if (weft_doc_stats(room->doc).atoms == 0)
+        return WEFT_NOT_FOUND;
+    return end_document(node, room, false);
+}
+
+/// Also accepts a deleted document, which may have recovery copies.
+enum weft_status handle_erase_document(struct node *node, const struct request_params *params,
+                                       struct room *room, uint64_t agent)
+{
+    (void)params;
+    (void)agent;
+    return end_document(node, room, true);
+}
+
+/// Starts the next epoch with the same content.
+enum weft_status handle_renew_document(struct node *node, const struct request_params *params,
+                                       struct room *room, uint64_t agent)
+{
+    (void)agent; // belongs to the epoch that ends
+    if (weft_doc_stats(room->doc).atoms == 0)
+        return WEFT_NOT_FOUND;
+    enum weft_status status = epoch_renew(node, room);
+    if (status == WEFT_LIMIT)
+        node->requests.outcome.problem = "the formatting or the comments are too large to renew";
+    if (status || weft_doc_stats(room->doc).atoms > 0)
+        return status;
+    status = create_text(node, room, (struct span){0},
+                         authors_agent(node, room, params->display_name, (struct span){0}));
+    if (status)
+        journal_fail(node); // otherwise the document would be deleted
+    return status;
+}
