@@ -53,8 +53,10 @@ const modules = {
   "/files.js": "client/files.js",
   "/http.js": "client/http.js",
   "/list.js": "client/list.js",
+  "/saved.js": "client/saved.js",
   "/core.js": "core/complete.js",
   "/bindings/codemirror.js": "bindings/codemirror.js",
+  "/bindings/kit.js": "bindings/kit.js",
   "/bindings/monaco.js": "bindings/monaco.js",
   "/bindings/textarea.js": "bindings/textarea.js",
 };
@@ -284,7 +286,8 @@ const packageFolder = join(dirname(folder), "weft-client");
 rmSync(packageFolder, { recursive: true, force: true });
 mkdirSync(join(packageFolder, "bindings"), { recursive: true });
 for (const [path, bytes] of assets) {
-  if (!/^\/((client|closed|history|rich|files|http|list)\.js|weft_core\w*\.wasm|bindings\/.*)$/.test(path)) continue;
+  if (!/^\/((client|closed|history|rich|files|http|list|saved)\.js|weft_core\w*\.wasm|bindings\/.*)$/.test(path))
+    continue;
   writeFileSync(
     join(packageFolder, path),
     path in modules ? await bundle(path, modules[path], { minify: false, plugins: [coreInside] }) : bytes,

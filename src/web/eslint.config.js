@@ -25,6 +25,9 @@ const noUncheckedTypes = {
   }),
 };
 
+// The sources of what the npm package exports: `exports` in client/package.json.
+const EXPORTED = "client/(index|files|list|saved)\\.js|bindings/(codemirror|kit|prosemirror|tiptap)\\.js";
+
 export default [
   { ignores: ["bindings/", "client/", "cluster/", "core/", "editor/", "bundle.mjs"] }, // these don't pass yet
   js.configs.recommended,
@@ -48,6 +51,22 @@ export default [
       "one-var": ["error", "never"],
       "prefer-const": ["error", { destructuring: "all" }],
       "weft/no-unchecked-types": "error",
+    },
+  },
+  {
+    files: ["editor/**", "cluster/**"],
+    rules: {
+      "no-restricted-imports": [
+        "error",
+        {
+          patterns: [
+            {
+              regex: `^(\\.\\./)+(?!(${EXPORTED})$)(client|core|bindings)/`,
+              message: "The pages use only what any application can import from weft-client.",
+            },
+          ],
+        },
+      ],
     },
   },
   { files: ["*.mjs"], languageOptions: { globals: globals.node } },

@@ -157,3 +157,5 @@ export const positions = (state) => bindingOf(state)?.positionsIn(state.doc) ?? 
 export function catchUp(view) {
   bindingOf(view.state)?.update();
 }
+
+export { fitJson } from "./prosemirror/fit.js";

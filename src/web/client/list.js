@@ -191,3 +191,5 @@ export async function followChanges(url, handle, { token, prefix, since = {}, si
   }
   await Promise.all(streams.values());
 }
+
+export { parseSlots, placesOf, wordsOf };

@@ -2,16 +2,19 @@
 // The cluster page. While it is visible, it polls all nodes every two seconds, and compares documents now and then.
 import { ownNode, withoutShard } from "../editor/shell/address.js";
 import { authorization } from "../editor/account/passes.js";
-import { $, element } from "../editor/shell/dom.js";
+import { $, element, query, queryAll } from "../editor/shell/dom.js";
 import { moment, plural } from "../editor/shell/words.js";
 import { Documents } from "./documents.js";
 import { bars, drawBars, drawLinks } from "./draw.js";
 import { authorizeWith, lagOf, Nodes } from "./nodes.js";
-import { lookAtShards } from "./shards.js";
+import { pollShards } from "./shards.js";
+
+/** @import { Comparison } from "./documents.js" */
+/** @import { ClusterNode } from "./nodes.js" */
 
 authorizeWith(() => authorization(true).catch(() => ({}))); // the cookie can only view
 
-const LOOK_MS = 2000;
+const POLL_MS = 2000;
 const COMPARE_MS = 8000;
 const LAG_MS = 3000; // less lag than this is normal
 const BUSY = {
@@ -26,7 +29,8 @@ const REFUSED = "Only operators can see this page. Open the link that “weft li
 
 let nodes = new Nodes(ownNode());
 const documents = new Documents();
-const rows = new Map(); // place of a node -> its elements
+/** @type {Map<string, ReturnType<typeof createRow>>} the elements of each node, by its place */
+const rows = new Map();
 
 // Updates only what has changed, so that neither the focus nor a screen reader loses its place.
 function setText(where, text, tone = "") {
@@ -40,18 +44,22 @@ const number = (value) => value.toLocaleString([], { maximumFractionDigits: valu
 
 // ------------------------------------------------------------------------------------------------------------- nodes
 
-// A node's condition: [words, tone].
+/**
+ * A node's condition.
+ * @param {ClusterNode} node
+ * @returns {[words: string, tone: string]}
+ */
 function conditionOf({ state, since, lastSeenMs, self, reports }) {
   if (state === "down") return [Number.isFinite(lastSeenMs) ? `Down, last seen ${ago(lastSeenMs)} ago` : "Down", "bad"];
   if (state === "unreachable") return ["Up, but not reachable from this browser", "warn"];
-  const [why] = self.unready;
+  const why = self?.unready[0];
   const lag = lagOf({ reports });
   if (why !== undefined) return [BUSY[why] ?? why, why === "storage" || why === "space" ? "bad" : "warn"];
   if (lag.ms >= LAG_MS) return [`${plural(lag.edits, "edit")} behind for ${ago(lag.ms)}`, "warn"];
   return [`Up since ${moment(since)}`, ""];
 }
 
-function rowOf(place) {
+function createRow() {
   const made = {
     name: element("a"),
     condition: element("small"),
@@ -61,7 +69,7 @@ function rowOf(place) {
     commit: element("span"),
     commitBars: bars(),
   };
-  made.row = element(
+  const row = element(
     "tr",
     {},
     element("th", { scope: "row" }, made.name, made.condition),
@@ -69,12 +77,16 @@ function rowOf(place) {
     element("td", {}, made.edits, made.editBars),
     element("td", {}, made.commit, made.commitBars),
   );
-  rows.set(place, made);
-  return made;
+  return { ...made, row };
 }
 
+/**
+ * @param {ClusterNode} node
+ * @param {{ edits: number, commit: number }} top the highest values of all nodes
+ */
 function showNode(node, top) {
-  const row = rows.get(node.place) ?? rowOf(node.place);
+  const row = rows.get(node.place) ?? createRow();
+  rows.set(node.place, row);
   const { samples, self } = node;
   const up = node.state === "up";
   const commits = samples.map(({ commit }) => commit);
@@ -83,7 +95,7 @@ function showNode(node, top) {
   const href = `${withoutShard(node.url)}/cluster${nodes.shard === null ? "" : `?shard=${nodes.shard}`}`;
   if (node.url !== "" && row.name.href !== href) row.name.href = href;
   setText(row.condition, ...conditionOf(node));
-  setText(row.clients, up ? self.clients.toLocaleString() : "–");
+  setText(row.clients, up && self ? self.clients.toLocaleString() : "–");
   setText(row.edits, up ? number(samples.at(-1)?.edits ?? 0) : "–");
   setText(row.commit, up && known.length > 0 ? `${number(known.at(-1))} ms` : "–");
   drawBars(
@@ -103,9 +115,9 @@ function showLinks(all) {
       .map((b) => `${a.name} and ${b.name}`),
   );
   const some = `${cut.slice(0, 5).join(", ")}${cut.length > 5 ? " and others" : ""}`;
-  const note =
-    cut.length > 0 ? `${some} can't reach each other.` : all.length > 1 ? "All running nodes are connected." : "";
-  drawLinks($("links").querySelector("svg"), all, (a, b) => nodes.linked(a, b));
+  const fine = all.length > 1 ? "All running nodes are connected." : "";
+  const note = cut.length > 0 ? `${some} can't reach each other.` : fine;
+  drawLinks(query($("links"), "svg"), all, (a, b) => nodes.linked(a, b));
   $("links").hidden = all.length < 2;
   setText($("links_note"), note);
   $("links_note").classList.toggle("spoken", cut.length === 0); // the summary or the drawing already shows it
@@ -130,7 +142,7 @@ function showNodes() {
     edits: Math.max(1, ...samples.map(({ edits }) => edits ?? 0)),
     commit: Math.max(1, ...samples.map(({ commit }) => commit ?? 0)),
   };
-  const body = $("nodes").querySelector("tbody");
+  const body = query($("nodes"), "tbody");
   const shown = all.map((node) => showNode(node, top));
   if (shown.length !== body.children.length || shown.some((row, i) => body.children[i] !== row))
     body.replaceChildren(...shown);
@@ -138,18 +150,18 @@ function showNodes() {
   setText($("verdict"), nodes.shard === null ? verdict : `Shard ${nodes.shard}: ${verdict}`, tone);
   const up = all.filter(({ state }) => state === "up");
   const edits = up.reduce((sum, node) => sum + (node.samples.at(-1)?.edits ?? 0), 0);
-  setText(
-    $("totals"),
-    `${plural(
-      up.reduce((sum, { self }) => sum + self.clients, 0),
-      "client",
-    )}, ${number(edits)} ${edits === 1 ? "edit" : "edits"}/s`,
-  );
+  const clients = up.reduce((sum, { self }) => sum + (self?.clients ?? 0), 0);
+  setText($("totals"), `${plural(clients, "client")}, ${number(edits)} ${edits === 1 ? "edit" : "edits"}/s`);
   $("nodes").hidden = false;
 }
 
 // --------------------------------------------------------------------------------------------------------- documents
 
+/**
+ * @param {Comparison} row
+ * @param {number} count
+ * @returns {[words: string, tone: string]}
+ */
 function stateOf({ state, nodes: names }, count) {
   if (state === "equal") return [`Identical on ${names.length} of ${plural(count, "node")}`, ""];
   if (state === "moving") return ["Being edited or compared", ""];
@@ -167,38 +179,34 @@ function showDocuments() {
   const { rows: found, next, after } = documents;
   const base = home();
   const differ = found.filter(({ state }) => state === "differs" || state === "damaged").length;
-  const body = $("documents").querySelector("tbody");
-  while (body.children.length > found.length) body.lastChild.remove();
+  const body = query($("documents"), "tbody");
+  for (const row of queryAll(body, "tr").slice(found.length)) row.remove();
   found.forEach((row, i) => {
     if (body.children[i] === undefined) {
       body.append(element("tr", {}, element("th", { scope: "row" }, element("a")), element("td"), element("td")));
     }
-    const [name, length, state] = body.children[i].children;
+    const [length, state] = queryAll(body.children[i], "td");
+    const link = query(body.children[i], "a");
     const href = `${base}/?doc=${encodeURIComponent(row.name)}`;
-    setText(name.firstChild, row.name);
-    if (name.firstChild.getAttribute("href") !== href) name.firstChild.setAttribute("href", href);
+    setText(link, row.name);
+    if (link.getAttribute("href") !== href) link.setAttribute("href", href);
     setText(length, row.length === undefined ? "–" : row.length.toLocaleString());
     setText(state, ...stateOf(row, all.length));
   });
   const count = plural(found.length, "document");
-  const which = after !== "" ? `${count} after “${after}”` : next === null ? count : `First ${count}`;
-  setText(
-    $("documents_note"),
-    found.length === 0
-      ? "No documents yet."
-      : differ > 0
-        ? `${which}, ${differ} ${differ === 1 ? "differs" : "differ"} between nodes.`
-        : `${which}.`,
-  );
+  const first = next === null ? count : `First ${count}`;
+  const which = after === "" ? first : `${count} after “${after}”`;
+  const differing = differ > 0 ? `, ${differ} ${differ === 1 ? "differs" : "differ"} between nodes` : "";
+  setText($("documents_note"), found.length === 0 ? "No documents yet." : `${which}${differing}.`);
   $("home").href = `${base}/`;
-  $("documents").querySelector("table").hidden = found.length === 0;
+  query($("documents"), "table").hidden = found.length === 0;
   $("first").hidden = after === "";
   $("next").hidden = next === null;
   $("documents").hidden = false;
 }
 
 async function compareDocuments() {
-  await documents.look(nodes.all);
+  await documents.poll(nodes.all);
   showDocuments();
 }
 
@@ -211,11 +219,11 @@ function turn(after) {
 
 let compared = -Infinity;
 
-async function look() {
+async function poll() {
   try {
-    const shard = await lookAtShards();
+    const shard = await pollShards();
     if (shard !== null && shard.name !== nodes.shard) nodes = new Nodes(shard.url, shard.name);
-    await nodes.look();
+    await nodes.poll();
     showNodes();
     if (performance.now() - compared >= COMPARE_MS) {
       compared = performance.now();
@@ -225,12 +233,12 @@ async function look() {
     const refused = status === 401 || status === 403;
     setText($("verdict"), refused ? REFUSED : "The node isn't responding. Trying again…", "bad");
   }
-  const pause = Math.max(LOOK_MS, 100 * nodes.all.length);
+  const pause = Math.max(POLL_MS, 100 * nodes.all.length);
   await new Promise((done) => setTimeout(done, pause));
   if (document.hidden) await new Promise((done) => document.addEventListener("visibilitychange", done, { once: true }));
-  look();
+  poll();
 }
 
 $("first").addEventListener("click", () => turn(""));
 $("next").addEventListener("click", () => turn(documents.next));
-look();
+poll();

@@ -3,6 +3,16 @@
 import { compareNames } from "../client/list.js";
 import { request } from "./nodes.js";
 
+/** @import { ClusterNode } from "./nodes.js" */
+
+/** @typedef {{ state: "equal" | "differs" | "damaged" | "moving", nodes: string[] }} Comparison */
+
+/**
+ * The digest of a document, by the names of nodes: "" if a node has no such document, null if it is damaged there,
+ * undefined if that is not known.
+ * @typedef {Map<string, string | null | undefined>} Digests
+ */
+
 const PAGE = 100;
 const AT_ONCE = 4; // parallel requests per node for digests missing from its list; each loads a document
 
@@ -29,9 +39,9 @@ async function list({ url }, after) {
  * that disagree with the majority. `damaged`: nodes are those that cannot read it. `moving`: the digests differ, but
  * are still changing.
  *
- * @param {Map} digests node's name -> its digest; "" if it has no such document, null if it is damaged, undefined if
- *   unknown
- * @param {Map} earlier the same from the previous round, or undefined
+ * @param {Digests} digests
+ * @param {Digests} [earlier] the same from the previous round
+ * @returns {Comparison}
  */
 export function compare(digests, earlier) {
   const damaged = [...digests].filter(([, digest]) => digest === null).map(([name]) => name);
@@ -48,19 +58,31 @@ export function compare(digests, earlier) {
   return { state: "differs", nodes: [...digests].filter(([, digest]) => digest !== most).map(([name]) => name) };
 }
 
+function digestOf(row) {
+  if (!row) return "";
+  return row.damaged ? null : row.digest;
+}
+
 export class Documents {
-  #seen = new Map(); // name -> digests
+  /** @type {Map<string, Digests>} by the names of documents */
+  #seen = new Map();
   after = "";
+  /** @type {string | null} */
   next = null;
+  /** @type {(Comparison & { name: string, length?: number })[]} */
   rows = [];
 
-  /** Turns to the page of documents after a name; "" is the first page. */
+  /**
+   * Turns to the page of documents after a name; "" is the first page.
+   * @param {string} after
+   */
   turn(after) {
     this.after = after;
     this.#seen.clear();
   }
 
-  async look(nodes) {
+  /** @param {ClusterNode[]} nodes */
+  async poll(nodes) {
     const { after } = this;
     // Nodes behind one address count as one, since we can't tell which of them answers.
     const queried = nodes.filter(
@@ -75,7 +97,7 @@ export class Documents {
         }
       }),
     );
-    const lists = responses.filter(Boolean);
+    const lists = responses.filter((each) => each !== null);
     if (lists.length === 0 || after !== this.after) return;
     // The lists can be compared only up to the earliest end.
     const ends = lists.map(({ next }) => next).filter((next) => next !== null);
@@ -87,7 +109,7 @@ export class Documents {
       .sort(compareNames)
       .map((name) => {
         const held = lists.map(({ documents }) => documents.get(name));
-        const digests = new Map(held.map((row, i) => [lists[i].name, row ? (row.damaged ? null : row.digest) : ""]));
+        const digests = new Map(held.map((row, i) => [lists[i].name, digestOf(row)]));
         seen.set(name, digests);
         return {
           name,

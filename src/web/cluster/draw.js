@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The drawings: bar charts of recent values, and a ring of nodes with their links.
+
+/** @import { ClusterNode } from "./nodes.js" */
+
 const NODES_MAX = 16; // with more, a ring of names cannot be read
 const WIDTH = 240;
 const RADIUS = 62;
@@ -27,10 +30,15 @@ export function bars() {
   return made;
 }
 
-/** Draws values with the latest on the right; null is a gap. `top`: the value of a full-height bar. */
+/**
+ * Draws values with the latest on the right; null is a gap. `top`: the value of a full-height bar.
+ * @param {Element} svg
+ * @param {(number | null)[]} values
+ * @param {number} top
+ */
 export function drawBars(svg, values, top) {
   const first = SLOTS - values.length;
-  svg.firstChild.setAttribute(
+  svg.children[0].setAttribute(
     "d",
     values
       .map((value, i) =>
@@ -42,7 +50,11 @@ export function drawBars(svg, values, top) {
   );
 }
 
-/** @param {(a, b) => boolean | null} linked whether two nodes are connected; null if unknown */
+/**
+ * @param {Element} svg
+ * @param {ClusterNode[]} nodes
+ * @param {(a: ClusterNode, b: ClusterNode) => boolean | null} linked whether two nodes are connected, if known
+ */
 export function drawLinks(svg, nodes, linked) {
   svg.toggleAttribute("hidden", nodes.length < 2 || nodes.length > NODES_MAX);
   if (svg.hasAttribute("hidden")) return;
@@ -62,7 +74,7 @@ export function drawLinks(svg, nodes, linked) {
     const at = {
       x: x + 12 * Math.cos(angle),
       y: y + 18 * Math.sin(angle) + 4,
-      "text-anchor": side > 0 ? "start" : side < 0 ? "end" : "middle",
+      "text-anchor": ["end", "middle", "start"][Math.sign(side) + 1],
     };
     if (nodes.length === 2) Object.assign(at, { x, y: y + 24, "text-anchor": "middle" });
     return [

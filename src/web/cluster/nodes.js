@@ -3,6 +3,23 @@
 // and the one that served this page may be down.
 import { withoutShard } from "../editor/shell/address.js";
 
+/** @typedef {{ state: string, clients: number, unready: string[], lag: number, lag_ms?: number }} Member */
+
+/**
+ * @typedef {object} ClusterNode
+ * @property {string} place identifies it across restarts
+ * @property {string} name
+ * @property {string} url "" if it has none for clients
+ * @property {"new" | "up" | "unreachable" | "down" | "gone"} state
+ * @property {{ edits: number | null, commit: number | null }[]} samples
+ * @property {boolean} responded to the latest request
+ * @property {number} at when it last did so
+ * @property {number} since when it started
+ * @property {number} lastSeenMs how long ago another node heard from it
+ * @property {Member} [self] what it said about itself in GET /v1/cluster/status
+ * @property {Map<string, Member>} [reports] and about the others, by their places
+ */
+
 const RESPONSE_MS = 3000;
 const PATIENCE_MS = 15000; // for a node that others can reach: it may be busy, or behind a load balancer
 const SAMPLES_MAX = 60; // samples of each node
@@ -10,10 +27,17 @@ const GAP = { edits: null, commit: null }; // it did not answer
 
 let credential = async () => ({});
 
-/** From now on, requests carry the header fields that `get` resolves to. */
+/**
+ * From now on, requests carry the header fields that `get` resolves to.
+ * @param {() => Promise<Record<string, string>>} get
+ */
 export const authorizeWith = (get) => (credential = get);
 
-/** GETs JSON from a node. Throws if there is no answer in time. */
+/**
+ * GETs JSON from a node. Throws if there is no answer in time.
+ * @param {string} url
+ * @param {string} path
+ */
 export async function request(url, path) {
   const headers = await credential();
   const late = new AbortController();
@@ -43,11 +67,27 @@ function sampleOf(before, now) {
   };
 }
 
-export class Nodes {
-  #known = new Map(); // place -> node
+/** @returns {ClusterNode} */
+const createNode = (place, url) => ({
+  place,
+  name: "",
+  url,
+  state: "new",
+  samples: [],
+  responded: false,
+  at: -Infinity,
+  since: Date.now(),
+  lastSeenMs: Infinity,
+});
 
-  // origin: of the node to begin with. shard: its name, or null. All requests name it, because a proxy may have one
-  // address for the nodes of all shards.
+export class Nodes {
+  /** @type {Map<string, ClusterNode>} by place */
+  #known = new Map();
+
+  /**
+   * @param {string} origin of the node to begin with
+   * @param {string | null} [shard] all requests name it, because a proxy may have one address for all shards
+   */
   constructor(origin, shard = null) {
     this.shard = shard;
     this.origin = this.#inShard(origin);
@@ -65,7 +105,7 @@ export class Nodes {
   }
 
   /** Polls all known nodes, and learns of any others that they name. */
-  async look() {
+  async poll() {
     if (this.#known.size === 0) this.#receive(await request(this.origin, "/v1/cluster/status"), this.origin);
     await Promise.all(
       [...this.#known.values()].map(async (node) => {
@@ -87,7 +127,7 @@ export class Nodes {
       const place = placeOf(member);
       const known = this.#known.get(place);
       const client = /^https?:\/\//.test(member.client) ? this.#inShard(member.client) : "";
-      const node = known ?? { place, url: client, state: "new", samples: [], responded: false, at: -Infinity };
+      const node = known ?? createNode(place, client);
       if (member === self) {
         node.url = url; // the URL that worked
         this.#note(node, self, members);
@@ -124,7 +164,11 @@ export class Nodes {
     else if (node.state !== "gone") node.state = "down";
   }
 
-  /** Whether two nodes are connected, according to either of them; null if neither answers. */
+  /**
+   * Whether two nodes are connected, according to either of them; null if neither answers.
+   * @param {ClusterNode} a
+   * @param {ClusterNode} b
+   */
   linked(a, b) {
     const views = [reportBy(a, b), reportBy(b, a)].filter(Boolean);
     if (views.length > 0) return views.some(({ state }) => state === "up");
@@ -132,7 +176,10 @@ export class Nodes {
   }
 }
 
-/** How far a node is behind the others: { edits, ms }. */
+/**
+ * How far a node is behind the others: { edits, ms }.
+ * @param {Pick<ClusterNode, "reports">} node
+ */
 export function lagOf({ reports }) {
   const ahead = [...(reports?.values() ?? [])].filter(({ state }) => state === "up");
   const most = (values) => Math.max(0, ...values);

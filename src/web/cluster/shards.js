@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: MIT
 // The table of shards. The rest of the page shows one of them: the one that `?shard=NAME` names, or this node's.
-import { parseSlots } from "../client/http.js";
+import { parseSlots } from "../client/list.js";
 import { ownNode } from "../editor/shell/address.js";
-import { $, element } from "../editor/shell/dom.js";
+import { $, element, query } from "../editor/shell/dom.js";
 import { plural } from "../editor/shell/words.js";
 import { request } from "./nodes.js";
 
 let shown = new URLSearchParams(location.search).get("shard"); // behind a proxy, "this node's" may vary; it stays
+/** @type {{ name: string, url: string, slots: string, incoming?: string, draining?: string }[]} */
 let shards = [];
+let drawn = ""; // what the table shows, as JSON
 
 const slotCount = (slots) => plural(parseSlots(slots).length, "slot");
 
 // A shard's condition: [words, tone]. own: what the shard itself has answered, or null.
-function conditionOf({ incoming, draining }, own) {
+function conditionOf({ incoming = "", draining = "" }, own) {
   if (own === null) return ["Not responding", "bad"];
   const moves = [
     incoming && `Receiving ${slotCount(incoming)}.`,
@@ -23,10 +25,10 @@ function conditionOf({ incoming, draining }, own) {
 }
 
 function draw(answers) {
-  const body = $("shards").querySelector("tbody");
+  const body = query($("shards"), "tbody");
   const key = JSON.stringify([shown, shards, answers]);
-  if (body.key === key) return; // the focus stays where it is
-  body.key = key;
+  if (drawn === key) return; // the focus stays where it is
+  drawn = key;
   body.replaceChildren(
     ...shards.map((shard, index) => {
       const [words, tone] = conditionOf(shard, answers[index]);
@@ -53,7 +55,7 @@ function draw(answers) {
  * Updates the table. Resolves to the shard that the page shows, as { name, url }, or to null if there are no shards.
  * If this page's node is down, the shards that it named before stay.
  */
-export async function lookAtShards() {
+export async function pollShards() {
   const own = await request(ownNode(), "/v1/shards").catch(() => null);
   shards = own?.shards ?? shards;
   if (!shards.some(({ name }) => name === shown)) shown = own?.shard;
@@ -61,5 +63,5 @@ export async function lookAtShards() {
     (answers) => answers.length === shards.length && draw(answers),
   ); // a silent shard must not delay the page
   const shard = shards.find(({ name }) => name === shown);
-  return shard ? { name: shown, url: shown === own?.shard ? ownNode() : shard.url.slice(0, -1) } : null;
+  return shard ? { name: shard.name, url: shown === own?.shard ? ownNode() : shard.url.slice(0, -1) } : null;
 }

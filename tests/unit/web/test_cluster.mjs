@@ -28,20 +28,20 @@ async function nodesAreDiscoveredThroughAnyLiveNodeAndJudgedByAll() {
     "http://localhost": status(self("a"), member("b", "up"), member("c", "up"), member("d", "left")),
     "http://b": status(self("b"), member("a", "up"), member("c", "down", { heard_ms: 7000 }), member("e", "down")),
   };
-  await nodes.look();
-  await nodes.look(); // e was heard of by b alone
+  await nodes.poll();
+  await nodes.poll(); // e was heard of by b alone
   expect(states(nodes) === "a up, b up, c unreachable, e down", states(nodes));
   const [a, b, c] = nodes.all;
   assert.deepEqual([nodes.linked(a, b), nodes.linked(a, c), nodes.linked(b, c), c.lastSeenMs],
     [true, true, false, 7000]);
   answers = { "http://b": status(self("b"), member("a", "down"), member("c", "down"), member("e", "forgotten")) };
-  await nodes.look();
+  await nodes.poll();
   expect(states(nodes) === "a down, b up, c down", states(nodes));
   answers = { "http://b": status(self("b"), member("a", "up"), member("c", "up"), member("e", "forgotten")) };
-  await nodes.look(); // a answered a moment ago, c never did
+  await nodes.poll(); // a answered a moment ago, c never did
   expect(states(nodes) === "a up, b up, c unreachable", states(nodes));
   answers = {};
-  await nodes.look();
+  await nodes.poll();
   expect(states(nodes) === "a down, b down, c down", states(nodes));
 }
 
@@ -49,7 +49,7 @@ async function ratesUseTwoAnswersFromTheSameRunOfANode() {
   const nodes = new Nodes("http://a");
   const look = async (more) => {
     answers = { "http://a": status(self("a", more), member("b", "up", { lag: 3, lag_ms: 4000 })) };
-    await nodes.look();
+    await nodes.poll();
     return nodes.all[0].samples;
   };
   await look({ up_ms: 1000, edits: 100, commits: 10, commits_ms: 50 });
@@ -78,7 +78,7 @@ async function aPageOfDocumentsEndsWithTheListThatEndsFirst() {
   // By code points the emoji stands last; by UTF-16 units it would stand before the other one.
   answers = { "http://a": held(["a", "b", "\ufb01", "😀"], null), "http://b": held(["a", "b", "\ufb01"], "\ufb01") };
   const documents = new Documents();
-  await documents.look([up("a"), up("b")]);
+  await documents.poll([up("a"), up("b")]);
   assert.deepEqual([documents.rows.map(({ name }) => name), documents.next], [["a", "b", "\ufb01"], "\ufb01"]);
   expect(documents.rows.every(({ state }) => state === "equal"), JSON.stringify(documents.rows));
 }
@@ -86,7 +86,7 @@ async function aPageOfDocumentsEndsWithTheListThatEndsFirst() {
 async function nodesBehindOneAddressAreComparedAsOne() {
   answers = { "http://a": { "/v1/docs": { documents: [{ name: "a", digest: "x" }], next: null } } };
   const documents = new Documents();
-  await documents.look(["a", "b"].map((name) => ({ name, url: "http://a", state: "up" })));
+  await documents.poll(["a", "b"].map((name) => ({ name, url: "http://a", state: "up" })));
   assert.deepEqual(documents.rows[0].nodes, ["a"]);
 }
 
@@ -94,7 +94,7 @@ async function digestsMissingFromAListAreRequested() {
   answers = { "http://a": { "/v1/docs": { documents: [{ name: "a/b" }, { name: "c", damaged: true }], next: null },
     "/v1/docs/a%2Fb/digest": { digest: "x", length: 5 } } };
   const documents = new Documents();
-  await documents.look([{ name: "a", url: "http://a", state: "up" }, { name: "b", url: "http://b", state: "down" }]);
+  await documents.poll([{ name: "a", url: "http://a", state: "up" }, { name: "b", url: "http://b", state: "down" }]);
   const [known, damaged] = documents.rows;
   assert.deepEqual([known.state, known.length], ["equal", 5]);
   assert.deepEqual([damaged.state, damaged.nodes], ["damaged", ["a"]]);

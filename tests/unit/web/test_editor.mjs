@@ -9,14 +9,14 @@ import { changesOf } from "../../../src/web/editor/history/changes.js";
 import { colorOf, COLORS, colorsOf } from "../../../src/web/editor/shell/colors.js";
 import { restoreCopy } from "../../../src/web/editor/document/restore_copy.js";
 import {
-  adviceOn, ago, clock, day, mergedWords, moment, whereEdits, wrongWithName,
+  adviceOn, ago, clock, day, mergedWords, moment, describeSaving, validateName,
 } from "../../../src/web/editor/shell/words.js";
 
 const now = new Date(2026, 4, 12, 9, 30).getTime(), earlier = new Date(2026, 4, 12, 9, 14).getTime();
 const state = (parts, pending) => ({ status: "connected", offline: false, synced: false, persisted: true, nodes: 3,
   full: false, cutOff: false, patienceMs: 2000, ...parts,
   pending: { count: 0, oldestMs: 0, received: 0, durable: 0, replicated: 0, kept: true, ...pending } });
-const said = (parts, pending) => whereEdits(state(parts, pending), now);
+const said = (parts, pending) => describeSaving(state(parts, pending), now);
 
 function theStatusShowsHowManyNodesConfirmedTheEdits() {
   assert.deepEqual(said({ changedMs: earlier }, { replicated: 3 }), { text: "Saved", tone: "good",
@@ -94,8 +94,8 @@ function errorsSayWhatToDoOrNothing() {
 
 function theEditorAcceptsAnyNameThatANodeAccepts() {
   for (const name of [".", "..", "a/b", "#", "%2e", "Übersicht", "שלום", "😀", "x".repeat(256)])
-    assert.equal(wrongWithName(name), "", name);
-  for (const name of ["", "a\nb", "\u007f", "\ud83d", "é".repeat(129)]) assert.notEqual(wrongWithName(name), "", name);
+    assert.equal(validateName(name), "", name);
+  for (const name of ["", "a\nb", "\u007f", "\ud83d", "é".repeat(129)]) assert.notEqual(validateName(name), "", name);
 }
 
 function pastDatesAreWordedNaturally() {

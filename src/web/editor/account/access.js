@@ -3,11 +3,16 @@
 import { showAccount } from "./account.js";
 import { $, speak } from "../shell/dom.js";
 
+/** @import { Access } from "../../client/index.js" */
+
+/** @param {Access} access */
 export const mayWrite = (access) => access === "write" || access === "manage";
 
 /**
- * Shows or hides controls. shut: the user may not even view the text, so a message replaces it. isTrashed: the
- * document is in the trash, so nobody edits it.
+ * Shows or hides controls.
+ * @param {Access} access
+ * @param {boolean} shut the user may not even view the text, so a message replaces it
+ * @param {boolean} isTrashed the document is in the trash, so nobody edits it
  */
 export function showAccess(access, shut, isTrashed) {
   const writes = mayWrite(access) && !isTrashed;

@@ -3,8 +3,8 @@
 // everything that it saved for them.
 import { forget } from "../../client/index.js";
 import { nameOf } from "../shell/address.js";
-import { $, remember } from "../shell/dom.js";
-import { hasLogin, signIn, signOut, whoIsIn } from "./login.js";
+import { $, query, queryAll, remember } from "../shell/dom.js";
+import { hasLogin, signIn, signOut, signedIn } from "./login.js";
 import { notice } from "../shell/notices.js";
 import { credentialsFor, entered, hadLinkTo, hasPasses, myName } from "./passes.js";
 import { plural } from "../shell/words.js";
@@ -30,8 +30,9 @@ const enter = () => signIn(true).catch(() => notice("login", "Can't reach the si
 
 /** For someone who is signed in but has no access: what to do, and what a manager needs to know. Otherwise null. */
 export function explainAccount() {
-  if (whoIsIn() === null) return null;
-  const { name, groups = [] } = whoIsIn();
+  const user = signedIn();
+  if (user === null) return null;
+  const { name, groups = [] } = user;
   const more = groups.length - GROUPS_SHOWN;
   const list = groups.slice(0, GROUPS_SHOWN).join(", ") + (more > 0 ? `, and ${more} more` : "");
   return (
@@ -44,17 +45,14 @@ export function explainAccount() {
 export async function showAccount() {
   const show = () => {
     const name = myName();
-    const isKnown = name !== null || whoIsIn() !== null;
+    const isKnown = name !== null || signedIn() !== null;
     const isGuest = login && !isKnown && hasPasses();
     $("signed_in").hidden = !isKnown && !isGuest;
-    $("signed_in").firstElementChild.textContent = isGuest ? "Guest" : name ? `Signed in as ${name}` : "Signed in";
-    for (const button of document.querySelectorAll(".sign_in")) button.hidden = !login || whoIsIn() !== null;
-    for (const button of document.querySelectorAll(".sign_out")) button.hidden = $("signed_in").hidden;
-    $("shut_title").textContent = whoIsIn()
-      ? "You don't have access to this document"
-      : login
-        ? "Sign in to open this document"
-        : "You need a link to open this document";
+    query($("signed_in"), "span").textContent = isGuest ? "Guest" : `Signed in${name ? ` as ${name}` : ""}`;
+    for (const button of queryAll(document, ".sign_in")) button.hidden = !login || signedIn() !== null;
+    for (const button of queryAll(document, ".sign_out")) button.hidden = $("signed_in").hidden;
+    const needed = login ? "Sign in to open this document" : "You need a link to open this document";
+    $("shut_title").textContent = signedIn() ? "You don't have access to this document" : needed;
     $("shut_text").textContent =
       explainAccount() ??
       (login ? "If you have no account, ask for a link." : "Ask the person who shared it with you.");
@@ -68,8 +66,8 @@ export async function showAccount() {
   show();
 }
 
-export function offerAccount() {
+export function initAccount() {
   $("menu").addEventListener("click", showAccount);
-  for (const button of document.querySelectorAll(".sign_in")) button.addEventListener("click", enter);
-  for (const button of document.querySelectorAll(".sign_out")) button.addEventListener("click", leave);
+  for (const button of queryAll(document, ".sign_in")) button.addEventListener("click", enter);
+  for (const button of queryAll(document, ".sign_out")) button.addEventListener("click", leave);
 }

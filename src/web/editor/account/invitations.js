@@ -3,7 +3,7 @@
 import { showOnce, showQuestion } from "../shell/dialogs.js";
 import { button, element, speak } from "../shell/dom.js";
 import { authorization, myName } from "./passes.js";
-import { copyLink } from "./share.js";
+import { copyButton } from "./share.js";
 
 const RIGHTS = { write: "Can edit", comment: "Can comment", view: "Can view", manage: "Can manage", read: "Can read" };
 const OFFERED = ["write", "comment", "view", "manage"];
@@ -34,15 +34,10 @@ class People {
   );
   #link = element("input", { id: "invited_link", readOnly: true, onfocus: () => this.#link.select() });
   #linkLabel = element("label", { htmlFor: this.#link.id });
-  #result = element(
-    "div",
-    { className: "fields", hidden: true },
-    this.#linkLabel,
-    this.#link,
-    button("Copy link", ({ target }) => copyLink(this.#link, target)),
-  );
+  #result = element("div", { className: "fields", hidden: true }, this.#linkLabel, this.#link, copyButton(this.#link));
   #wrong = element("p", { className: "bad small", role: "alert" });
   #list = element("ul", { "aria-label": "Invited people" });
+  /** @type {string[]} */
   #names = [];
 
   show() {

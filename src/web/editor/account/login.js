@@ -18,11 +18,12 @@ const encode = (bytes) =>
     .replaceAll("+", "-")
     .replaceAll("/", "_")
     .replaceAll("=", "");
-const draw = () => encode(crypto.getRandomValues(new Uint8Array(32)));
+const randomText = () => encode(crypto.getRandomValues(new Uint8Array(32)));
 const home = `${ownNode()}/`;
 
 let refused = false; // by the provider, or its token by the node: signing in again would loop
-let settings = null; // a promise of the node's { issuer, client, scopes }
+/** @type {Promise<{ issuer?: string, client: string, scopes?: string }> | null} the node's */
+let settings = null;
 
 async function fetchJson(url, body) {
   const response = await fetch(url, { method: body ? "POST" : "GET", body, signal: AbortSignal.timeout?.(REQUEST_MS) });
@@ -51,12 +52,36 @@ const loadSettings = () =>
 /** Whether the node has a login provider. */
 export const hasLogin = async () => Boolean((await loadSettings()).issuer);
 
-// { id: the token, pass: a shorter one, refresh, until, endpoint, client, end, person, name, groups }
-const session = () => remembered("login", null);
-const fresh = () => (session()?.until > Date.now() + LEFT_MS ? session().id : null);
+/**
+ * @typedef {object} Login
+ * @property {string} id the ID token
+ * @property {string} pass a shorter credential for the same person
+ * @property {string} [refresh] the refresh token
+ * @property {number} until when the ID token expires, in ms since 1970
+ * @property {string} endpoint where the provider issues tokens
+ * @property {string} client this page's id at the provider
+ * @property {string} [end] the provider's page for signing out
+ * @property {string} person
+ * @property {string} [name]
+ * @property {string[]} groups
+ */
 
-// Gets an ID token, and the cookie that lets the node include the text in its first response.
-async function take({ endpoint, client, end }, fields) {
+/** @typedef {Pick<Login, "endpoint" | "client" | "end">} Provider */
+
+/** @returns {Login | null} */
+const session = () => remembered("login", null);
+
+function fresh() {
+  const login = session();
+  return login !== null && login.until > Date.now() + LEFT_MS ? login.id : null;
+}
+
+/**
+ * Gets an ID token, and the cookie that lets the node include the text in its first response.
+ * @param {Provider} provider
+ * @param {Record<string, string>} fields
+ */
+async function requestToken({ endpoint, client, end }, fields) {
   const { id_token: id, refresh_token: refresh = fields.refresh_token } = await fetchJson(
     endpoint,
     new URLSearchParams({ client_id: client, ...fields }),
@@ -69,9 +94,11 @@ async function take({ endpoint, client, end }, fields) {
 }
 
 async function renew() {
-  const { refresh, ...login } = session();
+  const login = session();
+  if (login === null) return null;
+  const { refresh } = login;
   try {
-    if (refresh) return await take(login, { grant_type: "refresh_token", refresh_token: refresh });
+    if (refresh) return await requestToken(login, { grant_type: "refresh_token", refresh_token: refresh });
   } catch (error) {
     if (!(error.status < 500)) throw error; // it may work later
   }
@@ -79,14 +106,17 @@ async function renew() {
   return null;
 }
 
-/** The signed-in user's token, or null. Tabs share it, and only one of them renews it. */
+/**
+ * The signed-in user's token, or null. Tabs share it, and only one of them renews it.
+ * @returns {Promise<string | null>}
+ */
 export async function idToken() {
   if (session() === null) return null;
-  return fresh() ?? navigator.locks.request("weft login", () => fresh() ?? (session() && renew()));
+  return fresh() ?? navigator.locks.request("weft login", () => fresh() ?? renew());
 }
 
-/** The user who is signed in through the provider: { person, name, groups }, or null. */
-export const whoIsIn = session;
+/** The user who is signed in through the provider, or null. */
+export const signedIn = session;
 
 /** Redirects to the login provider, if the node has one. `clicked`: even if signing in has just failed. */
 export async function signIn(clicked = false) {
@@ -98,8 +128,8 @@ export async function signIn(clicked = false) {
     token_endpoint: tokenEndpoint,
     end_session_endpoint: end,
   } = await fetchJson(`${issuer.replace(/\/$/, "")}/.well-known/openid-configuration`);
-  const state = draw();
-  const verifier = draw();
+  const state = randomText();
+  const verifier = randomText();
   const url = new URL(authorizationEndpoint);
   const hash = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(verifier));
   const fields = {
@@ -119,20 +149,26 @@ export async function signIn(clicked = false) {
 
 /** Signs out, and redirects to the provider's own sign-out page if it has one. */
 export function signOut() {
-  const { id, client, end } = session() ?? {};
+  const login = session();
   remember("login", null);
-  const url = new URL(end ?? home); // the provider's address may have a query already
-  if (end) for (const entry of Object.entries({ client_id: client, id_token_hint: id })) url.searchParams.set(...entry);
+  const url = new URL(login?.end ?? home); // the provider's address may have a query already
+  if (login?.end) {
+    url.searchParams.set("client_id", login.client);
+    url.searchParams.set("id_token_hint", login.id);
+  }
   location.assign(url);
 }
 
-async function comeBack() {
+/** @returns {(Provider & { state: string, verifier: string, back: string }) | null} */
+const begunLogin = () => remembered("signing_in", null);
+
+async function handleRedirect() {
   const query = new URLSearchParams(location.search);
-  const begun = remembered("signing_in", null);
-  if (!query.has("state") || query.get("state") !== begun?.state) return;
+  const begun = begunLogin();
+  if (begun === null || query.get("state") !== begun.state) return;
   remember("signing_in", null);
   try {
-    await take(begun, {
+    await requestToken(begun, {
       grant_type: "authorization_code",
       code: query.get("code") ?? "",
       redirect_uri: home,
@@ -151,4 +187,4 @@ async function comeBack() {
 }
 
 /** Resolves once a redirect back from the provider has been handled, or at once if there was none. */
-export const returned = comeBack();
+export const returned = handleRedirect();

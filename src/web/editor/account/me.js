@@ -6,9 +6,11 @@
 // name, so each guest has a number there. (client/who.js turns these into Guest 1, Guest 2.)
 import { colorOf, COLORS } from "../shell/colors.js";
 import { hide, show, showBeside } from "../shell/dialogs.js";
-import { $, element, remember, remembered, storageKey } from "../shell/dom.js";
+import { $, closest, element, query, queryAll, remember, remembered, storageKey } from "../shell/dom.js";
 import { myName } from "./passes.js";
 import { peopleOf } from "../document/people.js";
+
+/** @import { Other } from "../../client/index.js" */
 
 const GUESTS = 90000; // so among 20 guests two share a number once in 500 documents
 const FORMER_MAX = 20; // earlier names that this browser remembers
@@ -20,30 +22,35 @@ const isGuest = (author) => /^Guest \d{5}$/.test(author);
 const newWord = () => [0, 0].map(() => random(2 ** 32).toString(36)).join("");
 
 let chosen = remembered("colored", false); // whether the user picked the colour
-let former = remembered("former", []); // the user's earlier author names
+/** @type {string[]} the user's earlier author names */
+let former = remembered("former", []);
 
 /** name, color and device are sent to others; author goes into the history. */
 export const me = { name: "", color: "", device: remembered("device", newWord()), author: "" };
 
-function become({ name, color }) {
+/** @param {{ name?: string, color?: string }} identity */
+function setIdentity({ name, color }) {
   const author = name || newGuest();
   Object.assign(me, { name: isGuest(author) ? "Guest" : author, author, color: color ?? colorOf(author) });
   remember("me", { name: author, color: me.color });
 }
 
-become(remembered("me", {}));
+setIdentity(remembered("me", {}));
 remember("device", me.device);
 
-/** Which of the user's present and earlier names an author is, if any. With access control, nodes mark guests. */
+/**
+ * Which of the user's present and earlier names an author is, if any. With access control, nodes mark guests.
+ * @param {string | null} author
+ */
 export const ownName = (author) =>
   [me.author, ...former].find((name) => author === name || author === `${name} (guest)`);
 
 const isNamed = () => !isGuest(me.author);
 
 /** People who signed in have a name already. Call this when `entered` has settled. */
-export function takeOwnName() {
+export function useAccountName() {
   const name = myName();
-  if (name !== null && name !== me.author) become({ name });
+  if (name !== null && name !== me.author) setIdentity({ name });
 }
 
 // The user's other tabs share the colour, so they don't count.
@@ -51,20 +58,23 @@ const takenBy = (others) =>
   new Set(
     peopleOf(me, others)
       .flat()
-      .map(({ color }) => color),
+      .flatMap(({ color }) => color ?? []),
   );
 
-/** Switches to a colour that nobody else has, unless the user picked one. Returns whether the colour changed. */
-export function takeFreeColor(others) {
+/**
+ * Switches to a colour that nobody else has, unless the user picked one. Returns whether the colour changed.
+ * @param {Other[]} others
+ */
+export function pickFreeColor(others) {
   const taken = takenBy(others);
   const free = COLORS.map(([, color]) => color).filter((color) => !taken.has(color));
   if (chosen || !taken.has(me.color) || free.length === 0) return false;
-  become({ name: me.author, color: free[random(free.length)] });
+  setIdentity({ name: me.author, color: free[random(free.length)] });
   return true;
 }
 
 // The button that opens the name dialog; phones have a different one.
-const button = () => [$("people").querySelector(".you"), $("crowd")].find(({ offsetWidth }) => offsetWidth > 0);
+const button = () => queryAll($("people"), ".you").find(({ offsetWidth }) => offsetWidth > 0) ?? $("crowd");
 
 function fill(isFirst) {
   $("me_title").textContent = isFirst ? "What's your name?" : "Your name";
@@ -77,13 +87,16 @@ function fill(isFirst) {
 /** Whether the user is a guest who was never asked for their name. */
 export const needsName = () => !isNamed() && !remembered("asked", false);
 
-/** Asks for the name before something that will carry it. Resolves when the user has answered, or declined. */
+/**
+ * Asks for the name before something that will carry it. Resolves when the user has answered, or declined.
+ * @returns {Promise<void>}
+ */
 export function awaitName() {
   $("me_card").classList.remove("beside");
   fill(true);
   show($("me_card"), button());
   // If the question was open beside the text, that has just been closed, too.
-  return new Promise((done) => $("me_card").addEventListener("close", ({ target }) => target.open || done()));
+  return new Promise((done) => $("me_card").addEventListener("close", () => $("me_card").open || done()));
 }
 
 /** Asks for the name once, beside the text, while people keep typing. */
@@ -106,16 +119,20 @@ function closeQuestion() {
 
 function save(others) {
   const name = $("me_name").value.trim();
-  const color = $("me_colors").querySelector(":checked")?.value ?? me.color;
+  const color = queryAll($("me_colors"), "input").find(({ checked }) => checked)?.value ?? me.color;
   const isOther = name !== (isNamed() ? me.name : "");
   if (color !== me.color) remember("colored", (chosen = true));
   if (isOther) remember("device", (me.device = newWord()));
   if (isOther) remember("former", (former = [me.author, ...former].slice(0, FORMER_MAX)));
-  become({ name: isOther ? name : me.author, color: chosen || !isOther ? color : colorOf(name, takenBy(others)) });
+  setIdentity({ name: isOther ? name : me.author, color: chosen || !isOther ? color : colorOf(name, takenBy(others)) });
 }
 
-/** Sets up the dialog. others() returns who is here; changed() is called when the name or colour changes. */
-export function offerMe(others, changed) {
+/**
+ * Sets up the dialog.
+ * @param {() => Other[]} others returns who is here
+ * @param {() => void} changed called when the name or colour changes
+ */
+export function initMe(others, changed) {
   const card = $("me_card");
   addEventListener("storage", ({ key }) => {
     // another tab of this browser changed it
@@ -123,7 +140,7 @@ export function offerMe(others, changed) {
     chosen = remembered("colored", false);
     former = remembered("former", []);
     me.device = remembered("device", me.device);
-    become(remembered("me", {}));
+    setIdentity(remembered("me", {}));
     changed();
   });
   $("me_colors").append(
@@ -142,13 +159,13 @@ export function offerMe(others, changed) {
     ),
   );
   for (const id of ["people", "people_card"])
-    $(id).addEventListener("click", ({ target }) => {
-      if (target.closest(".you") === null) return;
+    $(id).addEventListener("click", (event) => {
+      if (closest(event, ".you") === null) return;
       if ($("people_card").open) hide($("people_card"));
       fill(false);
       show(card, button());
     });
-  card.querySelector("form").addEventListener("submit", () => {
+  query(card, "form").addEventListener("submit", () => {
     remember("asked", true);
     save(others());
     changed();

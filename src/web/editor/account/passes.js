@@ -2,9 +2,8 @@
 // What this browser may open. Each link's key is exchanged for a pass, which is renewed as long as it is in use. The
 // first pass identifies the user.
 import { storageName } from "../shell/address.js";
-import { fitsHeader } from "../../client/credentials.js";
 import { remember, remembered } from "../shell/dom.js";
-import { idToken, returned, whoIsIn } from "./login.js";
+import { idToken, returned, signedIn } from "./login.js";
 
 const REQUEST_MS = 5000;
 const RENEW_MS = 86400000; // a pass older than this is renewed
@@ -12,8 +11,21 @@ const PASSES_MAX = 500; // passes in this browser
 const SENT = 8; // for one document; a node accepts 16 for all documents of a connection
 const RIGHTS = ["view", "read", "comment", "write", "manage"];
 
-// [{ pass, at, expires, name, person, can }]. A link's key that has not been exchanged yet has only `pass`.
+/**
+ * @typedef {object} Pass A link's key that has not been exchanged yet has only `pass`.
+ * @property {string} pass
+ * @property {number} [at] when it was issued, in ms since 1970
+ * @property {number} [expires] in seconds since 1970
+ * @property {string} [name]
+ * @property {string} [person]
+ * @property {Record<string, string>} [can] rights, by the patterns of names that they apply to
+ */
+
+/** @returns {Pass[]} */
 const known = () => remembered("passes", []).filter(({ expires }) => !(expires * 1000 < Date.now()));
+
+// Many proxies accept 8 KiB for all header fields together.
+const fitsHeader = (credential) => credential.length <= 4096;
 
 // Another tab may have changed the other passes meanwhile. Passes with a name come before those of guests.
 // Any website can make this browser open links, so new passes never push out old ones.
@@ -37,6 +49,7 @@ async function exchange(entry) {
   } else if (response.status < 500) replace(entry, []);
 }
 
+/** @param {(pass: Pass) => boolean} which */
 const renewAll = (which) =>
   Promise.all(
     known()
@@ -46,7 +59,7 @@ const renewAll = (which) =>
 
 /** Resolves when the keys of links have been exchanged, or that has failed for now. */
 export const entered = returned.then(() => renewAll(({ at }) => !at));
-entered.then(() => renewAll(({ at }) => at < Date.now() - RENEW_MS));
+entered.then(() => renewAll(({ at = Infinity }) => at < Date.now() - RENEW_MS));
 
 /** Drops the passes that the node no longer accepts. They would keep this browser out of public documents too. */
 export const dropInvalidPasses = () => renewAll(() => true);
@@ -59,36 +72,43 @@ const rightIn = ({ can = {} }, name) =>
     ),
   );
 
-/** The options for connect() that identify the user. Call this when `entered` has settled. */
+/**
+ * The options for connect() that identify the user. Call this when `entered` has settled.
+ * @param {string} name of the document
+ */
 export function credentialsFor(name) {
-  const [first] = [whoIsIn(), ...known()].filter(Boolean);
+  const first = signedIn() ?? known().at(0);
   const best = (a, b) => rightIn(a, name) - rightIn(b, name);
   return {
     database: storageName(),
-    user: whoIsIn() || first?.name ? first.person : "", // guests use what was saved before anyone signed in
+    user: (signedIn() || first?.name ? first?.person : null) ?? "", // guests use what was saved before anyone signed in
     sendClosed: false, // unsent.js does that, with the right link for each document
     token: async () => {
       const id = await idToken();
       const all = known();
       const sorted = [...all.slice(0, 1), ...all.slice(1).sort(best).slice(-SENT), ...all.sort(best).slice(-1)];
-      const short = id && !fitsHeader(id) && whoIsIn()?.pass; // with many groups
-      return [id, short, ...sorted.map(({ pass }) => pass)].filter(Boolean);
+      const short = id && !fitsHeader(id) && signedIn()?.pass; // with many groups
+      return [id, short, ...sorted.map(({ pass }) => pass)].flatMap((each) => each || []);
     },
   };
 }
 
-/** The header that identifies the user: their account, or else their first link, or with `best` the most powerful. */
+/**
+ * The header that identifies the user: their account, or else their first link, or with `best` the most powerful.
+ * @param {boolean} [best]
+ * @returns {Promise<{ Authorization?: string }>}
+ */
 export async function authorization(best = false) {
   await entered;
   const all = (await credentialsFor("*").token()).filter(fitsHeader);
-  const pass = best && !whoIsIn() ? all.at(-1) : all[0];
+  const pass = best && !signedIn() ? all.at(-1) : all[0];
   return pass ? { Authorization: `Bearer ${pass}` } : {};
 }
 
 /** Whether the user is a guest who has only links for viewing. */
 export function onlyViews() {
   const rights = known().flatMap(({ can = {} }) => Object.values(can));
-  return !whoIsIn() && myName() === null && rights.length > 0 && rights.every((right) => right === "view");
+  return !signedIn() && myName() === null && rights.length > 0 && rights.every((right) => right === "view");
 }
 
 /** The widest pattern ending in `*` under which this browser's links allow writing, or null. */
@@ -99,14 +119,17 @@ export const writablePattern = () =>
     .map(([pattern]) => pattern)
     .sort((a, b) => a.length - b.length)[0] ?? null;
 
-/** Whether the user came to this document with a link. It may have ended since. */
-export const hadLinkTo = (name) => remembered("linked", []).includes(name);
+/**
+ * Whether the user came to this document with a link. It may have ended since.
+ * @param {string} name
+ */
+export const hadLinkTo = (name) => remembered("linked", []).some((each) => each === name);
 
 /** Whether this browser has opened any links. */
 export const hasPasses = () => known().length > 0;
 
 /** The signed-in user's name; null for guests. */
-export const myName = () => [whoIsIn(), ...known()].find((each) => each?.name)?.name ?? null;
+export const myName = () => [signedIn(), ...known()].find((each) => each?.name)?.name ?? null;
 
 /** The name of the database in which this browser saves documents. */
 export function database() {

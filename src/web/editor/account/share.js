@@ -2,8 +2,11 @@
 // The Share dialog: links for editing, commenting and viewing, and a way to revoke all links.
 import { addressOf } from "../shell/address.js";
 import { hide, show, showQuestion } from "../shell/dialogs.js";
-import { $, button, element, speak } from "../shell/dom.js";
+import { $, button, element, query, queryAll, speak } from "../shell/dom.js";
 import { notice } from "../shell/notices.js";
+
+/** @import { WeftDocument } from "../../client/index.js" */
+/** @import { Properties } from "../shell/dom.js" */
 
 const COPIED_MS = 2000;
 const EARLY_S = 3600; // a link that ends this much earlier than requested was cut short by the node
@@ -28,8 +31,8 @@ async function linkTo(doc, right, seconds) {
   return response.json();
 }
 
-/** Copies the link in a field, and says so on the button. */
-export async function copyLink(field, pressed) {
+// Copies the link in a field, and says so on the button.
+async function copyLink(field, pressed) {
   field.select();
   // Only https pages have navigator.clipboard.
   const isCopied =
@@ -42,7 +45,15 @@ export async function copyLink(field, pressed) {
   setTimeout(() => (pressed.textContent = "Copy link"), COPIED_MS);
 }
 
-function createRow(right, [name, meaning]) {
+/**
+ * Creates a button that copies the link in a field.
+ * @param {HTMLInputElement} field
+ * @param {Properties<HTMLButtonElement>} [properties]
+ */
+export const copyButton = (field, properties) =>
+  button("Copy link", ({ target }) => copyLink(field, target), properties);
+
+function createRow(right, name, meaning) {
   const canSend = matchMedia("(pointer: coarse)").matches && navigator.share !== undefined;
   const field = element("input", { id: `link_${right}`, readOnly: true, onfocus: () => field.select() });
   const send = () => navigator.share({ title: $("name").textContent, url: field.value }).catch(() => {}); // cancelled
@@ -53,16 +64,16 @@ function createRow(right, [name, meaning]) {
     element("label", { id: `label_${right}`, htmlFor: field.id }, name, " ", element("small", {}, meaning)),
     field,
     button("Send", send, { ...described, hidden: !canSend }),
-    button("Copy link", ({ target }) => copyLink(field, target), { ...described, id: `share_${right}` }),
+    copyButton(field, { ...described, id: `share_${right}` }),
   );
 }
 
 // links: one for each right, in order; the rows of the others are hidden. null: there are no links yet.
 function showLinks(links) {
-  [...$("share_links").children].forEach((row, index) => {
+  queryAll($("share_links"), "li").forEach((row, index) => {
     row.hidden = links !== null && index >= links.length;
-    row.querySelector("input").value = links?.[index]?.url ?? "";
-    for (const control of row.querySelectorAll("input, button")) control.disabled = links === null;
+    query(row, "input").value = links?.[index]?.url ?? "";
+    for (const control of [query(row, "input"), ...queryAll(row, "button")]) control.disabled = links === null;
   });
 }
 
@@ -76,7 +87,7 @@ async function makeLinks(doc) {
   if (links === null) $("share_wrong").textContent = "Couldn't make a link. Try again when you're online.";
   else if (links[0] === null) {
     $("share_text").textContent = "Anyone who can reach this server can open and edit this document.";
-    showLinks([{ url: new URL(addressOf(doc.name), location).href }]);
+    showLinks([{ url: new URL(addressOf(doc.name), location.href).href }]);
   } else if (doc.name.endsWith("*")) {
     $("share_wrong").textContent =
       "You can't share a document whose name ends in an asterisk (*). " +
@@ -103,16 +114,16 @@ async function stopSharing(doc) {
   else notice("unshared", "The links still work. Try again when you're online.", { tone: "bad" });
 }
 
-/** current() returns the open document. */
-export function offerShare(current) {
-  $("share_links").append(...Object.entries(RIGHTS).map(([right, words]) => createRow(right, words)));
+/** @param {() => WeftDocument} current returns the open document */
+export function initShare(current) {
+  $("share_links").append(...Object.entries(RIGHTS).map(([right, [name, meaning]]) => createRow(right, name, meaning)));
   $("share").addEventListener("click", () => {
     const doc = current();
-    const forever = $("share_for").lastElementChild;
+    const forever = $("share_for").options[1];
     $("share_title").textContent = `Share “${$("name").textContent}”`;
     $("share_stop").hidden = $("share_lasting").hidden = true;
     $("share_for").selectedIndex = 0;
-    $("label_comment").lastChild.textContent =
+    query($("label_comment"), "small").textContent =
       $("sheet").dataset.kind === "plain" ? "Read, see the history; plain text has no comments" : RIGHTS.comment[1];
     forever.hidden = forever.disabled = doc.access !== "manage";
     show($("sharing"));

@@ -3,9 +3,11 @@
 import { go } from "../shell/address.js";
 import { wordCount } from "./count.js";
 import { hide, show } from "../shell/dialogs.js";
-import { $ } from "../shell/dom.js";
+import { $, closest, query } from "../shell/dom.js";
 import { named, showKeys } from "../shell/keys_help.js";
 import { createDocument } from "../list/new_document.js";
+
+/** @import { Sheet } from "./sheet.js" */
 
 // Reads a plain text as Markdown. The original stays as it is, because a program may depend on every byte.
 async function copyFormatted({ heading, text }) {
@@ -15,30 +17,37 @@ async function copyFormatted({ heading, text }) {
 }
 
 // The menu's actions. Each closes the menu first, and some take the focus.
-function beginMenu(sheet) {
+function initMenu(current) {
+  /** @type {Record<string, { act: (sheet: Sheet) => unknown, elsewhere?: boolean }>} */
   const rows = {
-    menu_outline: { act: () => sheet().editor.outline.openMenu() },
+    menu_outline: { act: ({ editor }) => editor?.kind === "rich" && editor.outline.openMenu() },
     menu_share: { act: () => $("share").click() },
-    format_copy: { act: () => copyFormatted(sheet()), elsewhere: true },
-    menu_history: { act: () => sheet().switchPast() },
-    search: { act: () => sheet().search(), elsewhere: true },
-    download: { act: () => sheet().download() },
+    format_copy: { act: copyFormatted, elsewhere: true },
+    menu_history: { act: (sheet) => sheet.switchPast() },
+    search: { act: (sheet) => sheet.search(), elsewhere: true },
+    download: { act: (sheet) => sheet.download() },
     print: { act: () => print() },
     help: { act: showKeys },
     copies: { act: () => show($("copies_card"), $("menu")) },
   };
   for (const [id, { act, elsewhere }] of Object.entries(rows))
     $(id).addEventListener("click", () => {
+      const sheet = current();
       hide($("menu_card"), { elsewhere });
-      if (sheet() !== null) act();
+      if (sheet !== null) act(sheet);
     });
+}
+
+// A plain text scrolls inside the paper.
+function onScroll({ target }) {
+  $("sheet").classList.toggle("scrolled", target.scrollTop > 0);
 }
 
 // Keys that work wherever the focus is in an open document.
 function onKey(event, sheet) {
-  const { key, altKey, ctrlKey, metaKey, shiftKey, target } = event;
+  const { key, altKey, ctrlKey, metaKey, shiftKey } = event;
   const isMod = (ctrlKey || metaKey) && !altKey && !shiftKey;
-  if (event.defaultPrevented || !sheet?.visible || target.closest("dialog")) return;
+  if (event.defaultPrevented || !sheet?.visible || closest(event, "dialog")) return;
   if (isMod && key === "f") sheet.search();
   else if (isMod && key === "s") sheet.saving.speak();
   else if (altKey && key === "F10") sheet.visible.toolbar?.focus();
@@ -46,35 +55,32 @@ function onKey(event, sheet) {
   event.preventDefault();
 }
 
-/** sheet(): the open document, or null. */
-export function beginBar(sheet) {
+/** @param {() => Sheet | null} sheet returns the open document */
+export function initBar(sheet) {
   // Keep the focus in the text, so that a phone keeps its keyboard open.
-  document.querySelector(".bar").addEventListener("mousedown", (event) => {
+  query(document, ".bar").addEventListener("mousedown", (event) => {
     if (event.target !== $("title_field")) event.preventDefault();
   });
   // These two stand above a phone's toolbar. If the text lost the focus, they would move away in the middle of a tap.
   for (const id of ["notices", "me_card"])
-    $(id).addEventListener("mousedown", (event) => event.target.closest("button") && event.preventDefault());
-  $("paper").addEventListener("scroll", ({ target }) => $("sheet").classList.toggle("scrolled", target.scrollTop > 0), {
+    $(id).addEventListener("mousedown", (event) => closest(event, "button") && event.preventDefault());
+  $("paper").addEventListener("scroll", onScroll, {
     capture: true,
     passive: true,
   });
-  for (const [id, card] of [
-    ["state", "saved_card"],
-    ["crowd", "people_card"],
-    ["menu", "menu_card"],
-  ])
-    $(id).addEventListener("click", () => show($(card), $(id)));
+  const cards = { state: $("saved_card"), crowd: $("people_card"), menu: $("menu_card") };
+  for (const [id, card] of Object.entries(cards)) $(id).addEventListener("click", () => show(card, $(id)));
   $("menu").addEventListener("click", () => {
+    const open = sheet();
     $("menu_history").disabled = $("history").disabled;
     $("menu_share").hidden = $("share").hidden;
-    $("format_copy").hidden = sheet()?.editor?.kind !== "plain" || sheet().locked;
-    $("menu_count").textContent = sheet()?.visible ? wordCount(sheet().text, sheet().editor?.selectedText ?? "") : "";
+    $("format_copy").hidden = open?.editor?.kind !== "plain" || open.locked;
+    $("menu_count").textContent = open?.visible ? wordCount(open.text, open.editor?.selectedText ?? "") : "";
   });
   addEventListener("keydown", (event) => onKey(event, sheet()));
   $("history").addEventListener("click", () => sheet()?.switchPast());
   $("saved_download").addEventListener("click", () => sheet()?.download());
   $("saved_connect").addEventListener("click", () => $("offline").click());
-  beginMenu(sheet);
+  initMenu(sheet);
   for (const key of document.querySelectorAll("#menu_card kbd")) key.textContent = named(key.textContent);
 }

@@ -6,7 +6,11 @@ const WORD = /[\u3040-\u30ff\u3400-\u9fff]|[\p{L}\p{N}](?:(?![\u3040-\u30ff\u340
 
 const wordsIn = (text) => text.match(WORD)?.length ?? 0;
 
-/** Returns "120 words", or "7 of 120 words" if some are selected. */
+/**
+ * Returns "120 words", or "7 of 120 words" if some are selected.
+ * @param {string} text
+ * @param {string} selected
+ */
 export function wordCount(text, selected) {
   const all = wordsIn(text);
   const some = wordsIn(selected);

@@ -3,22 +3,24 @@
 import { go } from "../shell/address.js";
 import { show } from "../shell/dialogs.js";
 import { $ } from "../shell/dom.js";
-import { notice, unnotice } from "../shell/notices.js";
+import { notice, removeNotice } from "../shell/notices.js";
+
+/** @import { WeftDocument } from "../../client/index.js" */
 
 const NO_NODE = "You need to be online to delete a document.";
 const NOTIFY_MS = 200; // time for the others to learn who is deleting it
-const OVER_MS = 2000; // time for the deletion to reach this device, which then saves a recovery copy
+const DELETED_MS = 2000; // time for the deletion to reach this device, which then saves a recovery copy
 
-const isOver = (doc) =>
+const untilDeleted = (doc) =>
   new Promise((done) => {
     doc.on("epoch", done);
-    setTimeout(done, OVER_MS);
+    setTimeout(done, DELETED_MS);
   });
 
 // Returns the reason for a failure, or "".
 async function remove(doc) {
   if (doc.status !== "connected") return NO_NODE;
-  const over = isOver(doc);
+  const deleted = untilDeleted(doc);
   try {
     doc.presence.set({ deletes: true });
     await new Promise((done) => setTimeout(done, NOTIFY_MS));
@@ -27,7 +29,7 @@ async function remove(doc) {
     if (!ok) doc.presence.set({ deletes: undefined });
     if (status === 507) return "The server is full, so nothing was deleted.";
     if (!ok && status !== 404) return `The server refused (${status}). Nothing was deleted.`; // 404: it has no text yet
-    if (ok) await over;
+    if (ok) await deleted;
     return "";
   } catch {
     doc.presence.set({ deletes: undefined });
@@ -38,14 +40,15 @@ async function remove(doc) {
 // The list doesn't have the document any more. Opening it offers to restore it.
 function offerReturn(name, title) {
   notice("deleted", `“${title}” was deleted.`, { actions: { "Restore…": () => go(name) } });
-  addEventListener("popstate", () => unnotice("deleted"), { once: true });
+  addEventListener("popstate", () => removeNotice("deleted"), { once: true });
 }
 
-/** current() returns the open document. */
-export function offerDeletion(current) {
+/** @param {() => WeftDocument | null} current returns the open document */
+export function initDeletion(current) {
   let stop = () => {};
   $("delete").addEventListener("click", () => {
     const doc = current();
+    if (doc === null) return;
     const updateStatus = () => {
       $("deletion_do").disabled = doc.status !== "connected";
       $("deletion_wrong").textContent = $("deletion_do").disabled ? NO_NODE : "";
@@ -58,6 +61,7 @@ export function offerDeletion(current) {
   $("deletion").addEventListener("close", () => stop());
   $("deletion_do").addEventListener("click", async () => {
     const doc = current();
+    if (doc === null) return;
     const title = $("name").textContent;
     stop(); // from here on, the dialog shows the result
     $("deletion_do").disabled = true;

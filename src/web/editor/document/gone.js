@@ -8,12 +8,18 @@ function change(gone) {
   $("paper").hidden = $("history").disabled = gone;
 }
 
-/** Shows who deleted the document; "" if that is unknown. */
+/**
+ * Shows who deleted the document; "" if that is unknown.
+ * @param {string} who
+ */
 export function showDeleter(who) {
   $("gone_title").textContent = who === "" ? "This document was deleted" : `${who} deleted this document`;
 }
 
-/** Explains what restoring brings back. Offline, that is only the text. */
+/**
+ * Explains what restoring brings back. Offline, that is only the text.
+ * @param {boolean} connected
+ */
 export function showRestorable(connected) {
   $("gone_way").textContent = connected
     ? "Restore brings the document and its history back for everyone."
@@ -21,11 +27,15 @@ export function showRestorable(connected) {
       "restore it until you're back online.";
 }
 
-/** Shows the choice. Calls restoreCopy() for "Restore" and awaits it, or startOver() for "Start over". */
+/**
+ * Shows the choice. Calls restoreCopy() for "Restore" and awaits it, or startOver() for "Start over".
+ * @param {string} who
+ * @param {{ restoreCopy: () => Promise<void>, startOver: () => void }} actions
+ */
 export function showGone(who, { restoreCopy, startOver }) {
   const writing = document.querySelector("dialog[open]:not(.beside)") === null;
   showDeleter(who);
-  const disable = (way) => ($("gone_back").disabled = $("gone_start").disabled = way);
+  const disable = (disabled) => ($("gone_back").disabled = $("gone_start").disabled = disabled);
   disable(false);
   $("gone_back").onclick = async () => {
     disable(true);

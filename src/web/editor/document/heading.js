@@ -4,26 +4,38 @@
 import { mayWrite } from "../account/access.js";
 import { hide } from "../shell/dialogs.js";
 import { rememberHeading } from "../list/documents.js";
-import { $, speak } from "../shell/dom.js";
+import { $, query, speak } from "../shell/dom.js";
 import { takeStarted } from "../list/new_document.js";
-import { unnotice } from "../shell/notices.js";
+import { removeNotice } from "../shell/notices.js";
 import { isRandomName, titleOf, UNTITLED } from "../shell/titles.js";
 import { announceTrashed, setTrashed } from "../shell/trash.js";
+import { findEarly } from "../shell/early_text.js";
+
+/** @import { WeftDocument } from "../../client/index.js" */
 
 const POLL_MS = 2000; // for viewers, who have no replica
 
 const fields = () => [$("title_field"), $("headline_field")];
 
 export class Heading {
+  /** @type {Record<string, unknown>} */
   #data = {};
-  #typed = null; // a title that was typed before the document was ready for it
+  /** @type {string | null} a title that was typed before the document was ready for it */
+  #typed = null;
   #before = ""; // the title when the field got the focus
-  #timer = null; // while polling
+  #timer = 0; // while polling
   #closed = new AbortController();
 
-  // changed(): the document was moved to the trash, or restored. done(): the user wants to go on in the text.
+  /**
+   * @param {WeftDocument} doc
+   * @param {object} events
+   * @param {() => void} events.changed the document was moved to the trash, or restored
+   * @param {() => void} events.done the user wants to go on in the text
+   */
   constructor(doc, { changed, done }) {
-    Object.assign(this, { doc, changed, done });
+    this.doc = doc;
+    this.changed = changed;
+    this.done = done;
     const { signal } = this.#closed;
     const listen = (target, event, listener) => target.addEventListener(event, listener, { signal });
     signal.addEventListener(
@@ -55,12 +67,15 @@ export class Heading {
 
   /** Whether the caret is in the title. */
   get hasFocus() {
-    return fields().includes(document.activeElement);
+    return fields().some((field) => field === document.activeElement);
   }
 
-  /** Call this when the user's right changes. isViewer: they cannot open the document, but may be able to view it. */
+  /**
+   * Call this when the user's right changes. isViewer: they cannot open the document, but may be able to view it.
+   * @param {boolean} isViewer
+   */
   update(isViewer) {
-    if (isViewer && this.#timer === null) this.#poll();
+    if (isViewer && this.#timer === 0) this.#poll();
     if (!isViewer) this.#stopPolling();
     this.#show();
   }
@@ -82,8 +97,8 @@ export class Heading {
   }
 
   #read() {
-    if (this.#timer !== null) return;
-    this.#take(this.doc.data.toJSON());
+    if (this.#timer !== 0) return;
+    this.#setData(this.doc.data.toJSON());
     rememberHeading(this.doc);
   }
 
@@ -94,37 +109,37 @@ export class Heading {
       .http("data")
       .then((response) => (response.ok ? response.json() : {}))
       .catch(() => null);
-    if (data !== null && this.#timer !== null) this.#take(data);
+    if (data !== null && this.#timer !== 0) this.#setData(data);
   }
 
   #stopPolling() {
     clearTimeout(this.#timer);
-    this.#timer = null;
+    this.#timer = 0;
   }
 
-  #take(data) {
+  #setData(data) {
     const { trashed } = this;
     this.#data = data;
     this.#show();
     if (trashed === this.trashed) return;
     if (this.trashed) speak($("trashed_text").textContent);
-    else unnotice("trashed");
+    else removeNotice("trashed");
     this.changed();
   }
 
   #show() {
     // The first frame has a title, which stays until the document is loaded.
-    if ($("early") !== null && !("title" in this.#data) && $("headline").firstElementChild.textContent) return;
+    if (findEarly() !== null && !("title" in this.#data) && query($("headline"), "p").textContent) return;
     const { doc, title, trashed } = this;
-    const writes = mayWrite(doc.access) && this.#timer === null;
+    const writes = mayWrite(doc.access) && this.#timer === 0;
     const isUntitled = title === UNTITLED && isRandomName(doc.name) && !(this.#typed ?? this.#data.title);
     for (const field of fields()) {
       if (field !== document.activeElement || !writes) field.value = isUntitled ? "" : title;
       field.hidden = !writes || trashed;
     }
     Object.assign($("title_field"), { title, placeholder: titleOf(doc.name) });
-    $("headline").firstElementChild.textContent = $("headline_field").value;
-    $("headline").firstElementChild.setAttribute("aria-hidden", writes && !trashed); // the field has it, too
+    query($("headline"), "p").textContent = $("headline_field").value;
+    query($("headline"), "p").setAttribute("aria-hidden", String(writes && !trashed)); // the field has it, too
     $("name").textContent = title;
     document.title = `${title} · weft`;
     $("trashed").hidden = !trashed;

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Turns images into files of a document. It is loaded on first use.
-import { mayWrite } from "../../bindings/access.js";
+import { mayWrite } from "../../bindings/kit.js";
 import { FILE_BYTES_MAX, imageType } from "../../client/files.js";
 import { isAtGoogle } from "../shell/address.js";
-import { element } from "../shell/dom.js";
+import { element, required } from "../shell/dom.js";
 import { extensionOf, saveFile } from "../shell/download.js";
 import { notice } from "../shell/notices.js";
 import { plural } from "../shell/words.js";
+
+/** @import { RichNode, WeftDocument } from "../../client/index.js" */
 
 const SIDE_MAX_PX = 2560;
 const QUALITY = 0.9;
@@ -23,11 +25,21 @@ const tooLarge = () => new Refusal("This image is too large. The limit is 10 MB.
 // Drawing an image again leaves out everything but its pixels, already turned the right way up.
 function redraw(bitmap, width, height, type) {
   const canvas = element("canvas", { width, height });
-  Object.assign(canvas.getContext("2d"), { imageSmoothingQuality: "high" }).drawImage(bitmap, 0, 0, width, height);
+  Object.assign(required(canvas.getContext("2d")), { imageSmoothingQuality: "high" }).drawImage(
+    bitmap,
+    0,
+    0,
+    width,
+    height,
+  );
   return new Promise((done) => canvas.toBlob(done, type, QUALITY));
 }
 
-/** Scales an image, removes its location, and adds it to a document. Resolves to the attributes of its node. */
+/**
+ * Scales an image, removes its location, and adds it to a document. Resolves to the attributes of its node.
+ * @param {WeftDocument} doc
+ * @param {Blob} file
+ */
 export async function addImage(doc, file) {
   const type = await imageType(file).catch(() => null); // a folder cannot be read
   if (type === null) throw notAnImage();
@@ -49,8 +61,18 @@ export async function addImage(doc, file) {
   }
 }
 
-/** All image nodes in ProseMirror's JSON. */
+/**
+ * All image nodes in ProseMirror's JSON.
+ * @param {RichNode} json
+ * @returns {RichNode[]}
+ */
 export const imagesIn = (json) => (json.type === "image" ? [json] : (json.content ?? []).flatMap(imagesIn));
+
+/**
+ * The address of an image node; "" if it has none.
+ * @param {RichNode} image
+ */
+export const sourceOf = ({ attrs }) => String(attrs?.src ?? "");
 
 function remove(json, unwanted) {
   if (json.content) json.content = json.content.filter((child) => !unwanted.has(child));
@@ -64,17 +86,18 @@ function download(src) {
   return Promise.race([drawn.catch(() => null), new Promise((done) => setTimeout(done, DOWNLOAD_MS, null))]);
 }
 
+const decodeDataUrl = (url) => new Blob([Uint8Array.from(atob(url.split(",")[1]), (byte) => byte.charCodeAt(0))]);
+
 // Resolves to new attributes for an image, which are empty if it stays on its server. copy: from download().
-async function adopt(doc, { src, width, height }, find, copy) {
+async function adopt(doc, image, find, copy) {
+  const src = sourceOf(image);
+  const { width, height } = image.attrs ?? {};
   const [, path, hash] = NODE_FILE.exec(src) ?? [];
   const isHere = path && src.startsWith(location.origin);
   if (isHere && path.endsWith(`/${encodeURIComponent(doc.name)}`)) return { src: `files/${hash}` };
   if (!isHere && !copy && /^https?:\/\//i.test(src)) return {};
-  const blob = isHere
-    ? await (await doc.http(`${path}/files/${hash}`)).blob()
-    : src.startsWith("data:")
-      ? new Blob([Uint8Array.from(atob(src.split(",")[1]), (byte) => byte.charCodeAt(0))])
-      : (copy ?? find(src));
+  const findLocal = () => (src.startsWith("data:") ? decodeDataUrl(src) : (copy ?? find(src)));
+  const blob = isHere ? await (await doc.http(`${path}/files/${hash}`)).blob() : findLocal();
   const added = await addImage(doc, blob);
   return width ? { ...added, width, height: height ?? Math.round((width * added.height) / added.width) } : added;
 }
@@ -83,17 +106,20 @@ async function adopt(doc, { src, width, height }, find, copy) {
  * Changes ProseMirror's JSON so that its images are files of a document, unless they are on other servers than
  * Google's. It removes those that cannot be read, and resolves to their number. find(src) returns the blob for a
  * relative address.
+ * @param {WeftDocument} doc
+ * @param {RichNode} json
+ * @param {(src: string) => Blob | null | undefined} [find]
  */
 export async function adoptImages(doc, json, find = () => null) {
   const lost = new Set();
   const images = imagesIn(json);
-  const copies = await Promise.all(images.map(({ attrs: { src } }) => (isAtGoogle(src) ? download(src) : null)));
+  const copies = await Promise.all(images.map(sourceOf).map((src) => (isAtGoogle(src) ? download(src) : null)));
   for (const [index, image] of images.entries()) {
-    const attrs = await adopt(doc, image.attrs, find, copies[index]).catch(() => void lost.add(image));
-    image.attrs = { ...image.attrs, alt: image.attrs.alt || null, ...attrs };
+    const attrs = await adopt(doc, image, find, copies[index]).catch(() => void lost.add(image));
+    image.attrs = { ...image.attrs, alt: image.attrs?.alt || null, ...attrs };
   }
   remove(json, lost);
-  const { length } = imagesIn(json).filter(({ attrs }) => isAtGoogle(attrs.src));
+  const { length } = imagesIn(json).map(sourceOf).filter(isAtGoogle);
   if (length > 0) {
     notice(
       "google",
@@ -104,7 +130,11 @@ export async function adoptImages(doc, json, find = () => null) {
   return lost.size;
 }
 
-/** Takes an image that the server has refused out of the text, since nobody else would ever see it. */
+/**
+ * Takes an image that the server has refused out of the text, since nobody else would ever see it.
+ * @param {WeftDocument} doc
+ * @param {string} hash
+ */
 export function removeRefused(doc, hash) {
   if (doc.destroyed || !mayWrite(doc)) return;
   const json = doc.rich.toJSON();
@@ -119,9 +149,13 @@ export function removeRefused(doc, hash) {
   });
 }
 
-/** Adds the files that a document shows to its copy. Resolves to the number of those that could not be read. */
+/**
+ * Adds the files that a document shows to its copy. Resolves to the number of those that could not be read.
+ * @param {WeftDocument} from
+ * @param {WeftDocument} to
+ */
 export async function copyFiles(from, to) {
-  const hashes = imagesIn(from.rich.toJSON()).flatMap(({ attrs }) => NODE_FILE.exec(attrs?.src)?.[2] ?? []);
+  const hashes = imagesIn(from.rich.toJSON()).flatMap((image) => NODE_FILE.exec(sourceOf(image))?.[2] ?? []);
   let lost = 0;
   for (const hash of new Set(hashes))
     await from.files

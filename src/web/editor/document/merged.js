@@ -3,7 +3,13 @@
 import { notice } from "../shell/notices.js";
 import { mergedWords } from "../shell/words.js";
 
-/** merged: the client's event. */
+/** @import { Events } from "../../client/index.js" */
+/** @import { AnyEditor } from "./kinds.js" */
+
+/**
+ * @param {AnyEditor} editor
+ * @param {Events["merged"]} merged
+ */
 export function showMerged(editor, merged) {
   let next = 0;
   editor.highlight(merged.ranges);

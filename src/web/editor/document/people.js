@@ -3,20 +3,35 @@
 // person as long as they use the same name; two people who share a name count as two. Narrow pages have one button for
 // everyone.
 import { hide, show } from "../shell/dialogs.js";
-import { $, element } from "../shell/dom.js";
+import { $, closest, element } from "../shell/dom.js";
+
+/** @import { Other } from "../../client/index.js" */
+/** @import { Properties } from "../shell/dom.js" */
+
+/** @typedef {{ name: string, color: string }} Person */
 
 const SHOWN = 4; // in the bar
 const SHOWN_TOGETHER = 2; // on the button of phones
 
-/** Other clients can send anything, so this returns a safe name and colour. */
+/**
+ * Other clients can send anything, so this returns a safe name and colour.
+ * @param {{ name?: unknown, color?: unknown }} other
+ * @returns {Person}
+ */
 export const personOf = ({ name, color }) => ({
   name: typeof name === "string" && name.trim() !== "" ? name.trim().slice(0, 40) : "Guest",
   color: typeof color === "string" && CSS.supports("color", color) ? color : "gray",
 });
 
+/** @param {{ id?: string, device?: unknown, name?: string }} person */
 const keyOf = ({ id, device, name }) => (typeof device === "string" ? JSON.stringify([device, name]) : id);
 
-/** Groups the others by person, leaving out the user. Each person is a list with one entry per tab. */
+/**
+ * Groups the others by person, leaving out the user. Each person is a list with one entry per tab.
+ * @param {Person & { device: string }} me
+ * @param {Other[]} others
+ * @returns {Other[][]}
+ */
 export function peopleOf(me, others) {
   const people = new Map();
   for (const other of others) {
@@ -37,15 +52,28 @@ const lettersOf = (name, count = 1) => {
 // Purely visual letters. They are not text content, so a button's label need not repeat them.
 const shown = (letters, properties = {}) => element("span", { "data-shown": letters, ...properties });
 
-/** A disc with a person's initial, or with two letters if someone else has the same initial. */
+/**
+ * A disc with a person's initial, or with two letters if someone else has the same initial.
+ * @param {Person} person
+ * @param {Person[]} all
+ */
 export function disc({ name, color }, all) {
   const isShared = all.some((other) => other.name !== name && lettersOf(other.name) === lettersOf(name));
   return shown(lettersOf(name, isShared ? 2 : 1), { className: "disc", style: `--color: ${color}` });
 }
 
+/**
+ * @param {Properties<HTMLButtonElement>} properties
+ * @param {...(Node | string)} inside
+ */
 const button = (properties, ...inside) => element("button", { type: "button", ...properties }, ...inside);
 
-/** Shows the user and the others. go(ids, name) jumps to the cursor of the person with these presence ids. */
+/**
+ * Shows the user and the others.
+ * @param {Person & { device: string }} me
+ * @param {Other[]} others
+ * @param {(ids: string[], name: string) => void} go jumps to the cursor of the person with these presence ids
+ */
 export function showPeople(me, others, go) {
   const people = peopleOf(me, others).map((tabs) => ({
     ...personOf(tabs[0]),
@@ -72,7 +100,7 @@ export function showPeople(me, others, go) {
               {
                 "aria-label": `${more} more`,
                 "aria-haspopup": "dialog",
-                onclick: ({ currentTarget }) => show($("people_card"), currentTarget),
+                onclick: (event) => show($("people_card"), closest(event, "button")),
               },
               shown(`+${more}`),
             ),

@@ -14,14 +14,20 @@ import {
 import { Compartment, EditorState, Prec, StateEffect, StateField } from "@codemirror/state";
 import { Decoration, EditorView, dropCursor, keymap, placeholder, ViewPlugin } from "@codemirror/view";
 import { catchUp, shownAt, weft } from "../../bindings/codemirror.js";
-import { LineEnds, shown } from "../../bindings/line_ends.js";
-import { difference } from "../../client/difference.js";
+import { difference, LineEnds, shown } from "../../bindings/kit.js";
 import { returnFocusWith } from "../shell/dialogs.js";
 import { $, element, LEAVING } from "../shell/dom.js";
+
+/** @import { Extension, StateEffectType } from "@codemirror/state" */
+/** @import { DecorationSet } from "@codemirror/view" */
+/** @import { Content, Piece } from "../history/past.js" */
+/** @import { Place } from "../shell/early_text.js" */
+/** @import { Sheet } from "./sheet.js" */
 
 const PAUSE_MS = 200; // wait for a pause in typing: searching a long text takes a moment
 const READ_ONLY = [EditorState.readOnly.of(true), EditorView.editable.of(false)];
 
+/** @type {StateEffectType<DecorationSet>} */
 const setMarks = StateEffect.define();
 const marks = StateField.define({
   create: () => Decoration.none,
@@ -86,13 +92,19 @@ const common = [
 function refocus(view) {
   const { anchor, head } = view.state.selection.main;
   const [from, to] = [anchor, head].map((position) => view.domAtPos(position));
-  getSelection().setBaseAndExtent(from.node, from.offset, to.node, to.offset);
+  getSelection()?.setBaseAndExtent(from.node, from.offset, to.node, to.offset);
   view.focus();
 }
 
 class Text {
+  /** @readonly */
   kind = "plain";
 
+  /**
+   * @param {string} label
+   * @param {string} text
+   * @param {Extension} extensions
+   */
   constructor(label, text, extensions) {
     const view = new EditorView({
       parent: $("paper"),
@@ -103,11 +115,15 @@ class Text {
         EditorView.contentAttributes.of({ "aria-label": label, lang: "", tabindex: "0" }),
       ],
     });
-    Object.assign(this, { view, dom: view.dom });
+    this.view = view;
+    this.dom = view.dom;
     returnFocusWith(view.contentDOM, () => refocus(view));
   }
 
-  /** Scrolls to where the reader was in the first frame: { line, below }, see early_text.js. */
+  /**
+   * Scrolls to where the reader was.
+   * @param {Place} place
+   */
   scrollTo({ line, below }) {
     const { view } = this;
     const { doc } = view.state;
@@ -118,10 +134,14 @@ class Text {
     view.scrollDOM.scrollTop += now - below;
   }
 
-  /** Opens Find, and goes to the first match of `text` if there is one. */
+  /**
+   * Opens Find, and goes to the first match of `text` if there is one.
+   * @param {string | null} [text]
+   */
   search(text = null) {
     const anchor = text === null ? -1 : this.view.state.doc.toString().indexOf(text);
-    if (anchor >= 0) this.view.dispatch({ selection: { anchor, head: anchor + text.length }, scrollIntoView: true });
+    if (text !== null && anchor >= 0)
+      this.view.dispatch({ selection: { anchor, head: anchor + text.length }, scrollIntoView: true });
     openSearchPanel(this.view);
   }
 
@@ -134,6 +154,7 @@ class Text {
 export class Editor extends Text {
   #lock;
 
+  /** @param {Sheet} sheet */
   constructor(sheet) {
     const { doc } = sheet;
     const lock = new Compartment();
@@ -154,11 +175,13 @@ export class Editor extends Text {
     this.#lock = lock;
   }
 
+  /** @param {boolean} locked */
   set locked(locked) {
     if (locked !== (this.#lock.get(this.view.state) === READ_ONLY))
       this.view.dispatch({ effects: this.#lock.reconfigure(locked ? READ_ONLY : []) });
   }
 
+  /** @param {boolean} hidden */
   set hidden(hidden) {
     this.dom.hidden = hidden;
     this.view.requestMeasure();
@@ -178,13 +201,19 @@ export class Editor extends Text {
     this.view.focus();
   }
 
-  /** Moves the caret to an index of the document's text. */
+  /**
+   * Moves the caret to an index of the document's text.
+   * @param {number} index
+   */
   goTo(index) {
     catchUp(this.view);
     this.#select(shownAt(this.view, index));
   }
 
-  /** Highlights ranges of the document's text, each { index, length }, instead of those so far. */
+  /**
+   * Highlights ranges of the document's text, instead of those so far.
+   * @param {{ index: number, length: number }[]} ranges
+   */
   highlight(ranges) {
     catchUp(this.view);
     markRanges(
@@ -196,7 +225,10 @@ export class Editor extends Text {
     );
   }
 
-  /** Moves the caret to a highlight. After the last one, numbers start over. */
+  /**
+   * Moves the caret to a highlight. After the last one, numbers start over.
+   * @param {number} number
+   */
   goToHighlight(number) {
     const { state } = this.view;
     const starts = [];
@@ -212,13 +244,14 @@ export class Editor extends Text {
 
 /** Shows a text that cannot be changed: a version, or the latest text for a view link. */
 export class Reader extends Text {
-  #ends = null;
+  #ends = new LineEnds("");
 
+  /** @param {string} label */
   constructor(label) {
     super(label, "", READ_ONLY);
   }
 
-  /** content: { text }. A rich reader also takes `json`. */
+  /** @param {Content} content */
   show({ text }) {
     this.#ends = new LineEnds(text);
     this.view.dispatch({
@@ -230,7 +263,10 @@ export class Reader extends Text {
     });
   }
 
-  /** Marks pieces of the text, each { index, length, attributes }. */
+  /**
+   * Marks pieces of the text.
+   * @param {Piece[]} pieces
+   */
   mark(pieces) {
     markRanges(
       this.view,

@@ -1,36 +1,44 @@
 // SPDX-License-Identifier: MIT
 // Handles a document that was deleted or replaced, or that the user may no longer edit. This device has a copy of the
 // text, which the user can restore or download.
-import { readVersion } from "../../client/versions.js";
 import { hide } from "../shell/dialogs.js";
-import { $, button, element } from "../shell/dom.js";
+import { $, button, element, query } from "../shell/dom.js";
 import { download } from "../shell/download.js";
 import { hideGone, showGone, showRestorable, showDeleter } from "./gone.js";
-import { notice, unnotice } from "../shell/notices.js";
+import { notice, removeNotice } from "../shell/notices.js";
 import { personOf } from "./people.js";
 import { moment, plural } from "../shell/words.js";
+import { isUnwritten } from "./kinds.js";
+
+/** @import { Copy, WeftDocument } from "../../client/index.js" */
 
 const ANNOUNCED_MS = 10000; // how long someone's announcement that they are deleting stays valid
 
 export class Recovery {
-  // doc: the client's document. begin() and end() create and remove the editor. restore(copy, caret): restores a copy.
-  // replaced(): called when the document has been replaced.
+  /** @type {Copy | null} the copy, while the message about the deletion replaces the text */
+  gone = null;
+  asked = false; // whether the user was offered a copy
+  endOffer = () => {};
+  deleter = { name: "", at: -Infinity };
+
+  /**
+   * @param {WeftDocument} doc
+   * @param {object} sheet
+   * @param {(writes: boolean) => void} sheet.begin creates the editor
+   * @param {() => number} sheet.end removes it, and returns where the caret was
+   * @param {(copy: Copy, caret?: number) => Promise<void>} sheet.restore
+   * @param {() => void} sheet.replaced called when the document has been replaced
+   */
   constructor(doc, { begin, end, restore, replaced }) {
-    Object.assign(this, {
-      doc,
-      begin,
-      end,
-      restore,
-      replaced,
-      gone: null,
-      asked: false,
-      endOffer: () => {},
-      deleter: { name: "", at: -Infinity },
-    });
+    this.doc = doc;
+    this.begin = begin;
+    this.end = end;
+    this.restore = restore;
+    this.replaced = replaced;
     this.listening = [
-      doc.on("change", () => this.gone !== null && doc.text.length > 0 && queueMicrotask(() => this.comeBack())),
+      doc.on("change", () => this.gone !== null && doc.text.length > 0 && queueMicrotask(() => this.reopen())),
       doc.on("status", (status) => showRestorable(status === "connected")),
-      doc.on("synced", () => this.lookBack()),
+      doc.on("synced", () => this.offerLastCopy()),
       doc.on("presence", (others) => this.noteDeleter(others)),
       doc.on("epoch", ({ recovery, erased }) => (erased ? this.onErased() : this.onEpoch(recovery))),
     ];
@@ -41,7 +49,10 @@ export class Recovery {
     hideGone();
   }
 
-  // A renewed document still has its text, so restoring the copy would duplicate it.
+  /**
+   * A renewed document still has its text, so restoring the copy would duplicate it.
+   * @param {Copy | null} recovery
+   */
   onEpoch(recovery) {
     this.replaced();
     this.showCopies();
@@ -52,33 +63,33 @@ export class Recovery {
     }
     this.endOffer();
     let notified = false;
-    const look = (synced) => {
+    const check = (synced) => {
       if (!synced || this.gone !== null) return;
       if (this.doc.text.toString().includes(recovery.text)) this.endOffer();
       else if (!notified) this.offer(recovery, stop);
       notified = true;
     };
-    const stop = this.doc.on("synced", look);
+    const stop = this.doc.on("synced", check);
     this.listening.push(stop);
     this.endOffer = () => {
       stop();
-      unnotice("epoch");
+      removeNotice("epoch");
     };
     const { text, presence, synced } = this.doc;
     if (recovery.reason === "cluster") {
       // nobody deleted it
       this.asked = true;
-      look(synced);
+      check(synced);
       return;
     }
-    if (text.length === 0 && recovery.text !== "" && !presence.state?.deletes) this.goAway(recovery);
+    if (text.length === 0 && recovery.text !== "" && !presence.state?.deletes) this.showDeleted(recovery);
   }
 
   // The client has deleted its copies, so there is nothing to offer any more.
   onErased() {
     this.endOffer();
-    unnotice("refused");
-    this.comeBack();
+    removeNotice("refused");
+    this.reopen();
     this.onEpoch(null);
     notice("epoch", "This document was erased for everyone. It can't be restored.", { tone: "bad" });
   }
@@ -92,9 +103,9 @@ export class Recovery {
   }
 
   /** Also offers to restore a document that was deleted while it was closed here, if nobody has written in it since. */
-  async lookBack() {
+  async offerLastCopy() {
     const { doc } = this;
-    const isNew = () => !doc.destroyed && doc.synced && !this.asked && readVersion(doc.version()).size === 0;
+    const isNew = () => !doc.destroyed && doc.synced && !this.asked && isUnwritten(doc);
     if (!isNew()) return;
     const copies = doc.persisted ? await doc.copies().catch(() => []) : [];
     const copy = copies.filter(({ reason }) => reason !== "refused").at(-1);
@@ -102,7 +113,7 @@ export class Recovery {
   }
 
   // The document was deleted, and nobody has written in it since.
-  goAway(recovery) {
+  showDeleted(recovery) {
     const caret = this.end();
     this.gone = recovery;
     this.asked = true;
@@ -114,13 +125,13 @@ export class Recovery {
       },
       startOver: () => {
         this.endOffer();
-        this.comeBack(true); // the user chose to write, so open a phone's keyboard too
+        this.reopen(true); // the user chose to write, so open a phone's keyboard too
       },
     });
   }
 
   // The user chose to start over, or someone restored the document or wrote in it.
-  comeBack(writes = false) {
+  reopen(writes = false) {
     if (this.gone === null || this.doc.destroyed) return;
     this.gone = null;
     hideGone();
@@ -137,12 +148,11 @@ export class Recovery {
   // A copy from another cluster may be from another project at this address, or from a server that lost its data.
   offer(recovery, done) {
     const { name, text } = this.doc;
-    const what =
-      recovery.reason !== "cluster"
-        ? "This document was deleted or replaced."
-        : text.length === 0
-          ? `This server doesn't have “${name}”.`
-          : `This server has a different document named “${name}”.`;
+    const missing =
+      text.length === 0
+        ? `This server doesn't have “${name}”.`
+        : `This server has a different document named “${name}”.`;
+    const what = recovery.reason === "cluster" ? missing : "This document was deleted or replaced.";
     notice("epoch", `${what} Your copy is saved on this device.`, {
       tone: "bad",
       done,
@@ -162,23 +172,21 @@ export class Recovery {
     const copies = await doc.copies().catch(() => []);
     $("copies").hidden = copies.length === 0;
     if (copies.length === 0) $("copies_card").close();
-    $("copies_card")
-      .querySelector("ul")
-      .replaceChildren(
-        ...copies.reverse().map((copy) =>
-          element(
-            "li",
-            {},
-            element("span", {}, `${moment(copy.at)}, ${plural(copy.text.length, "character")}`),
-            button("Download", () => download(doc.name, copy.text)),
-            button("Restore", () => {
-              hide($("copies_card"), { elsewhere: true });
-              if (doc.text.toString().includes(copy.text)) notice("there", "This text is already in the document.");
-              this.restore(copy);
-            }),
-            button("Delete copy", () => doc.forgetCopy(copy.key).then(() => this.showCopies())),
-          ),
+    query($("copies_card"), "ul").replaceChildren(
+      ...copies.reverse().map((copy) =>
+        element(
+          "li",
+          {},
+          element("span", {}, `${moment(copy.at)}, ${plural(copy.text.length, "character")}`),
+          button("Download", () => download(doc.name, copy.text)),
+          button("Restore", () => {
+            hide($("copies_card"), { elsewhere: true });
+            if (doc.text.toString().includes(copy.text)) notice("there", "This text is already in the document.");
+            this.restore(copy);
+          }),
+          button("Delete copy", () => doc.forgetCopy(copy.key).then(() => this.showCopies())),
         ),
-      );
+      ),
+    );
   }
 }

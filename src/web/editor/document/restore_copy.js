@@ -3,8 +3,10 @@
 // only once however many people ask. Without a node, the text is inserted as a new edit.
 import { kindOf } from "./kinds.js";
 
+/** @import { Copy, WeftDocument } from "../../client/index.js" */
+
 const REQUEST_MS = 20000;
-const COME_MS = 5000; // for the restored text to arrive from the node
+const ARRIVAL_MS = 5000; // for the restored text to arrive from the node
 
 const hex = (bytes) => [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 
@@ -25,7 +27,13 @@ async function requestRestore(doc, { epoch, delta }) {
   return false;
 }
 
-// Waits until isThere() is true, but only until the promise `over` resolves or, without one, until a timeout.
+/**
+ * Waits until isThere() is true, but only until the promise `over` resolves or, without one, until a timeout.
+ * @param {WeftDocument} doc
+ * @param {() => boolean} isThere
+ * @param {Promise<unknown> | null} [over]
+ * @returns {Promise<void>}
+ */
 function arrival(doc, isThere, over = null) {
   return new Promise((done) => {
     const end = () => {
@@ -33,11 +41,11 @@ function arrival(doc, isThere, over = null) {
       clearTimeout(timer);
       done();
     };
-    const look = () => isThere() && end();
-    const stop = doc.on("change", look);
-    const timer = over === null ? setTimeout(end, COME_MS) : 0;
+    const check = () => isThere() && end();
+    const stop = doc.on("change", check);
+    const timer = over === null ? setTimeout(end, ARRIVAL_MS) : 0;
     over?.then(end);
-    look();
+    check();
   });
 }
 
@@ -73,7 +81,11 @@ function append(doc, copy) {
   else doc.rich.replace({ type: "doc", content: [...doc.rich.toJSON().content, ...json.content] });
 }
 
-/** Restores a copy, unless someone else already has. Returns the index at which its text starts. */
+/**
+ * Restores a copy, unless someone else already has. Returns the index at which its text starts.
+ * @param {WeftDocument} doc
+ * @param {Copy} copy
+ */
 export async function restoreCopy(doc, copy) {
   const place = () => doc.text.toString().indexOf(copy.text);
   if (place() >= 0) return place();

@@ -1,33 +1,40 @@
 // SPDX-License-Identifier: MIT
 // Shows whether the open document's edits are saved: a word in the bar, which opens a card that explains it.
 import { isCutOff, Patience, STEADY_MS } from "../../client/saved.js";
-import { readVersion } from "../../client/versions.js";
 import { $, speak } from "../shell/dom.js";
 import { noteUnsent } from "../shell/unsent.js";
-import { whereEdits } from "../shell/words.js";
+import { describeSaving } from "../shell/words.js";
+import { isUnwritten } from "./kinds.js";
 
-const LOOK_MS = 5000; // times in words go stale
+/** @import { WeftDocument } from "../../client/index.js" */
+/** @import { Problem, SaveStatus } from "../shell/words.js" */
+
+const POLL_MS = 5000; // times in words go stale
 const REFRESH_MS = 200; // an edit passes several stages within a few ms; report them as one
 
 const alarming = ({ tone }) => tone === "away" || tone === "bad";
-const isNew = (doc) => doc.text.length === 0 && readVersion(doc.version()).size === 0;
+const isNew = (doc) => doc.text.length === 0 && isUnwritten(doc);
 
 export class Saving {
-  // doc: the client's document. count: the number of nodes.
+  full = false; // the browser's storage
+  /** @type {Partial<SaveStatus> & { isHidden?: boolean }} */
+  shown = {};
+  announced = "good"; // what screen readers were told last
+  timer = 0;
+  refreshTimer = 0;
+  /** @type {boolean | null} whether the document is listed as having unsent edits; null if that is not known */
+  waits = null;
+  changedMs = 0;
+  loaded = false;
+  blocked = false;
+
+  /**
+   * @param {WeftDocument} doc
+   * @param {number} count the number of nodes
+   */
   constructor(doc, count) {
-    Object.assign(this, {
-      doc,
-      count,
-      full: false,
-      shown: {},
-      announced: "good",
-      timer: 0,
-      refreshTimer: null,
-      waits: null,
-      changedMs: 0,
-      loaded: false,
-      blocked: false,
-    });
+    this.doc = doc;
+    this.count = count;
     doc.ready.then(
       () => (this.loaded = true),
       () => {},
@@ -35,9 +42,12 @@ export class Saving {
     $("state").hidden = true;
     $("state").textContent = "";
     this.patience = new Patience();
-    const soon = () => (this.refreshTimer ??= setTimeout(() => this.refresh(), REFRESH_MS));
+    const soon = () => (this.refreshTimer ||= setTimeout(() => this.refresh(), REFRESH_MS));
     this.listening = [
-      ...["status", "synced", "loading", "pending"].map((event) => doc.on(event, soon)),
+      doc.on("status", soon),
+      doc.on("synced", soon),
+      doc.on("loading", soon),
+      doc.on("pending", soon),
       ...["online", "offline"].map((event) => {
         addEventListener(event, soon);
         return () => removeEventListener(event, soon);
@@ -45,7 +55,7 @@ export class Saving {
       doc.on("pending", ({ oldestMs }) => this.patience.note(oldestMs)),
       doc.on("change", ({ origin }) => origin !== "remote" && (this.changedMs = Date.now())),
     ];
-    this.looking = setInterval(soon, LOOK_MS);
+    this.looking = setInterval(soon, POLL_MS);
   }
 
   close() {
@@ -61,7 +71,7 @@ export class Saving {
     const { status, offline, synced, loading, pending, persisted } = doc;
     const patienceMs = this.patience.ms;
     const left = pending.oldestMs + patienceMs - Date.now();
-    const now = whereEdits({
+    const described = describeSaving({
       status,
       offline,
       synced,
@@ -75,12 +85,13 @@ export class Saving {
       changedMs: this.changedMs,
       blocked: this.blocked,
     });
-    now.isHidden = now.tone === "good" && (!this.loaded || isNew(doc)); // there was nothing to save yet
+    const isHidden = described.tone === "good" && (!this.loaded || isNew(doc)); // there was nothing to save yet
+    const now = { ...described, isHidden };
     clearTimeout(this.timer);
     if (pending.count > 0 && left > 0) this.timer = setTimeout(() => this.refresh(), left);
     clearTimeout(this.refreshTimer);
-    this.refreshTimer = null;
-    const waits = pending.count > 0 && (alarming(now) || this.waits);
+    this.refreshTimer = 0;
+    const waits = pending.count > 0 && (alarming(now) || this.waits === true);
     if (persisted !== null && waits !== this.waits) noteUnsent(doc.name, (this.waits = waits));
     if (["text", "detail", "isHidden"].every((part) => now[part] === shown[part])) return;
     // While a document is opening, there is usually nothing to report.
@@ -89,20 +100,22 @@ export class Saving {
       this.timer = setTimeout(() => this.refresh(true), STEADY_MS);
       return;
     }
-    this.shown = now;
-    this.show();
+    this.show(now);
   }
 
-  show() {
-    const { text, tone, title, detail, action, isHidden } = this.shown;
+  /** @param {SaveStatus & { isHidden: boolean }} status */
+  show(status) {
+    const { text, tone, title, detail, action, isHidden } = status;
+    this.shown = status;
     $("state").dataset.tone = tone;
     $("state").textContent = text;
     $("state").title = $("saved_text").textContent = detail;
     $("state").hidden = isHidden;
     $("saved_title").textContent = title;
     for (const each of ["download", "connect"]) $(`saved_${each}`).hidden = each !== action;
+    if (tone === "busy") return;
     const trouble = this.blocked ? "blocked" : "bad";
-    const announced = tone === "busy" ? this.announced : alarming(this.shown) ? trouble : "good";
+    const announced = alarming(status) ? trouble : "good";
     if (announced !== this.announced) speak(`${title}. ${detail}`); // announce only changes that the user should act on
     this.announced = announced;
   }
@@ -114,8 +127,11 @@ export class Saving {
     return true;
   }
 
-  /** The browser could not save an edit on this device. */
-  refused({ detail }) {
+  /**
+   * The browser could not save an edit on this device.
+   * @param {Problem} error
+   */
+  refused({ detail = "" }) {
     this.full = /quota/i.test(detail);
     this.refresh();
   }

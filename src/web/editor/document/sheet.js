@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: MIT
 // The document that is open in the page: its text, who is here, and everything else that lives as long as it is open.
-import { LineEnds, shown } from "../../bindings/line_ends.js";
+import { LineEnds, shown } from "../../bindings/kit.js";
 import { connect } from "../../client/index.js";
-import { readVersion } from "../../client/versions.js";
 import { mayWrite, showAccess } from "../account/access.js";
 import { takeMatch } from "../shell/address.js";
 import { watchSockets } from "../shell/blocked.js";
 import { $, element } from "../shell/dom.js";
 import { download } from "../shell/download.js";
-import { caughtUp, endEarly } from "../shell/early_text.js";
+import { caughtUp, findEarly, removeEarly } from "../shell/early_text.js";
 import { Heading } from "./heading.js";
-import { kindOf, loaded, loadKind } from "./kinds.js";
-import { promptForName, me, postponeQuestion, takeFreeColor } from "../account/me.js";
+import { isUnwritten, kindOf, loaded, loadKind } from "./kinds.js";
+import { promptForName, me, postponeQuestion, pickFreeColor } from "../account/me.js";
 import { showMerged } from "./merged.js";
-import { clearNotices, notice, unnotice } from "../shell/notices.js";
+import { clearNotices, notice, removeNotice } from "../shell/notices.js";
 import { Past } from "../history/past.js";
 import { credentialsFor, dropInvalidPasses, onlyViews } from "../account/passes.js";
 import { personOf, showPeople } from "./people.js";
@@ -23,9 +22,12 @@ import { Restored } from "../history/restored.js";
 import { Saving } from "./saving.js";
 import { isRandomName } from "../shell/titles.js";
 import { setTrashed } from "../shell/trash.js";
-import { isUnsafe, letGo } from "../shell/unsent.js";
+import { isUnsafe, closeWhenSent } from "../shell/unsent.js";
 import { Viewer } from "./viewer.js";
 import { adviceOn, BLOCKED, isDangerous, remedyFor } from "../shell/words.js";
+
+/** @import { Copy, Other, WeftError } from "../../client/index.js" */
+/** @import { AnyEditor } from "./kinds.js" */
 
 const ARRIVAL_MS = 3000; // after syncing; people who appear within this time were here first, and keep their colour
 
@@ -33,29 +35,40 @@ const ARRIVAL_MS = 3000; // after syncing; people who appear within this time we
 export const PAST = "past";
 
 export class Sheet {
-  // urls: the nodes' URLs. count: the number of nodes. offline: start without connecting.
+  /** @type {AnyEditor | null} */
+  editor = null;
+  /** @type {Promise<void> | null} settles when the latest editor has been created */
+  begun = null;
+  turn = 0; // counts editors, so that only the latest one is created
+  /** @type {Past | null} the history, while it is open */
+  past = null;
+  who = ""; // the people that are shown, as JSON
+  arrived = Infinity; // when the document was first synced on this connection
+  hasCheckedText = false; // it is known whether this device has the text
+  stranger = false; // the node has refused the user's credentials
+  shut = false; // the user cannot open the document
+  /** @type {Viewer | null} while it is shut */
+  viewer = null;
+  /** @type {boolean | null} whether the user may view it even so; null if that is not known */
+  views = null;
+  expectsView = onlyViews();
+  caret = Infinity; // where it was before the text was deleted
+  blocked = false; // see BLOCKED
+  match = takeMatch();
+  isClosed = false;
+
+  /**
+   * @param {string} name
+   * @param {object} options
+   * @param {string[]} options.urls of the nodes
+   * @param {number} options.count the number of nodes
+   * @param {boolean} options.offline start without connecting
+   */
   constructor(name, { urls, count, offline }) {
     const doc = connect(urls, name, { replicas: count, author: me.author, connect: !offline, ...credentialsFor(name) });
-    Object.assign(this, {
-      name,
-      doc,
-      editor: null,
-      begun: null,
-      turn: 0,
-      past: null,
-      who: "",
-      arrived: Infinity,
-      looked: false,
-      stranger: false,
-      shut: false,
-      viewer: null,
-      views: null,
-      expectsView: onlyViews(),
-      caret: Infinity,
-      blocked: false,
-      match: takeMatch(),
-    });
-    if ($("early") === null) $("sheet").dataset.kind = isRandomName(name) ? "rich" : ""; // a guess, for now
+    this.name = name;
+    this.doc = doc;
+    if (findEarly() === null) $("sheet").dataset.kind = isRandomName(name) ? "rich" : ""; // a guess, for now
     this.saving = new Saving(doc, count);
     this.heading = new Heading(doc, { changed: () => this.updateAccess(), done: () => this.focus() });
     this.restored = new Restored(doc, () => this.past === null && this.switchPast());
@@ -64,7 +77,8 @@ export class Sheet {
       end: () => this.end(),
       restore: (copy, caret) => this.restoreCopy(copy, caret),
       replaced: () => {
-        for (const kind of ["restored", "gone_back", "merged", "there"]) unnotice(kind); // they refer to the old text
+        // These refer to the old text.
+        for (const kind of ["restored", "gone_back", "merged", "there"]) removeNotice(kind);
         this.showPast(false); // it shows the old document's history
       },
     });
@@ -105,28 +119,29 @@ export class Sheet {
     this.updateAccess();
     await doc.ready;
     await caughtUp(doc);
-    await this.recovery.lookBack();
+    await this.recovery.offerLastCopy();
     if (doc.destroyed) return;
     if (this.recovery.gone === null) await this.begin();
-    if (doc.destroyed || this.listening === null) return;
-    endEarly();
+    if (doc.destroyed || this.isClosed) return;
+    removeEarly();
     this.publishMe();
     this.updateAccess();
     this.recovery.showCopies();
     this.updateKnown();
     this.showPast(history.state === PAST); // after a reload
     if (this.match && !doc.synced) await new Promise((done) => doc.on("synced", done)); // the copy here may be older
-    if (this.listening !== null) this.showMatch();
+    if (!this.isClosed) this.showMatch();
   }
 
   // Goes to a word that the list's search has found, once, and marks it until the user does something.
   showMatch() {
     const { match: word, viewer } = this;
-    const editor = viewer?.reader ?? this.editor;
+    const { editor } = this;
     this.match = null;
     const index = word ? this.text.indexOf(word) : -1;
-    if (index < 0 || editor === null) return;
-    if (viewer !== null) return editor.search(word);
+    if (word === null || index < 0) return;
+    if (viewer !== null) return viewer.reader?.search(word);
+    if (editor === null) return;
     editor.highlight([{ index, length: word.length }]);
     editor.goToHighlight(0);
     for (const event of ["click", "keydown"])
@@ -134,8 +149,8 @@ export class Sheet {
   }
 
   followKind() {
-    const { doc, editor, listening } = this;
-    if (listening !== null && !doc.destroyed && editor !== null && editor.kind !== kindOf(doc)) this.begin();
+    const { doc, editor, isClosed } = this;
+    if (!isClosed && !doc.destroyed && editor !== null && editor.kind !== kindOf(doc)) this.begin();
   }
 
   // Creates the editor for the document's kind, which replaces one for the other kind. If its code is loaded, that
@@ -144,12 +159,17 @@ export class Sheet {
     return (this.begun = this.createEditor(++this.turn, writes));
   }
 
+  /**
+   * @param {number} turn
+   * @param {boolean} writes
+   * @returns {Promise<void>}
+   */
   async createEditor(turn, writes) {
     const kind = kindOf(this.doc);
     const { Editor } = loaded[kind] ?? (await loadKind(kind));
     if (turn !== this.turn || this.doc.destroyed) return;
     if (kind !== kindOf(this.doc)) return this.begin(writes);
-    const place = endEarly();
+    const place = removeEarly();
     const hadFocus = this.editor?.dom.contains(document.activeElement);
     this.showPast(false);
     this.editor?.destroy();
@@ -175,16 +195,16 @@ export class Sheet {
   async close() {
     for (const part of [this.saving, this.heading, this.restored, this.recovery]) part.close();
     for (const stop of this.listening) stop();
-    this.listening = null;
+    this.isClosed = true;
     this.turn++;
-    endEarly();
+    removeEarly();
     this.viewer?.close();
     const { past } = this;
     this.past = null; // the user did not close it, so keep its browser history entry
     past?.close();
     this.editor?.destroy();
     clearNotices();
-    await letGo(this.doc);
+    await closeWhenSent(this.doc);
   }
 
   /** Whether the text cannot be changed here. */
@@ -197,7 +217,7 @@ export class Sheet {
     return isUnsafe(this.doc);
   }
 
-  // --------------------------------------------------------------------------------------------------------- telling
+  // --------------------------------------------------------------------------------------------------------- showing
 
   publishMe() {
     const { author, ...shared } = me;
@@ -208,7 +228,8 @@ export class Sheet {
 
   // Readers are never asked. While the history or a comment is shown, there is no room for the question.
   promptForName() {
-    if (!this.locked && this.past === null && !this.editor?.review?.openId) promptForName();
+    const hasCard = this.editor?.kind === "rich" && this.editor.review.openId !== null;
+    if (!this.locked && this.past === null && !hasCard) promptForName();
   }
 
   // Cursors move many times a second, so redraw only when the people change.
@@ -229,10 +250,10 @@ export class Sheet {
     const { access } = doc;
     const isEmpty = editor === null || doc.text.length === 0;
     const shut = access === "none" || (stranger && isEmpty) || (this.blocked && doc.pending.count === 0);
-    if (shut !== this.shut) this.look(shut);
+    if (shut !== this.shut) this.setViewing(shut);
     this.shut = shut;
     if (shut) {
-      unnotice("unseen");
+      removeNotice("unseen");
       postponeQuestion();
       this.showPast(false);
     }
@@ -244,10 +265,10 @@ export class Sheet {
   }
 
   // Someone who may not open the document may still be allowed to view its text.
-  look(way) {
+  setViewing(viewing) {
     this.viewer?.close();
     this.views = null; // not known yet
-    this.viewer = way
+    this.viewer = viewing
       ? new Viewer(this.doc, (views) => {
           this.views = views;
           this.updateAccess();
@@ -261,28 +282,31 @@ export class Sheet {
     const { doc, editor } = this;
     const { status } = doc;
     $("paper").classList.toggle("known", status !== "connecting" && !doc.loading); // an empty text is really empty
-    if (status === "connected") unnotice("unseen");
-    if (doc.loading) this.looked = true; // being connected is not enough: the node may redirect the document
-    if (status === "connecting" || status === "connected" || this.looked || editor === null || this.shut) return;
-    this.looked = true;
-    if (readVersion(doc.version()).size === 0)
+    if (status === "connected") removeNotice("unseen");
+    if (doc.loading) this.hasCheckedText = true; // being connected is not enough: the node may redirect the document
+    if (status === "connecting" || status === "connected" || this.hasCheckedText || editor === null || this.shut)
+      return;
+    this.hasCheckedText = true;
+    if (isUnwritten(doc))
       notice("unseen", "This document's text isn't on this device yet. You'll see it once you're online.");
   }
 
+  /** @param {Other[]} others */
   onPresence(others) {
-    if (Date.now() - this.arrived < ARRIVAL_MS && takeFreeColor(others)) this.publishMe();
+    if (Date.now() - this.arrived < ARRIVAL_MS && pickFreeColor(others)) this.publishMe();
     else this.updatePeople(others);
   }
 
   // Without WebSockets, the text is read over HTTP. Somebody with unsent edits keeps their own text instead.
   onBlocked(blocked) {
     this.blocked = this.saving.blocked = blocked;
-    unnotice("unseen");
+    removeNotice("unseen");
     if (blocked) notice("blocked", BLOCKED, { tone: "bad" });
-    else unnotice("blocked");
+    else removeNotice("blocked");
     this.updateAccess();
   }
 
+  /** @param {Error & { tooComplex?: boolean }} [error] */
   onEditFailed(error) {
     notice(
       "edit",
@@ -292,11 +316,12 @@ export class Sheet {
     );
   }
 
+  /** @param {WeftError} error */
   onError(error) {
-    const { reason } = error;
-    if (error.file && reason !== "epoch_mismatch")
-      import("./images.js").then(({ removeRefused }) => removeRefused(this.doc, error.file));
-    if (error.file) return;
+    const { reason, file } = error;
+    if (file && reason !== "epoch_mismatch")
+      import("./images.js").then(({ removeRefused }) => removeRefused(this.doc, file));
+    if (file) return;
     if (reason === "not_saved") this.saving.refused(error);
     if (reason === "unauthorized") {
       dropInvalidPasses();
@@ -314,7 +339,10 @@ export class Sheet {
 
   // ------------------------------------------------------------------------------------------------------------ doing
 
-  /** Moves the caret to an index of the document's text. */
+  /**
+   * Moves the caret to an index of the document's text.
+   * @param {number} index
+   */
   goTo(index) {
     this.editor?.goTo(index);
   }
@@ -325,7 +353,10 @@ export class Sheet {
     this.editor?.focus();
   }
 
-  // caret: its position when that text was last shown. Default: the end of the text.
+  /**
+   * @param {Copy} copy
+   * @param {number} [caret] its position when that text was last shown. Default: the end of the text
+   */
   async restoreCopy(copy, caret = Infinity) {
     const place = Math.min(new LineEnds(copy.text).toDocument(caret), copy.text.length);
     const start = await restoreCopy(this.doc, copy);
@@ -346,7 +377,7 @@ export class Sheet {
     const { visible } = this;
     // If the formats cannot be loaded, the words can still be saved.
     const formats = visible?.kind === "rich" && (await import("../rich/export.js").catch(() => null));
-    if (formats) formats.openDownloadDialog(this.doc, name, visible.editor);
+    if (formats && visible?.kind === "rich") formats.openDownloadDialog(this.doc, name, visible.editor);
     else download(name, this.text);
   }
 
@@ -364,10 +395,11 @@ export class Sheet {
     const { visible } = this;
     const lineOf = (line) => element("div", {}, line || element("br"));
     const content = visible?.kind === "plain" ? shown(this.text).split("\n").map(lineOf) : visible?.printed;
-    $("printed")?.remove();
+    document.getElementById("printed")?.remove();
     if (content) $("paper").append(element("div", { id: "printed" }, ...[content].flat()));
   }
 
+  /** @param {boolean} offline */
   setOffline(offline) {
     if (offline) this.doc.goOffline();
     else this.doc.goOnline();
@@ -379,10 +411,11 @@ export class Sheet {
     this.showPast(this.past === null);
   }
 
+  /** @param {boolean} wanted */
   showPast(wanted) {
     if (this.editor === null || wanted === (this.past !== null)) return;
     if (!wanted) {
-      this.past.close();
+      this.past?.close();
       return;
     }
     this.editor.hidden = true;
@@ -393,13 +426,13 @@ export class Sheet {
       closed: () => {
         if (this.past === null) return;
         this.past = null;
-        this.editor.hidden = this.shut;
+        if (this.editor !== null) this.editor.hidden = this.shut;
         if (matchMedia("(pointer: fine)").matches) this.focus(); // a phone would show its keyboard
         if (history.state === PAST) history.back();
       },
       restored: (when, changed) => this.restored.announce(when, changed),
     });
     this.past.open();
-    for (const kind of ["restored", "gone_back"]) unnotice(kind); // they offer the history, which is open now
+    for (const kind of ["restored", "gone_back"]) removeNotice(kind); // they offer the history, which is open now
   }
 }

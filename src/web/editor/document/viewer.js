@@ -2,22 +2,38 @@
 // For people who may view a document but not read its history: shows the latest text from the node's HTTP API. A
 // replica would contain everything that was ever deleted.
 import { $ } from "../shell/dom.js";
-import { endEarly } from "../shell/early_text.js";
+import { removeEarly } from "../shell/early_text.js";
 import { loadKind } from "./kinds.js";
 
-const LOOK_MS = 2000; // poll interval; without changes, the node answers "not modified"
+/** @import { WeftDocument } from "../../client/index.js" */
+/** @import { AnyReader } from "./kinds.js" */
+
+const POLL_MS = 2000; // poll interval; without changes, the node answers "not modified"
 const RICH_JSON = "application/vnd.weft.rich+json";
 
 export class Viewer {
-  // doc: the client's document. seen(may): reports whether the user may view it, once known and on each change.
+  /** @type {AnyReader | null} */
+  reader = null;
+  /** @type {string | null} */
+  text = null;
+  /** @type {string | null} the ETag of the text */
+  tag = null;
+  timer = 0;
+  ended = false;
+
+  /**
+   * @param {WeftDocument} doc
+   * @param {(may: boolean) => void} seen reports whether the user may view it, once known and on each change
+   */
   constructor(doc, seen) {
-    Object.assign(this, { doc, seen, reader: null, text: null, json: null, tag: null, timer: 0, ended: false });
-    this.look();
+    this.doc = doc;
+    this.seen = seen;
+    this.poll();
   }
 
-  async look() {
+  async poll() {
     if (!document.hidden) await this.request().catch(() => this.reader === null && this.seen(false)); // offline
-    if (!this.ended) this.timer = setTimeout(() => this.look(), LOOK_MS);
+    if (!this.ended) this.timer = setTimeout(() => this.poll(), POLL_MS);
   }
 
   async request() {
@@ -41,13 +57,14 @@ export class Viewer {
     const { Reader } = await loadKind(kind);
     if (this.ended) return;
     const isFirst = this.reader === null;
-    const place = endEarly();
+    const place = removeEarly();
     if (this.reader?.kind !== kind) {
       this.reader?.destroy();
       this.reader = new Reader("Text", this.doc);
     }
     $("sheet").dataset.kind = text === "" ? "" : kind; // an empty or trashed document may be of either kind
-    Object.assign(this, { text, json, tag });
+    this.text = text;
+    this.tag = tag;
     this.reader.show({ text, json });
     if (place !== null) this.reader.scrollTo(place);
     if (isFirst) this.seen(true);

@@ -16,7 +16,7 @@ function slide(before, text, behind) {
   let best = [before, text, behind];
   let score = fit(before, text);
   const consider = (...texts) => {
-    const found = fit(...texts);
+    const found = fit(texts[0], texts[1]);
     if (found > score) [best, score] = [texts, found];
   };
   let [a, b, c] = best;
@@ -37,11 +37,12 @@ function slide(before, text, behind) {
  * @returns {{ text: string, pieces: { index: number, length: number, kind: string, agent: bigint }[] }}
  */
 export function changesOf(spans) {
-  const there = spans.filter(({ text }) => text !== null).map((span) => ({ ...span })); // a node may have dropped some
+  // A node may have dropped some texts.
+  const there = spans.flatMap(({ text, ...span }) => (text === null ? [] : [{ ...span, text }]));
   for (let at = 1; at + 1 < there.length; at++) {
     const around = there.slice(at - 1, at + 2);
     if (around.map(({ kind }) => kind === "kept").join() !== "true,false,true") continue;
-    slide(...around.map(({ text }) => text)).forEach((text, index) => (around[index].text = text));
+    slide(around[0].text, around[1].text, around[2].text).forEach((text, index) => (around[index].text = text));
   }
   const pieces = [];
   const texts = [];

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: MIT
 // The dialog that names or renames a version.
 import { show } from "../shell/dialogs.js";
-import { $, speak } from "../shell/dom.js";
-import { wrongWithName } from "../shell/words.js";
+import { $, query, speak } from "../shell/dom.js";
+import { validateName } from "../shell/words.js";
+
+/** @import { Moment, WeftDocument } from "../../client/index.js" */
 
 const LABEL_BYTES_MAX = 64;
 
 // Returns the reason for a failure, or "".
 async function rename(doc, version, name) {
-  const wrong = wrongWithName(name, LABEL_BYTES_MAX);
+  const wrong = validateName(name, LABEL_BYTES_MAX);
   if (wrong !== "") return wrong;
   if (doc.status !== "connected") return "You need to be online to name a version.";
   try {
@@ -22,7 +24,12 @@ async function rename(doc, version, name) {
   }
 }
 
-/** Asks for a version's name. named(name) is called once it is saved, and resolves when the name is shown. */
+/**
+ * Asks for a version's name.
+ * @param {WeftDocument} doc
+ * @param {Moment} version
+ * @param {(name: string) => Promise<void>} named called once it is saved, and resolves when the name is shown
+ */
 export function openNamingDialog(doc, version, named) {
   const dialog = $("naming");
   const field = $("naming_name");
@@ -35,7 +42,7 @@ export function openNamingDialog(doc, version, named) {
   field.value = version.label ?? "";
   showStatus("", false);
   $("naming_cancel").onclick = () => dialog.close();
-  dialog.querySelector("form").onsubmit = async (event) => {
+  query(dialog, "form").onsubmit = async (event) => {
     event.preventDefault();
     const name = field.value.trim();
     if (name !== version.label) {

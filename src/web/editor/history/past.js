@@ -2,11 +2,24 @@
 // The history of a document: a list of its versions beside the text, which shows what each of them changed.
 import { changesOf } from "./changes.js";
 import { colorsOf } from "../shell/colors.js";
-import { $, element } from "../shell/dom.js";
+import { $, closest, element, query, required } from "../shell/dom.js";
 import { loadKind } from "../document/kinds.js";
 import { openNamingDialog } from "./naming.js";
 import { PastList } from "./past_list.js";
 import { clock, day, moment } from "../shell/words.js";
+
+/** @import { Moment, RichNode, WeftDocument } from "../../client/index.js" */
+/** @import { AnyReader, Kind } from "../document/kinds.js" */
+/** @import { Person } from "../document/people.js" */
+
+/**
+ * @typedef {object} Content what a Reader shows
+ * @property {string} text
+ * @property {RichNode | null} json of a rich text
+ * @property {RichNode | null} [before] an earlier version, to compare the formatting
+ */
+
+/** @typedef {{ index: number, length: number, kind: string, attributes: Record<string, string> }} Piece of a text */
 
 const PAUSE_MS = 30 * 60 * 1000; // edits by the same people with shorter pauses form one version
 const AUTHORS_SHOWN = 8;
@@ -14,27 +27,58 @@ const LOADING_MS = 300; // before "Loading" is shown
 const NOTHING = Uint8Array.of(0); // the version before the first
 
 // Whether this is an Escape that no search panel or dialog has used.
-const leaves = ({ key, target, defaultPrevented }) =>
-  key === "Escape" && !defaultPrevented && !target.closest?.("dialog");
+const leaves = (event) => event.key === "Escape" && !event.defaultPrevented && !closest(event, "dialog");
 
 const whenOf = ({ time, label }) => (time === null ? (label ?? "earlier") : moment(time));
 
+const dateOf = ({ time }) => (time === null ? "Date unknown" : `${day(time)}, ${clock(time)}`);
+
+function noteOn(versions) {
+  if (versions.length === 0) return "No history yet. Versions appear here as people write.";
+  return versions.every(({ time }) => time === null) ? "You're offline, so versions are shown without dates." : "";
+}
+
 export class Past {
-  // doc: the client's document. kind: see kinds.js. here: the people present, { name, color }. restored(when, changed):
-  // called after a version was restored; changed says whether the text is different now.
+  /** @type {{ when: string, text: string } | null} the version on screen */
+  shown = null;
+  /** @type {ReturnType<typeof changesOf>["pieces"]} of its text */
+  pieces = [];
+  wanted = 0; // counts calls of show()
+  /** @type {AnyReader | null} */
+  reader = null;
+  /** @type {Map<Moment, Moment | null>} the version before each */
+  before = new Map();
+  /** @type {Map<Moment, string>} each part's position within its version, in words */
+  place = new Map();
+  /** @type {Moment | null} */
+  latest = null;
+  /** @type {Map<bigint, string>} the authors of agents */
+  who = new Map();
+  /** @type {Map<string, string>} by author */
+  colors = new Map();
+  stop = new AbortController();
+
+  /**
+   * @param {WeftDocument} doc
+   * @param {object} options
+   * @param {Kind} options.kind
+   * @param {Person[]} options.here the people present
+   * @param {(when: string, changed: boolean) => void} options.restored changed: whether the text is different now
+   * @param {() => void} options.closed
+   */
   constructor(doc, { kind, here, restored, closed }) {
-    Object.assign(this, { doc, kind, here, closed, restored, shown: null, pieces: [], wanted: 0, reader: null });
-    this.before = new Map(); // version -> the one before it
-    this.place = new Map(); // part -> its position within its version
-    this.latest = null;
-    this.stop = new AbortController();
+    this.doc = doc;
+    this.kind = kind;
+    this.here = here;
+    this.restored = restored;
+    this.closed = closed;
     const { signal } = this.stop;
     // Listen on the window, since the history has no focus until its list has loaded.
     addEventListener("keydown", (event) => leaves(event) && this.close(), { signal });
     const listen = (id, call) => $(id).addEventListener("click", call, { signal });
     listen("past_close", () => this.close());
     listen("past_restore", () => this.restore());
-    listen("past_label", () => openNamingDialog(doc, this.list.chosen, (name) => this.load(name)));
+    listen("past_label", () => openNamingDialog(doc, required(this.list.chosen), (name) => this.load(name)));
     this.list = new PastList((version) => this.show(version), signal);
   }
 
@@ -42,7 +86,7 @@ export class Past {
     const { doc } = this;
     const loading = setTimeout(() => this.showNote("Loading history…"), LOADING_MS);
     this.list.show([]);
-    this.appear(true);
+    this.setVisible(true);
     this.showTitle(null);
     this.showNote("");
     try {
@@ -59,26 +103,22 @@ export class Past {
     }
   }
 
-  // name: the label of the version to show. Default: the latest version.
+  /** @param {string | null} [name] the label of the version to show. Default: the latest version */
   async load(name = null) {
     const { history } = this.doc;
     const versions = await history.moments({ pauseMs: PAUSE_MS });
     this.who = await history.authors();
     if (this.reader === null) return;
     this.colors = colorsOf(this.who.values(), this.here);
-    this.showNote(
-      versions.length === 0
-        ? "No history yet. Versions appear here as people write."
-        : versions.every(({ time }) => time === null)
-          ? "You're offline, so versions are shown without dates."
-          : "",
-    );
+    this.showNote(noteOn(versions));
+    /** @type {Moment | null} */
     let last = null;
     for (const version of versions) {
+      const { parts = [version] } = version;
       this.before.set(version, last);
-      for (const [index, part] of version.parts.entries()) {
+      for (const [index, part] of parts.entries()) {
         this.before.set(part, last);
-        if (version.parts.length > 1) this.place.set(part, `, part ${index + 1} of ${version.parts.length}`);
+        if (parts.length > 1) this.place.set(part, `, part ${index + 1} of ${parts.length}`);
         last = part;
       }
     }
@@ -86,8 +126,8 @@ export class Past {
     if (versions.length === 1) this.list.opened.add(versions[0]); // there is no other version to choose
     this.list.show(versions);
     if (versions.length === 0) return;
-    const chosen = versions.find(({ label }) => name !== null && label === name) ?? versions.at(-1);
-    this.list.take(chosen);
+    const chosen = versions.find(({ label }) => name !== null && label === name) ?? versions[versions.length - 1];
+    this.list.select(chosen);
     this.list.rows.get(chosen)?.focus();
   }
 
@@ -96,14 +136,14 @@ export class Past {
     this.stop.abort();
     this.reader?.destroy();
     this.reader = null;
-    this.appear(false);
+    this.setVisible(false);
     this.closed();
   }
 
-  appear(way) {
-    for (const id of ["past", "past_bar"]) $(id).hidden = !way;
-    $("sheet").classList.toggle("past", way);
-    $("history").setAttribute("aria-pressed", way);
+  setVisible(visible) {
+    for (const id of ["past", "past_bar"]) $(id).hidden = !visible;
+    $("sheet").classList.toggle("past", visible);
+    $("history").setAttribute("aria-pressed", String(visible));
   }
 
   showNote(text) {
@@ -114,19 +154,19 @@ export class Past {
     return version === this.latest || version.parts?.at(-1) === this.latest;
   }
 
-  // Shows a version's details in the bar.
+  /**
+   * Shows a version's details in the bar.
+   * @param {Moment | null} version
+   */
   showTitle(version) {
     const isLatest = version === null || this.isLatest(version);
-    const { time = null, label = null } = version ?? {};
-    $("past_when").textContent =
-      label ??
-      (version === null ? "History" : time === null ? "Date unknown" : `${day(time)}, ${clock(time)}`) +
-        (this.place.get(version) ?? "");
-    $("past_by").firstElementChild.textContent = isLatest && version !== null ? "Latest version" : "";
+    const label = version?.label ?? null;
+    $("past_when").textContent = label ?? (version ? dateOf(version) + (this.place.get(version) ?? "") : "History");
+    query($("past_by"), "span").textContent = isLatest && version !== null ? "Latest version" : "";
     this.showAuthors(isLatest ? [] : version.people);
     $("past_restore").hidden = isLatest;
     $("past_label").hidden = version === null;
-    $("past_label").lastElementChild.textContent = label === null ? "Name this version" : "Rename";
+    query($("past_label"), "span").textContent = label === null ? "Name this version" : "Rename";
   }
 
   // Hovering over an author highlights their text.
@@ -158,7 +198,10 @@ export class Past {
     return [...wrote].sort((a, b) => b[1] - a[1]).map(([name]) => name);
   }
 
-  // Shows a version. If calls come in quick succession, the last one wins.
+  /**
+   * Shows a version. If calls come in quick succession, the last one wins.
+   * @param {Moment} version
+   */
   async show(version) {
     const mine = ++this.wanted;
     const { history } = this.doc;
@@ -175,7 +218,7 @@ export class Past {
       .filter(({ kind }) => kind !== "deleted")
       .map((span) => span.text)
       .join("");
-    this.shown = { when: whenOf(version), text: kept, json };
+    this.shown = { when: whenOf(version), text: kept };
     this.pieces = pieces;
     this.reader.show({ text, json, before: jsonBefore });
     this.mark();
@@ -183,15 +226,19 @@ export class Past {
     this.reader.reveal();
   }
 
-  // Marks inserted and deleted text, and everything by the named author.
+  /**
+   * Marks inserted and deleted text, and everything by the named author.
+   * @param {string | null} [name]
+   */
   mark(name = null) {
-    const color = this.colors.get(name);
+    const color = name && this.colors.get(name);
     const isFirst = this.pieces.every(({ kind }) => kind === "inserted");
-    this.reader.mark(
+    this.reader?.mark(
       this.pieces
         .map(({ index, length, kind, agent }) => {
           const isTheirs = kind !== "deleted" && name !== null && this.who.get(agent) === name;
           const changed = isFirst || kind === "kept" ? "" : kind; // the first version would be all marked
+          /** @type {Record<string, string>} */
           const attributes = isTheirs
             ? { class: `${changed} written`, title: name, style: `--color: ${color}` }
             : { class: changed };
@@ -202,7 +249,7 @@ export class Past {
   }
 
   async restore() {
-    const { chosen } = this.list;
+    const chosen = required(this.list.chosen);
     const { doc } = this;
     const contentOf = () => JSON.stringify(doc.rich.toJSON());
     const before = contentOf();

@@ -4,32 +4,45 @@
 import { $, element } from "../shell/dom.js";
 import { clock, day, plural } from "../shell/words.js";
 
+/** @import { Moment } from "../../client/index.js" */
+
 const KEYS = { ArrowUp: -1, ArrowDown: 1, Home: -Infinity, End: Infinity };
 
 function countOf({ added, removed, offline, formatting }) {
   if (formatting) return element("small", {}, element("i", {}, "Formatting"));
   const words = [
-    [added, "+", "more"],
-    [removed, "−", "less"],
-  ].filter(([count]) => count > 0);
+    { count: added, sign: "+", className: "more" },
+    { count: removed, sign: "−", className: "less" },
+  ].filter(({ count }) => count > 0);
   const description = `${plural(added, "word")} added, ${removed.toLocaleString()} removed`;
   return element(
     "small",
     {},
     ...(offline ? [element("i", {}, "offline")] : []),
     element("span", { className: "spoken" }, description),
-    ...words.map(([count, sign, className]) =>
+    ...words.map(({ count, sign, className }) =>
       element("b", { className, "aria-hidden": "true" }, `${sign}${count.toLocaleString()}`),
     ),
   );
 }
 
-const ruleOf = (open) => (open === null ? {} : { "aria-expanded": String(open) });
-
 export class PastList {
-  // choose(version) is called to show a version.
+  /** @type {Moment[]} latest first */
+  versions = [];
+  /** @type {Moment | null} */
+  chosen = null;
+  /** @type {Set<Moment>} the versions whose parts are listed */
+  opened = new Set();
+  /** @type {Map<Moment, HTMLButtonElement>} */
+  rows = new Map();
+  named = false; // only versions with a name are listed
+
+  /**
+   * @param {(version: Moment) => void} choose shows a version
+   * @param {AbortSignal} signal ends the list
+   */
   constructor(choose, signal) {
-    Object.assign(this, { choose, versions: [], chosen: null, opened: new Set(), rows: new Map(), named: false });
+    this.choose = choose;
     $("past_list").addEventListener("keydown", (event) => this.onKey(event), { signal });
     $("past_named").addEventListener(
       "click",
@@ -41,7 +54,7 @@ export class PastList {
     );
   }
 
-  /** versions: of doc.history.moments(), oldest first. */
+  /** @param {Moment[]} versions oldest first */
   show(versions) {
     this.versions = [...versions].reverse();
     this.draw();
@@ -51,10 +64,11 @@ export class PastList {
     const { versions, named, rows } = this;
     const shown = versions.filter(({ label }) => !named || label !== null);
     const dayOf = ({ time }) => (time === null ? "Date unknown" : day(time));
+    /** @type {Map<string, Moment[]>} */
     const days = new Map(shown.map((version) => [dayOf(version), []]));
-    for (const version of shown) days.get(dayOf(version)).push(version);
+    for (const version of shown) days.get(dayOf(version))?.push(version);
     $("past_named").hidden = !named && versions.every(({ label }) => label === null);
-    $("past_named").setAttribute("aria-pressed", named);
+    $("past_named").setAttribute("aria-pressed", String(named));
     rows.clear();
     $("past_list").replaceChildren(
       ...[...days].flatMap(([name, of]) => [
@@ -72,7 +86,7 @@ export class PastList {
     const who = element("span", { className: "names" }, people.join(", "));
     const button = element(
       "button",
-      { type: "button", onclick: () => this.press(version), ...ruleOf(many ? isOpen : null) },
+      { type: "button", onclick: () => this.press(version), ...(many ? { "aria-expanded": isOpen } : {}) },
       element("time", {}, time === null ? "" : clock(time)),
       ...(label === null ? [who] : [element("strong", {}, label), who]),
       countOf(version),
@@ -88,19 +102,22 @@ export class PastList {
 
   press(version) {
     const again = version === this.chosen;
-    if (again && this.rows.get(version).hasAttribute("aria-expanded")) this.open(version, !this.opened.has(version));
-    if (!again) this.take(version);
+    if (again && this.rows.get(version)?.hasAttribute("aria-expanded")) this.open(version, !this.opened.has(version));
+    if (!again) this.select(version);
   }
 
-  open(version, way) {
-    if (way) this.opened.add(version);
+  open(version, expanded) {
+    if (expanded) this.opened.add(version);
     else this.opened.delete(version);
     this.draw();
-    this.rows.get(version).focus();
+    this.rows.get(version)?.focus();
   }
 
-  /** Chooses a version. */
-  take(version) {
+  /**
+   * Chooses a version.
+   * @param {Moment} version
+   */
+  select(version) {
     this.chosen = version;
     this.mark();
     this.choose(version);
@@ -108,7 +125,7 @@ export class PastList {
 
   // Tab reaches one row; the arrow keys reach the others.
   mark() {
-    const reached = this.rows.get(this.chosen) ?? this.rows.values().next().value;
+    const reached = (this.chosen && this.rows.get(this.chosen)) ?? this.rows.values().next().value;
     for (const [version, row] of this.rows) {
       row.tabIndex = row === reached ? 0 : -1;
       if (version === this.chosen) row.setAttribute("aria-current", "true");
@@ -125,7 +142,7 @@ export class PastList {
       const [version, row] = rows[Math.min(Math.max(at + KEYS[key], 0), rows.length - 1)];
       event.preventDefault();
       row.focus();
-      if (version !== this.chosen) this.take(version);
+      if (version !== this.chosen) this.select(version);
     }
     const isOpen = { ArrowRight: "false", ArrowLeft: "true" }[key];
     if (isOpen !== undefined && target.getAttribute("aria-expanded") === isOpen)

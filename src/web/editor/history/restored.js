@@ -1,19 +1,29 @@
 // SPDX-License-Identifier: MIT
 // Tells people that somebody restored an earlier version, because text that they wrote since then disappears. The
 // person who restored it can undo that.
-import { notice, unnotice } from "../shell/notices.js";
+import { notice, removeNotice } from "../shell/notices.js";
 import { personOf } from "../document/people.js";
+
+/** @import { WeftDocument } from "../../client/index.js" */
 
 const ANNOUNCED_MS = 10000; // how long it is announced; people who open the document later never saw the newer text
 
 export class Restored {
-  // doc: the client's document. openHistory(): shows the history, which has the removed text.
+  timer = 0;
+  /** @type {Set<string>} the announcements that were shown */
+  known = new Set();
+
+  /**
+   * @param {WeftDocument} doc
+   * @param {() => void} openHistory shows the history, which has the removed text
+   */
   constructor(doc, openHistory) {
-    Object.assign(this, { doc, openHistory, timer: 0, known: new Set() });
+    this.doc = doc;
+    this.openHistory = openHistory;
     this.listening = [
       doc.on("presence", (others) => this.showOthers(others)),
       // After another local edit, the notice's Undo would undo that edit instead of the restore.
-      doc.on("change", ({ origin }) => origin !== "remote" && unnotice("restored")),
+      doc.on("change", ({ origin }) => origin !== "remote" && removeNotice("restored")),
     ];
   }
 
@@ -42,7 +52,11 @@ export class Restored {
     });
   }
 
-  /** The user restored a version. when: its time, in words. changed: whether it differed from the current text. */
+  /**
+   * The user restored a version.
+   * @param {string} when its time, in words
+   * @param {boolean} changed whether it differed from the current text
+   */
   announce(when, changed) {
     const undo = (close) => {
       this.doc.undo.undo();

@@ -2,7 +2,6 @@
 // Lists documents, most recently changed first. The list comes from a node, or from this device if no node answers.
 import { IndexedDBStore } from "../../client/index.js";
 import { Lister } from "../../client/list.js";
-import { inTime } from "../../client/persistence.js";
 import { ownNode } from "../shell/address.js";
 import { remember, remembered } from "../shell/dom.js";
 import { hasWords } from "./matches.js";
@@ -10,14 +9,18 @@ import { fetchAny, isRefusal, requestAny } from "../shell/nodes.js";
 import { authorization, credentialsFor, database, entered } from "../account/passes.js";
 import { isRandomName, titleOf } from "../shell/titles.js";
 
+/** @import { WeftDocument } from "../../client/index.js" */
+
 const PAGES_MAX = 50; // the most pages to read from one shard, unless the user asks for more rows than that
 const SEARCH_CHARACTERS = 64; // a node accepts 256 bytes
+const STORAGE_MS = 10000; // in a damaged browser profile, the storage may never answer
 const REMEMBERED = 500;
 const SYSTEM = ".weft/"; // documents of the nodes themselves, such as the access list
 
 /**
  * @typedef {object} Row a document, as GET /v1/docs returns it
  * @property {string} name
+ * @property {string} [kind]
  * @property {string} [title]
  * @property {boolean} [trashed]
  * @property {number} [comments]
@@ -29,8 +32,26 @@ const SYSTEM = ".weft/"; // documents of the nodes themselves, such as the acces
  * @property {boolean} [damaged]
  */
 
+/**
+ * @typedef {object} Found
+ * @property {Row[]} rows
+ * @property {boolean} more
+ * @property {boolean} offline the rows come from this device
+ * @property {string | null} [gap] why some may be missing; `incomplete` of listDocuments()
+ * @property {string[]} [missing] the shards that did not answer
+ */
+
+/** @returns {Row[]} */
+const rememberedList = () => remembered("listed", []);
+
 const lister = new Lister({ url: ownNode(), get: fetchAny });
 
+/**
+ * @param {string} search
+ * @param {number} count
+ * @param {boolean} inTrash
+ * @returns {Promise<Omit<Found, "offline">>}
+ */
 async function request(search, count, inTrash) {
   const { documents, more, incomplete, missing } = await lister.list({
     sort: "changed",
@@ -45,22 +66,29 @@ async function request(search, count, inTrash) {
 
 // Remembers rows for the offline list. They replace earlier ones of the same documents.
 function rememberRows(rows) {
-  const before = remembered("listed", []);
+  const before = rememberedList();
   const names = new Set(rows.map(({ name }) => name));
   const brief = rows.map(({ here, excerpt, epoch, digest, ...row }) => row);
   remember("listed", [...brief, ...before.filter(({ name }) => !names.has(name))].slice(0, REMEMBERED));
 }
 
-/** Remembers an open document's title, and whether it is in the trash. No node may know that yet. */
+/**
+ * Remembers an open document's title, and whether it is in the trash. No node may know that yet.
+ * @param {WeftDocument} doc
+ */
 export function rememberHeading({ name, data }) {
-  const row = remembered("listed", []).find((each) => each.name === name) ?? { name };
+  const row = rememberedList().find((each) => each.name === name) ?? { name };
   const title = data.get("title");
   const trashed = data.get("trashed") === true || undefined;
   if (row.title !== title || row.trashed !== trashed) rememberRows([{ ...row, title, trashed }]);
 }
 
+/**
+ * @param {string[]} names
+ * @returns {Row[]}
+ */
 function rememberedRows(names) {
-  const known = new Map(remembered("listed", []).map((row) => [row.name, row]));
+  const known = new Map(rememberedList().map((row) => [row.name, row]));
   return names.map((name) => known.get(name) ?? { name });
 }
 
@@ -68,32 +96,35 @@ const unsentRows = () => rememberedRows(remembered("unsent", []));
 
 // The names of the documents that this device has saved.
 async function savedNames() {
-  try {
-    const store = await inTime(IndexedDBStore.open({ database: database() }));
-    const names = await inTime(store.names());
+  const read = async () => {
+    const store = await IndexedDBStore.open({ database: database() });
+    const names = await store.names();
     store.close();
     return names.filter((name) => !name.endsWith("\x01")); // those hold files
-  } catch {
-    return []; // nothing is saved here
-  }
+  };
+  return Promise.race([read().catch(() => []), new Promise((done) => setTimeout(done, STORAGE_MS, []))]);
 }
 
 /**
  * Finds the first documents that have all words of `search`. Those with unsent edits were edited here most recently, so
  * they come first.
- * @returns {Promise<{ rows: Row[], more: boolean, offline: boolean, gap?: string, missing?: string[] }>} `offline`: the
- *   rows come from this device. `gap` and `missing`: as `incomplete` and `missing` in client/list.d.ts
+ * @param {string} search
+ * @param {number} count
+ * @param {boolean} [inTrash]
+ * @returns {Promise<Found>}
  */
 export async function findDocuments(search, count, inTrash = false) {
   const unsentBefore = unsentRows(); // these edits may reach the node only after it has answered
+  /** @type {Omit<Found, "offline"> | null} */
   const answer = remembered("offline", false)
     ? null
-    : await request(search, count, inTrash).catch((error) => (isRefusal(error) ? { rows: [] } : null));
+    : await request(search, count, inTrash).catch((error) => (isRefusal(error) ? { rows: [], more: false } : null));
   const offline = answer === null;
   const names = offline ? await savedNames() : [];
   const unsent = new Map([...unsentBefore, ...unsentRows()].map((row) => [row.name, row]));
   const isSent = ({ name }) => !unsent.has(name);
-  const matches = ({ name, title }) => hasWords(`${titleOf(name, title)} ${isRandomName(name) ? "" : name}`, search);
+  const matches = (/** @type {Row} */ { name, title }) =>
+    hasWords(`${titleOf(name, title)} ${isRandomName(name) ? "" : name}`, search);
   const listed =
     answer?.rows ??
     rememberedRows(names.sort())
@@ -128,18 +159,20 @@ export async function isStranger() {
 /**
  * Calls changed() whenever documents change. Returns a function that stops this. A cluster with shards refuses the
  * stream. Browsers allow too few connections for one stream from each shard, so the list relies on its polling then.
+ * @param {() => void} changed
  */
 export function followDocuments(changed) {
+  /** @type {EventSource | null} */
   let source = null;
-  let over = false;
+  let stopped = false;
   entered.then(async () => {
     await credentialsFor("").token(); // renews the cookie, too; a pass in the address would end up in logs
-    if (over) return;
+    if (stopped) return;
     source = new EventSource("v1/changes?since=now");
     source.addEventListener("changes", changed);
   });
   return () => {
-    over = true;
+    stopped = true;
     source?.close();
   };
 }

@@ -3,25 +3,27 @@
 import { $ } from "../shell/dom.js";
 import { notice } from "../shell/notices.js";
 
-function begin(files) {
+function startImport(files) {
   import("../rich/import.js").then(
     ({ importFiles }) => importFiles(files),
     () => notice("import", "Couldn't start the import. Try again when you're online."),
   );
 }
 
-export function offerImport() {
+export function initImport() {
   $("import").addEventListener("click", () => $("import_files").click());
-  $("import_files").addEventListener("change", ({ target }) => {
-    if (target.files.length > 0) begin([...target.files]);
-    target.value = ""; // so that the same file can be chosen again
+  $("import_files").addEventListener("change", () => {
+    const files = [...($("import_files").files ?? [])];
+    if (files.length > 0) startImport(files);
+    $("import_files").value = ""; // so that the same file can be chosen again
   });
   for (const type of ["dragover", "dragleave", "drop"]) {
     addEventListener(type, (event) => {
-      if ($("list").hidden || !event.dataTransfer.types.includes("Files")) return;
+      const data = event instanceof DragEvent ? event.dataTransfer : null;
+      if ($("list").hidden || !data?.types.includes("Files")) return;
       event.preventDefault();
       $("list").classList.toggle("dropping", type === "dragover");
-      if (type === "drop") begin([...event.dataTransfer.files]);
+      if (type === "drop") startImport([...data.files]);
     });
   }
 }

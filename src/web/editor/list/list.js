@@ -3,17 +3,20 @@
 import ellipsis from "lucide-static/icons/ellipsis.svg";
 import fileText from "lucide-static/icons/file-text.svg";
 import messageSquare from "lucide-static/icons/message-square.svg";
-import { wordsOf } from "../../client/search_words.js";
+import { wordsOf } from "../../client/list.js";
 import { explainAccount, showAccount } from "../account/account.js";
 import { addressOf } from "../shell/address.js";
 import { findDocuments, followDocuments, isManager, isStranger } from "./documents.js";
-import { $, element, icon, remembered } from "../shell/dom.js";
+import { $, element, icon, query, queryAll, remembered, required } from "../shell/dom.js";
 import { firstMatch, withMarks } from "./matches.js";
 import { mayCreate, newDocument } from "./new_document.js";
 import { notice } from "../shell/notices.js";
 import { disc, personOf } from "../document/people.js";
 import { titleOf } from "../shell/titles.js";
 import { ago, plural } from "../shell/words.js";
+import { unsentNames } from "../shell/unsent.js";
+
+/** @import { Found, Row } from "./documents.js" */
 
 const SHOWN = 50; // rows at first, and with each "Show more"
 const DISCS = 3;
@@ -31,16 +34,22 @@ const GAPS = {
 
 let limit = SHOWN;
 let inTrash = false;
-let found = null; // what is shown: `search`, and the result of findDocuments(); null: nothing was loaded yet
+/** @type {(Found & { search: string, stranger: boolean }) | null} what is shown; null: nothing was loaded yet */
+let found = null;
 let requests = 0; // counts requests, so that only the latest answer is shown
 let loading = Promise.resolve(); // the latest request
-let underWay = 0;
+let pendingRequests = 0;
+/** @type {(() => void) | null} */
 let unfollow = null;
 let creates = true; // the user may create documents
+/** @type {WeakMap<Element, Row>} the row that each item shows */
+const rowOf = new WeakMap();
+/** @type {WeakMap<Element, string>} what each part of an item shows, as JSON */
+const contentOf = new WeakMap();
 
 // -------------------------------------------------------------------------------------------------------------- rows
 
-function putHere(here) {
+function presenceOf(here) {
   const all = here.map(personOf);
   const people = all.filter(
     (one, at) => all.findIndex(({ name, color }) => name === one.name && color === one.color) === at,
@@ -52,9 +61,12 @@ function putHere(here) {
   ];
 }
 
-// Programs that give no name are named after their node, which is no help here. Neither are guests' numbers.
+/**
+ * Programs that give no name are named after their node, which is no help here. Neither are guests' numbers.
+ * @param {Row} row
+ */
 function whenOf({ name, damaged, changed_ms: changed = 0, changed_by: by = "" }) {
-  if (remembered("unsent", []).includes(name)) return UNSENT;
+  if (unsentNames().includes(name)) return UNSENT;
   if (damaged) return "Damaged on this server";
   if (changed === 0) return "";
   const time = ago(changed);
@@ -71,7 +83,7 @@ const loadPart = (module, use) =>
   module.then(use, () => notice("part", "That didn't load. Try again when you're online."));
 
 function createItem(name) {
-  const part = (className, tag = "span") => element(tag, { className });
+  const part = (className) => element("span", { className });
   const menu = element(
     "button",
     {
@@ -79,7 +91,9 @@ function createItem(name) {
       className: "icon",
       "aria-haspopup": "dialog",
       onclick: () =>
-        loadPart(import("./list_menu.js"), ({ openRowMenu }) => openRowMenu(menu, item.row, found.offline, reload)),
+        loadPart(import("./list_menu.js"), ({ openRowMenu }) =>
+          openRowMenu(menu, rowOf.get(item), found?.offline, reload),
+        ),
     },
     icon(ellipsis),
   );
@@ -90,8 +104,8 @@ function createItem(name) {
       "a",
       {},
       icon(fileText),
-      part("name", "bdi"),
-      part("line", "bdi"),
+      element("bdi", { className: "name" }),
+      element("bdi", { className: "line" }),
       element("span", { className: "facts" }, part("here"), part("comments"), part("when")),
     ),
     menu,
@@ -99,23 +113,28 @@ function createItem(name) {
   return item;
 }
 
-// Updates only what has changed, so that selections and screen readers are not disturbed.
+/**
+ * Updates only what has changed, so that selections and screen readers are not disturbed.
+ * @param {HTMLElement} item
+ * @param {Row} row
+ */
 function fill(item, row) {
-  const { name, here = [], comments = 0, excerpt, first_line: line = "" } = (item.row = row);
-  const { search } = found;
+  const { name, here = [], comments = 0, excerpt, first_line: line = "" } = row;
+  const { search } = required(found);
+  rowOf.set(item, row);
   const title = titleOf(name, row.title);
   const text = excerpt ?? (row.kind === "rich" ? line : plain(line));
   const when = whenOf(row);
   const match = firstMatch(excerpt ?? "", search);
   const put = (selector, values, create) => {
-    const part = item.querySelector(selector);
+    const part = query(item, selector);
     const key = JSON.stringify(values);
-    if (part.key !== key) part.replaceChildren(...create());
-    part.key = key;
+    if (contentOf.get(part) !== key) part.replaceChildren(...create());
+    contentOf.set(part, key);
   };
   put(".name", [title, search], () => withMarks(title, search));
   put(".line", [text, search], () => withMarks(text.replaceAll("\ufffc", ""), search));
-  put(".here", here, () => putHere(here));
+  put(".here", here, () => presenceOf(here));
   put(".comments", comments, () =>
     comments === 0
       ? []
@@ -126,20 +145,20 @@ function fill(item, row) {
         ],
   );
   put(".when", when, () => [when]);
-  item.querySelector(".when").classList.toggle("unsent", when === UNSENT);
-  item.firstChild.href = addressOf(name) + (match === null ? "" : `&find=${encodeURIComponent(match)}`);
-  item.lastChild.setAttribute("aria-label", `Menu for ${title}`);
+  query(item, ".when").classList.toggle("unsent", when === UNSENT);
+  query(item, "a").href = addressOf(name) + (match === null ? "" : `&find=${encodeURIComponent(match)}`);
+  query(item, "button").setAttribute("aria-label", `Menu for ${title}`);
 }
 
 // Reuses the elements of documents that stay in the list, which preserves focus and selection.
-function putRows(rows) {
-  const before = new Map([...$("documents").children].map((item) => [item.dataset.name, item]));
+function replaceRows(rows) {
+  const before = new Map(queryAll($("documents"), "li").map((item) => [item.dataset.name, item]));
   const items = rows.map((row) => {
     const item = before.get(row.name) ?? createItem(row.name);
     fill(item, row);
     return item;
   });
-  for (const item of [...$("documents").children]) if (!items.includes(item)) item.remove();
+  for (const item of queryAll($("documents"), "li")) if (!items.includes(item)) item.remove();
   items.forEach((item, at) => {
     const there = $("documents").children[at];
     if (there !== item) $("documents").insertBefore(item, there ?? null);
@@ -147,16 +166,16 @@ function putRows(rows) {
 }
 
 // Updates rows without reordering them, so that nothing moves under the pointer.
-function renewRows(rows) {
+function updateRows(rows) {
   const fresh = new Map(rows.map((row) => [row.name, row]));
-  for (const item of $("documents").children)
+  for (const item of queryAll($("documents"), "li"))
     if (fresh.has(item.dataset.name)) fill(item, fresh.get(item.dataset.name));
 }
 
 // ---------------------------------------------------------------------------------------------------------- the list
 
 // A live region would read its text out again if it were set to the same value.
-const say = (id, text) => $(id).textContent !== text && ($(id).textContent = text);
+const setText = (id, text) => $(id).textContent !== text && ($(id).textContent = text);
 
 function explainGap({ gap, missing }) {
   if (gap !== "unreachable") return GAPS[gap] ?? "";
@@ -166,14 +185,10 @@ function explainGap({ gap, missing }) {
 
 function showNote({ search, offline, gap, missing, rows }) {
   const isChosen = remembered("offline", false);
-  const here =
-    search !== ""
-      ? " Only titles on this device are searched."
-      : rows.length > 0
-        ? " These documents are saved on this device."
-        : "";
+  const saved = rows.length > 0 ? " These documents are saved on this device." : "";
+  const here = search === "" ? saved : " Only titles on this device are searched.";
   const state = isChosen && search === "" ? "You're working offline." : "You're offline.";
-  say("list_note", offline ? state + here : explainGap({ gap, missing }));
+  setText("list_note", offline ? state + here : explainGap({ gap, missing }));
   $("list_online").hidden = !isChosen;
 }
 
@@ -201,9 +216,9 @@ function explainNone({ search, offline, gap, stranger }) {
 
 /** Shows what was found. `still`: the rows keep their places. */
 function show(still) {
-  const { search, rows, more, gap, stranger } = found;
-  if (still) renewRows(rows);
-  else putRows(rows);
+  const { search, rows, more, offline, gap, missing, stranger } = required(found);
+  if (still) updateRows(rows);
+  else replaceRows(rows);
   const count = $("documents").childElementCount;
   $("documents").hidden = count === 0;
   $("documents").removeAttribute("aria-busy");
@@ -212,16 +227,10 @@ function show(still) {
   $("create").hidden = $("import").hidden = stranger || !creates;
   $("find").hidden = $("list_tabs").hidden = stranger;
   $("list_count").setAttribute("aria-live", search === "" ? "off" : "polite");
-  say(
-    "list_count",
-    more && gap !== "unfinished"
-      ? `More than ${count} documents`
-      : count > 0 || search !== ""
-        ? plural(count, "document")
-        : "",
-  );
-  showNote(found);
-  [$("none_title").textContent, $("none_text").textContent] = explainNone(found);
+  const exact = count > 0 || search !== "" ? plural(count, "document") : "";
+  setText("list_count", more && gap !== "unfinished" ? `More than ${count} documents` : exact);
+  showNote({ search, offline, gap, missing, rows });
+  [$("none_title").textContent, $("none_text").textContent] = explainNone({ search, offline, gap, stranger });
 }
 
 function showLoading() {
@@ -238,9 +247,9 @@ async function load(byUser) {
   const mine = ++requests;
   const search = $("wanted").value.trim();
   const patience = found === null ? setTimeout(showLoading, PATIENCE_MS) : 0;
-  underWay++;
+  pendingRequests++;
   const now = await findDocuments(search, limit, inTrash);
-  underWay--;
+  pendingRequests--;
   clearTimeout(patience);
   const stranger = now.rows.length === 0 && search === "" && !now.offline && (await isStranger());
   if (mine !== requests) return;
@@ -252,7 +261,7 @@ async function load(byUser) {
 const reload = () => (loading = load(true));
 
 function renew() {
-  if (!$("list").hidden && !document.hidden && underWay === 0) load(false);
+  if (!$("list").hidden && !document.hidden && pendingRequests === 0) load(false);
 }
 
 // Follow changes only while the list is visible, because a browser allows few connections to one host.
@@ -276,14 +285,14 @@ function chooseTab(isTrash) {
   limit = SHOWN;
   for (const tab of [$("tab_all"), $("tab_trash")]) {
     const isChosen = (tab === $("tab_trash")) === isTrash;
-    tab.setAttribute("aria-selected", isChosen);
+    tab.setAttribute("aria-selected", String(isChosen));
     tab.tabIndex = isChosen ? 0 : -1;
     if (isChosen) $("list_panel").setAttribute("aria-labelledby", tab.id);
   }
   reload();
 }
 
-function offerTabs() {
+function initTabs() {
   for (const [tab, other] of [
     [$("tab_all"), $("tab_trash")],
     [$("tab_trash"), $("tab_all")],
@@ -297,7 +306,7 @@ function offerTabs() {
   }
 }
 
-/** `wrong`: why the requested document cannot be opened, or "". */
+/** @param {string} wrong why the requested document cannot be opened, or "" */
 export function showList(wrong) {
   showAccount();
   found = null;
@@ -321,7 +330,7 @@ export function hideList() {
   follow();
 }
 
-export function beginList() {
+export function initList() {
   $("wanted").addEventListener("input", () => {
     limit = SHOWN;
     $("list_wrong").textContent = "";
@@ -332,7 +341,7 @@ export function beginList() {
   $("invite").addEventListener("click", () =>
     loadPart(import("../account/invitations.js"), ({ showPeople }) => showPeople()),
   );
-  offerTabs();
+  initTabs();
   $("list_online").addEventListener("click", () => $("offline").click());
   $("offline").addEventListener("change", () => renew());
   $("more").addEventListener("click", () => {

@@ -14,13 +14,16 @@ import { copyFiles } from "../document/images.js";
 import { me } from "../account/me.js";
 import { newName } from "./new_document.js";
 import { nodes } from "../shell/nodes.js";
-import { notice, unnotice } from "../shell/notices.js";
+import { notice, removeNotice } from "../shell/notices.js";
 import { credentialsFor } from "../account/passes.js";
 import { openMenu } from "../rich/popup.js";
 import { titleOf } from "../shell/titles.js";
 import { announceTrashed, setTrashed } from "../shell/trash.js";
-import { letGo } from "../shell/unsent.js";
+import { closeWhenSent } from "../shell/unsent.js";
 import { plural } from "../shell/words.js";
+
+/** @import { WeftDocument } from "../../client/index.js" */
+/** @import { Row } from "./documents.js" */
 
 const OPEN_MS = 20000;
 const SEND_MS = 2000; // after this, the list shows the edit as not sent yet
@@ -31,12 +34,18 @@ const wait = (ms) => new Promise((done) => setTimeout(done, ms));
 const isSynced = (doc) =>
   new Promise((done) => {
     const check = () => (doc.synced || doc.access === "none") && done(doc.synced);
-    for (const event of ["synced", "access"]) doc.on(event, check);
+    doc.on("synced", check);
+    doc.on("access", check);
     setTimeout(done, OPEN_MS, false);
     check();
   });
 
-// Calls work(doc) with a replica that is up to date, or with what this device has if the list is offline.
+/**
+ * Calls work(doc) with a replica that is up to date, or with what this device has if the list is offline.
+ * @param {string} name
+ * @param {boolean} isOffline
+ * @param {(doc: WeftDocument) => unknown} work
+ */
 async function withDocument(name, isOffline, work) {
   const doc = connect((await nodes()).urls, name, {
     rich: true,
@@ -53,7 +62,7 @@ async function withDocument(name, isOffline, work) {
     await work(doc);
     await (isOffline ? doc.flush({ level: "kept" }) : Promise.race([doc.flush(), wait(SEND_MS)])).catch(() => {});
   } finally {
-    letGo(doc);
+    closeWhenSent(doc);
   }
 }
 
@@ -86,7 +95,7 @@ async function copy(from, isOffline) {
       doc.data.set("title", title);
     }
     const Open = () => {
-      unnotice("row");
+      removeNotice("row");
       go(name);
     };
     const gaps =
@@ -96,7 +105,13 @@ async function copy(from, isOffline) {
   });
 }
 
-/** Opens the menu of a row below its button. changed() is called after each action. */
+/**
+ * Opens the menu of a row below its button. changed() is called after each action.
+ * @param {HTMLElement} button
+ * @param {Row} row
+ * @param {boolean} isOffline
+ * @param {() => void} changed
+ */
 export function openRowMenu(button, { name, title, trashed }, isOffline, changed) {
   const use = (work) => () => withDocument(name, isOffline, work).then(changed);
   const edit = (work) =>

@@ -8,9 +8,12 @@ import { isRefusal, nodes, requestAny } from "../shell/nodes.js";
 import { notice } from "../shell/notices.js";
 import { credentialsFor, writablePattern } from "../account/passes.js";
 import { randomName } from "../shell/titles.js";
-import { letGo } from "../shell/unsent.js";
+import { closeWhenSent } from "../shell/unsent.js";
 
-let started = null; // the name of the document that the user has just started
+/** @import { RichNode, WeftDocument } from "../../client/index.js" */
+
+/** @type {string | null} the name of the document that the user has just started */
+let started = null;
 
 // The pattern under which the user may create documents, or null. Offline, the node's last answer counts.
 async function findPattern() {
@@ -45,8 +48,10 @@ export async function newDocument() {
 }
 
 /**
- * Creates a rich document from ProseMirror's JSON, even offline. Resolves to its name, or to null like newName().
- * addFiles(doc) is awaited first, and may change the JSON.
+ * Creates a rich document, even offline. Resolves to its name, or to null like newName().
+ * @param {string} title
+ * @param {RichNode} json
+ * @param {(doc: WeftDocument) => unknown} [addFiles] is awaited first, and may change the JSON
  */
 export async function createDocument(title, json, addFiles = () => {}) {
   const name = await newName();
@@ -62,12 +67,15 @@ export async function createDocument(title, json, addFiles = () => {}) {
     doc.rich.replace({ ...json, attrs: { title } });
     await doc.flush({ level: "kept" }).catch(() => {}); // without storage, it is only on its way to a node
   } finally {
-    letGo(doc);
+    closeWhenSent(doc);
   }
   return name;
 }
 
-/** Whether newDocument() is opening this document. It is true only once. */
+/**
+ * Whether newDocument() is opening this document. It is true only once.
+ * @param {string} name
+ */
 export function takeStarted(name) {
   const isStarted = name === started;
   started = null;

@@ -8,12 +8,23 @@ import { disc } from "../document/people.js";
 import { ago } from "../shell/words.js";
 import { openMenu } from "./popup.js";
 
+/** @import { Item, Message, Review } from "./review.js" */
+
 const BODY_MAX = 3000; // characters; a comment must fit into one note
 const SHOWN_MAX = 200; // characters of a suggestion
 
+/** @param {string} text */
 export const shorten = (text) => (text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text);
 
-// A field with its buttons. send(text) returns whether it worked.
+/**
+ * A field with its buttons.
+ * @param {object} options
+ * @param {string} options.label
+ * @param {string} options.action the main button's label
+ * @param {string} [options.value]
+ * @param {(text: string) => unknown} options.send returns whether it worked
+ * @param {() => void} options.cancel
+ */
 function createForm({ label, action, value = "", send, cancel }) {
   const field = element("textarea", {
     placeholder: label,
@@ -60,17 +71,25 @@ function createForm({ label, action, value = "", send, cancel }) {
 function describe({ insertion, deletion }) {
   const added = element("ins", {}, shorten(insertion));
   const deleted = element("del", {}, shorten(deletion));
-  return !deletion ? ["Add ", added] : !insertion ? ["Delete ", deleted] : ["Replace ", deleted, " with ", added];
+  if (!deletion) return ["Add ", added];
+  return insertion ? ["Replace ", deleted, " with ", added] : ["Delete ", deleted];
 }
 
 export class Card {
   #content = element("div");
   #shown = ""; // what #content shows, as JSON
-  #editor = null; // the form, while a comment is being edited
+  /** @type {{ form: HTMLElement, body: Element } | null} the form that edits a comment, and what it replaces */
+  #editor = null;
 
-  // review: see review.js. listed: the card is in the list, and not beside its text.
+  /**
+   * @param {Review} review
+   * @param {Item} item
+   * @param {boolean} [listed] the card is in the list, and not beside its text
+   */
   constructor(review, item, listed = false) {
-    Object.assign(this, { review, item, listed });
+    this.review = review;
+    this.item = item;
+    this.listed = listed;
     const action = item.isDraft ? "Comment" : "Reply";
     this.form = createForm({
       label: item.isDraft ? "Add a comment" : "Reply",
@@ -160,7 +179,7 @@ export class Card {
 
   #message(message, isFirst) {
     const { item, review } = this;
-    const body = element("p", { dir: "auto", comment: message.id }, message.body);
+    const body = element("p", { dir: "auto", "data-comment": message.id }, message.body);
     const own = [
       { label: "Edit", run: () => this.#edit(message) },
       { label: "Delete", run: () => review.remove(item, message) },
@@ -174,9 +193,12 @@ export class Card {
     return [this.#header(message, ...(isFirst && review.mayComment ? [resolve] : []), ...this.#menu(rows)), body];
   }
 
-  // The card may have been drawn again while its menu was open.
+  /**
+   * The card may have been drawn again while its menu was open.
+   * @param {Message} message
+   */
   #edit(message) {
-    const body = [...this.#content.children].find(({ comment }) => comment === message.id);
+    const body = [...this.#content.children].find((each) => each.getAttribute("data-comment") === message.id);
     if (body === undefined) return;
     const end = () => {
       this.#editor = null;
@@ -185,8 +207,10 @@ export class Card {
     };
     const send = (text) => this.review.attempt((all) => all.edit(message.id, text), message.author) && end();
     const form = createForm({ label: "Edit comment", action: "Save", value: message.body, send, cancel: end });
-    this.#editor?.replaceWith(this.#editor.body);
-    body.replaceWith((this.#editor = Object.assign(form, { body, className: "editing" })));
+    form.className = "editing";
+    this.#editor?.form.replaceWith(this.#editor.body);
+    this.#editor = { form, body };
+    body.replaceWith(form);
     form.fit();
     queueMicrotask(() => form.field.focus()); // after the menu has given the focus back
   }

@@ -3,13 +3,22 @@
 import { element } from "../shell/dom.js";
 import { rowOf, STEPS } from "./popup.js";
 
+/** @import { Row } from "./popup.js" */
+
+/** @template {Row} Choice */
 export class Choices {
+  /** @type {Choice[]} */
   #items = [];
   #chosen = -1;
 
-  // field: the element with the focus. choose(item) is called with the user's choice.
+  /**
+   * @param {string} label
+   * @param {HTMLElement} field the element with the focus
+   * @param {(item: Choice) => void} choose called with the user's choice
+   */
   constructor(label, field, choose) {
-    Object.assign(this, { field, choose });
+    this.field = field;
+    this.choose = choose;
     this.element = element("div", {
       id: "choices",
       className: "menu",
@@ -21,7 +30,10 @@ export class Choices {
     field.setAttribute("aria-controls", "choices");
   }
 
-  /** items: [{ label, icon, key }]. chosen: the index of the one that Enter takes, or -1. */
+  /**
+   * @param {Choice[]} items
+   * @param {number} chosen the index of the one that Enter takes, or -1
+   */
   show(items, chosen) {
     this.#items = items;
     this.element.hidden = items.length === 0;
@@ -37,13 +49,16 @@ export class Choices {
     const rows = [...this.element.children];
     const row = rows[chosen];
     this.#chosen = row ? chosen : -1;
-    for (const each of rows) each.setAttribute("aria-selected", each === row);
+    for (const each of rows) each.setAttribute("aria-selected", String(each === row));
     if (row) this.field.setAttribute("aria-activedescendant", row.id);
     else this.field.removeAttribute("aria-activedescendant");
     row?.scrollIntoView({ block: "nearest" });
   }
 
-  /** Returns whether it has used the key. */
+  /**
+   * Returns whether it has used the key.
+   * @param {KeyboardEvent} event
+   */
   onKey({ key, isComposing }) {
     const count = this.#items.length;
     if (count === 0 || isComposing) return false;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The plain text of what is copied: a line for each paragraph, signs before list items, and tabs between cells.
 
+/** @import { Slice } from "@tiptap/pm/model" */
+
 function signOf(list, item, index) {
   if (list.type.name === "taskList") return item.attrs.checked ? "[x] " : "[ ] ";
   return list.type.name === "orderedList" ? `${list.attrs.start + index}. ` : "- ";
@@ -18,11 +20,14 @@ function textOf(node) {
   return children.map(textOf).join(node.inlineContent ? "" : "\n");
 }
 
-/** Returns the text of a ProseMirror slice. A part of one list item gets no sign. */
+/**
+ * Returns the text of a ProseMirror slice. A part of one list item gets no sign.
+ * @param {Slice} slice
+ */
 export function plainTextOf({ content, openStart, openEnd }) {
   for (let depth = Math.min(openStart, openEnd); depth > 0 && content.childCount === 1; depth--) {
-    if (content.firstChild.childCount !== 1) break;
-    content = content.firstChild.content;
+    if (content.child(0).childCount !== 1) break;
+    content = content.child(0).content;
   }
   return content.content.map(textOf).join(content.firstChild?.isInline ? "" : "\n");
 }

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: MIT
 // The editor for rich documents: Tiptap, bound to the document by weft's own binding. It is loaded only for those.
-// ../plain.js has the same two classes for plain documents, and describes their methods.
+// ../document/plain.js has the same two classes for plain documents, and describes their methods.
 import { Editor as Tiptap } from "@tiptap/core";
 import { Placeholder } from "@tiptap/extensions";
 import { PluginKey, Selection } from "@tiptap/pm/state";
 import { Decoration, DecorationSet } from "@tiptap/pm/view";
-import { Names } from "../../bindings/caret_names.js";
-import { positions } from "../../bindings/prosemirror.js";
-import { fitJson } from "../../bindings/prosemirror/fit.js";
+import { Names } from "../../bindings/kit.js";
+import { fitJson, positions } from "../../bindings/prosemirror.js";
 import { Weft } from "../../bindings/tiptap.js";
 import { returnFocusWith } from "../shell/dialogs.js";
-import { $, element, LEAVING } from "../shell/dom.js";
+import { $, element, LEAVING, queryAll } from "../shell/dom.js";
 import { plainTextOf } from "./copy.js";
 import { Find, Search } from "./find.js";
 import { ImageInput } from "./image_input.js";
@@ -28,14 +27,20 @@ import { Toolbar } from "./toolbar.js";
 import { MODES } from "./tools.js";
 import { decorationsOf, reformatted } from "./versions.js";
 
+/** @import { AnyExtension } from "@tiptap/core" */
+/** @import { WeftDocument } from "../../client/index.js" */
+/** @import { Sheet } from "../document/sheet.js" */
+/** @import { Content, Piece } from "../history/past.js" */
+/** @import { Place } from "../shell/early_text.js" */
+
 const EMPTY = "Start writing, or type / to insert something.";
 const AROUND_PX = 64; // kept visible above and below the caret
 
 // The extensions that only writing needs.
-const behaviourOf = ({ doc, sheet }) => [
-  Weft.configure({ document: doc, highlightComments: false, failed: (error) => sheet.onEditFailed(error) }),
+const behaviourOf = (/** @type {Sheet} */ sheet) => [
+  Weft.configure({ document: sheet.doc, highlightComments: false, failed: (error) => sheet.onEditFailed(error) }),
   Placeholder.configure({ placeholder: EMPTY }),
-  Paste.configure({ doc }),
+  Paste,
   Keys,
   FirstKeys,
   Slash,
@@ -46,15 +51,24 @@ const behaviourOf = ({ doc, sheet }) => [
   Suggesting,
 ];
 
-// Marked ranges that move with the text.
+/** @type {PluginKey<DecorationSet>} marked ranges that move with the text */
 const marks = new PluginKey("marks");
 
 class Text {
+  /** @readonly */
   kind = "rich";
 
-  // Creates the column in #paper, and the editor in it.
-  mount(label, more, editable) {
+  /**
+   * Creates the column in #paper, and the editor in it.
+   * @param {string} label
+   * @param {WeftDocument} doc which has the images
+   * @param {AnyExtension[]} more
+   * @param {boolean} editable
+   */
+  constructor(label, doc, more, editable) {
+    this.doc = doc;
     const parent = element("div");
+    /** @type {Record<string, string>} */
     const attributes = {
       class: "text",
       "aria-label": label,
@@ -65,7 +79,7 @@ class Text {
     this.dom = $("paper").appendChild(element("div", { className: "page" }, parent));
     this.editor = new Tiptap({
       element: parent,
-      extensions: [...extensions, decorating(marks), Search, ...more],
+      extensions: [...extensions, decorating("marks", marks), Search, ...more],
       injectCSS: false,
       enablePasteRules: ["link"],
       editorProps: {
@@ -76,16 +90,18 @@ class Text {
       },
       editable,
     });
-    this.editor.storage.image.doc = this.doc;
+    this.editor.storage.image.doc = doc;
     this.find = new Find(this.editor);
     returnFocusWith(this.editor.view.dom, () => this.focus());
   }
 
+  /** @param {Decoration[]} decorations */
   setMarks(decorations) {
     const { state, view } = this.editor;
     view.dispatch(state.tr.setMeta(marks, DecorationSet.create(state.doc, decorations)));
   }
 
+  /** @param {Pick<Place, "top">} place */
   scrollTo({ top }) {
     $("paper").scrollTop = top;
   }
@@ -96,6 +112,7 @@ class Text {
     view.focus();
   }
 
+  /** @param {string} [text] */
   search(text) {
     this.find.open(text);
   }
@@ -109,15 +126,16 @@ class Text {
 
 export class Editor extends Text {
   caret = Infinity; // writing continues at the end after a deleted document is restored
+  /** @type {keyof typeof MODES} */
   #mode = "editing";
   #locked = false;
   #top = 0; // the scroll position while the editor is hidden
   #frame = 0;
 
+  /** @param {Sheet} sheet */
   constructor(sheet) {
-    super();
-    Object.assign(this, { sheet, doc: sheet.doc });
-    this.mount("Text", behaviourOf(this), true);
+    super("Text", sheet.doc, behaviourOf(sheet), true);
+    this.sheet = sheet;
     this.editor.rich = this; // for tools
     this.review = new Review(this);
     this.toolbar = new Toolbar(this);
@@ -133,7 +151,6 @@ export class Editor extends Text {
     this.dom.addEventListener("mousedown", (event) => this.#onMouseDown(event));
   }
 
-  /** A key of MODES. */
   get mode() {
     return this.#mode;
   }
@@ -156,6 +173,7 @@ export class Editor extends Text {
     this.review.refresh();
   }
 
+  /** @param {boolean} hidden */
   set hidden(hidden) {
     if (hidden === this.dom.hidden) return;
     if (hidden) this.#top = $("paper").scrollTop;
@@ -177,26 +195,25 @@ export class Editor extends Text {
     return doc.textBetween(from, to, "\n");
   }
 
+  /** @param {number} index */
   goTo(index) {
     this.#select(positions(this.editor.state)(index) ?? 0);
   }
 
+  /** @param {{ index: number, length: number }[]} ranges */
   highlight(ranges) {
     const positionOf = positions(this.editor.state);
     this.setMarks(
-      ranges
-        .map(({ index, length }) => [positionOf(index), positionOf(index + length)])
-        .filter(([from, to]) => from !== null && from < to)
-        .map(([from, to]) => Decoration.inline(from, to, { class: "merged" })),
+      ranges.flatMap(({ index, length }) => {
+        const [from, to] = [index, index + length].map(positionOf);
+        return from !== null && to !== null && from < to ? [Decoration.inline(from, to, { class: "merged" })] : [];
+      }),
     );
   }
 
+  /** @param {number} number */
   goToHighlight(number) {
-    const starts = marks
-      .getState(this.editor.state)
-      .find()
-      .map(({ from }) => from)
-      .sort((a, b) => a - b);
+    const starts = (marks.getState(this.editor.state)?.find() ?? []).map(({ from }) => from).sort((a, b) => a - b);
     if (starts.length > 0) this.#select(starts[number % starts.length]);
   }
 
@@ -212,14 +229,14 @@ export class Editor extends Text {
     const { doc } = editor.state;
     if (event.target !== this.dom || event.clientY < editor.view.dom.getBoundingClientRect().bottom) return;
     event.preventDefault();
-    if (editor.isEditable && ["table", "codeBlock", "horizontalRule"].includes(doc.lastChild.type.name))
+    if (editor.isEditable && ["table", "codeBlock", "horizontalRule"].includes(doc.child(doc.childCount - 1).type.name))
       editor.commands.insertContentAt(doc.content.size, { type: "paragraph" });
     this.#select(editor.state.doc.content.size);
   }
 
   // Shows other people's names in the margin, level with their carets.
   #drawNames() {
-    const carets = [...this.dom.getElementsByClassName("weft-caret")];
+    const carets = queryAll(this.dom, ".weft-caret");
     this.#frame = 0;
     if (carets.length === 0) return this.names.draw([], 0);
     const origin = this.dom.getBoundingClientRect();
@@ -245,24 +262,32 @@ export class Editor extends Text {
 
 export class Reader extends Text {
   #text = "";
+  /** @type {Decoration[]} */
   #reformatted = [];
 
-  // doc: the client's document, which has the images.
+  /**
+   * @param {string} label
+   * @param {WeftDocument} doc which has the images
+   */
   constructor(label, doc) {
-    super();
-    this.doc = doc;
-    this.mount(label, [], false);
+    super(label, doc, [], false);
   }
 
-  /** content: { text, json }, and optionally `before`, the JSON of an earlier version, to compare the formatting. */
+  /** A reader prints as it is. */
+  get printed() {
+    return null;
+  }
+
+  /** @param {Content} content */
   show({ text, json, before }) {
     const { schema, state, view } = this.editor;
-    const doc = fitJson(schema, json);
+    const doc = fitJson(schema, json ?? { type: "doc" });
     this.#text = text;
     this.#reformatted = before ? reformatted(fitJson(schema, before), doc) : [];
     view.updateState(state.apply(state.tr.replaceWith(0, state.doc.content.size, doc.content)));
   }
 
+  /** @param {Piece[]} pieces */
   mark(pieces) {
     this.setMarks([...decorationsOf(pieces, this.#text, this.editor.state.doc), ...this.#reformatted]);
   }

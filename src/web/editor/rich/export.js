@@ -4,13 +4,16 @@ import { getHTMLFromFragment } from "@tiptap/core";
 import { Transform } from "@tiptap/pm/transform";
 import { hide, showOnce } from "../shell/dialogs.js";
 import { isRightToLeft } from "../document/direction.js";
-import { element } from "../shell/dom.js";
+import { element, queryAll } from "../shell/dom.js";
 import { extensionOf, fileNameOf, saveFile } from "../shell/download.js";
-import { imagesIn } from "../document/images.js";
+import { imagesIn, sourceOf } from "../document/images.js";
 import { notice } from "../shell/notices.js";
 import { plural } from "../shell/words.js";
 import { hashOf } from "./image.js";
 import { decide } from "./suggestions.js";
+
+/** @import { Editor } from "@tiptap/core" */
+/** @import { WeftDocument } from "../../client/index.js" */
 
 const STYLE = `
 body { max-width: 42.5rem; margin: 2rem auto; padding: 0 1.25rem; font: 1.0625rem/1.65 system-ui, sans-serif; }
@@ -31,8 +34,9 @@ th, td { padding: .5rem .75rem; border: 1px solid #e4e1da; text-align: start; ve
 async function relocateImages(doc, json, addressOf) {
   const addresses = new Map();
   let missing = 0;
-  for (const image of imagesIn(json).filter(({ attrs }) => hashOf(attrs.src))) {
-    const { src } = image.attrs;
+  for (const image of imagesIn(json)) {
+    const src = sourceOf(image);
+    if (!hashOf(src)) continue;
     if (!addresses.has(src)) addresses.set(src, await doc.files.get(hashOf(src)).then(addressOf, () => null));
     if (addresses.get(src) === null) missing++;
     else image.attrs = { ...image.attrs, src: addresses.get(src) };
@@ -43,6 +47,7 @@ async function relocateImages(doc, json, addressOf) {
 
 async function saveMarkdown({ doc, title, json, schema }) {
   const { writeMarkdown } = await import("./markdown_writer.js");
+  /** @type {import("fflate").Zippable} */
   const files = {};
   await relocateImages(doc, json, async (blob) => {
     const path = `images/${Object.keys(files).length + 1}.${extensionOf(blob)}`;
@@ -54,7 +59,7 @@ async function saveMarkdown({ doc, title, json, schema }) {
   if (Object.keys(files).length === 0) return saveFile(title, "md", new Blob([text], { type: "text/markdown" }));
   const { zipSync } = await import("./zip.js");
   const archive = zipSync({ [`${fileNameOf(title)}.md`]: new TextEncoder().encode(text), ...files });
-  saveFile(title, "zip", new Blob([archive], { type: "application/zip" }));
+  saveFile(title, "zip", new Blob([archive.slice()], { type: "application/zip" }));
 }
 
 const dataUrlOf = (blob) =>
@@ -68,7 +73,7 @@ async function saveWebPage({ doc, title, json, schema }) {
   await relocateImages(doc, json, dataUrlOf);
   body.innerHTML = getHTMLFromFragment(schema.nodeFromJSON(json).content, schema);
   body.prepend(element("h1", {}, title));
-  for (const block of body.children)
+  for (const block of queryAll(body, ":scope > *"))
     if (block.localName !== "pre" && isRightToLeft(block.textContent)) block.dir = "rtl";
   head.insertAdjacentHTML(
     "afterbegin",
@@ -77,7 +82,12 @@ async function saveWebPage({ doc, title, json, schema }) {
   saveFile(title, "html", new Blob([`<!doctype html>\n${page.documentElement.outerHTML}\n`], { type: "text/html" }));
 }
 
-/** Asks for a format, and downloads what a Tiptap editor shows. doc: the client's document. */
+/**
+ * Asks for a format, and downloads what an editor shows.
+ * @param {WeftDocument} doc
+ * @param {string} title
+ * @param {Editor} editor
+ */
 export function openDownloadDialog(doc, title, editor) {
   const choice = (label, hint, save) =>
     element(
@@ -98,7 +108,7 @@ export function openDownloadDialog(doc, title, editor) {
       label,
       element("small", { "aria-hidden": "true" }, hint),
     );
-  const hasFiles = imagesIn(editor.getJSON()).some(({ attrs }) => hashOf(attrs.src));
+  const hasFiles = imagesIn(editor.getJSON()).map(sourceOf).some(hashOf);
   const dialog = showOnce(
     "Download",
     {},

@@ -8,8 +8,15 @@ import x from "lucide-static/icons/x.svg";
 import { findNext, findPrev, getMatchHighlights, search, SearchQuery, setSearchState } from "prosemirror-search";
 import { $, button, element, iconButton } from "../shell/dom.js";
 
+/** @import { Editor } from "@tiptap/core" */
+/** @import { Properties } from "../shell/dom.js" */
+
 export const Search = Extension.create({ name: "search", addProseMirrorPlugins: () => [search()] });
 
+/**
+ * @param {string} label
+ * @param {Properties<HTMLInputElement>} properties
+ */
 const field = (label, properties) =>
   element("input", { placeholder: label, "aria-label": label, autocomplete: "off", dir: "auto", ...properties });
 const onEnter = (run) => (event) => {
@@ -17,12 +24,12 @@ const onEnter = (run) => (event) => {
 };
 
 export class Find {
-  // editor: a Tiptap editor with the extension Search.
+  /** @param {Editor} editor with the extension Search */
   constructor(editor) {
     this.editor = editor;
     this.wanted = field("Find", {
       enterKeyHint: "search",
-      oninput: () => this.#look(),
+      oninput: () => this.#search(),
       onkeydown: onEnter(({ shiftKey }) => this.#run(shiftKey ? findPrev : findNext)),
     });
     this.replacement = field("Replace with", { onkeydown: onEnter(() => this.#replaceCurrent()) });
@@ -53,8 +60,11 @@ export class Find {
     editor.on("transaction", () => this.element.isConnected && this.#update());
   }
 
-  /** Shows the row, and goes to the first match of `text`. Default: the selected text, or the last search. */
-  open(text = null) {
+  /**
+   * Shows the row, and goes to the first match of `text`. Default: the selected text, or the last search.
+   * @param {string} [text]
+   */
+  open(text) {
     const {
       doc,
       selection: { $from, $to, from, to },
@@ -64,7 +74,7 @@ export class Find {
     $("paper").before(this.element);
     this.wanted.focus();
     this.wanted.select();
-    this.#look();
+    this.#search();
   }
 
   close() {
@@ -86,7 +96,7 @@ export class Find {
 
   #showReplace(shown) {
     this.second.hidden = !shown;
-    this.more.setAttribute("aria-expanded", shown);
+    this.more.setAttribute("aria-expanded", String(shown));
     if (shown) this.replacement.focus();
   }
 
@@ -121,7 +131,7 @@ export class Find {
   }
 
   // Selects the first match from where the current one begins, so that typing on stays with it.
-  #look() {
+  #search() {
     this.#setQuery();
     const { state, view } = this.editor;
     const matches = this.#matches;
@@ -145,14 +155,9 @@ export class Find {
     const matches = this.#matches;
     const isAt = this.#current.length > 0;
     const number = matches.filter(({ from }) => from <= state.selection.from).length;
-    const text =
-      this.wanted.value === ""
-        ? ""
-        : matches.length === 0
-          ? "No results"
-          : isAt
-            ? `${number} of ${matches.length}`
-            : `${matches.length} found`;
+    const count = isAt ? `${number} of ${matches.length}` : `${matches.length} found`;
+    const result = matches.length === 0 ? "No results" : count;
+    const text = this.wanted.value === "" ? "" : result;
     if (this.count.textContent !== text) this.count.textContent = text;
     this.more.hidden = !isEditable;
     this.second.hidden ||= !isEditable;

@@ -5,13 +5,27 @@ import { Image as TiptapImage } from "@tiptap/extension-image";
 import { nameOf, ownNode, urlOf } from "../shell/address.js";
 import { element, remember, remembered } from "../shell/dom.js";
 import { personOf } from "../document/people.js";
+import { NodeSelection } from "@tiptap/pm/state";
+
+/** @import { NodeViewRendererProps } from "@tiptap/core" */
+/** @import { EditorState } from "@tiptap/pm/state" */
 
 const RETRY_MS = 500; // doubles
 const RETRY_MAX_MS = 8000;
 const HOSTS_MAX = 200; // that this browser remembers
 
-/** The hash in the address of a file; undefined for other addresses. */
+/**
+ * The hash in the address of a file; undefined for other addresses.
+ * @param {string} src
+ */
 export const hashOf = (src) => /^files\/([0-9a-f]{64})$/.exec(src)?.[1];
+
+/**
+ * The image that is selected, or null.
+ * @param {EditorState} state
+ */
+export const selectedImage = ({ selection }) =>
+  selection instanceof NodeSelection && selection.node.type.name === "image" ? selection.node : null;
 
 /** The URL below which this node has its documents. */
 export const documentsUrl = () => `${ownNode()}/v1/docs/`;
@@ -21,24 +35,28 @@ const isFileHere = (url) => url?.href.startsWith(documentsUrl()) && /\/files\/[0
 
 const pixels = (value) => (/^[1-9]\d{0,4}(\.\d+)?(px)?$/.test(value) ? Math.round(parseFloat(value)) : null);
 
-class ImageView {
+export class ImageView {
   dom = element("span", { className: "image" });
-  #stops = []; // end the wait for a file
-  #selection = null; // a promise of the function that removes the tools
+  isDestroyed = false;
+  /** @type {(() => void)[]} end the wait for a file */
+  #stops = [];
+  /** @type {Promise<() => void> | null} resolves to the function that removes the tools */
+  #selection = null;
 
-  constructor({ node, editor, getPos }) {
-    Object.assign(this, { editor, getPos, doc: editor.storage.image.doc });
-    this.image = element("img", {
-      referrerPolicy: "no-referrer",
-      onerror: () => this.#showBox("This image can't be shown."),
-    });
+  /** @param {NodeViewRendererProps} props */
+  constructor({ node, editor }) {
+    const showFailure = () => this.#showBox("This image can't be shown.");
+    this.editor = editor;
+    this.doc = editor.storage.image.doc;
+    this.node = node;
+    this.image = element("img", { referrerPolicy: "no-referrer", onerror: showFailure });
     this.#setNode(node);
     const src = String(node.attrs.src);
     const url = urlOf(src);
     if (hashOf(src)) this.#loadFile(hashOf(src), RETRY_MS);
     else if (src.startsWith("data:image/") || isFileHere(url)) this.#show(src);
     else if (url?.host) this.#offer(url);
-    else this.image.onerror();
+    else showFailure();
   }
 
   #setNode(node) {
@@ -74,17 +92,12 @@ class ImageView {
     try {
       this.#show(await doc.files.url(hash));
     } catch (error) {
-      if (this.editor === null || doc.destroyed) return;
+      if (this.isDestroyed || doc.destroyed) return;
       const person = adder();
       const retry = () => this.#loadFile(hash, RETRY_MS);
       const timer = setTimeout(() => this.#loadFile(hash, Math.min(2 * waitMs, RETRY_MAX_MS)), waitMs);
-      this.#showBox(
-        !error.reason
-          ? "You'll see this image once you're online."
-          : person
-            ? `${personOf(person).name} is adding an image…`
-            : "This image hasn't arrived yet.",
-      );
+      const missing = person ? `${personOf(person).name} is adding an image…` : "This image hasn't arrived yet.";
+      this.#showBox(error.reason ? missing : "You'll see this image once you're online.");
       this.#stops = [
         () => clearTimeout(timer),
         doc.on("status", retry),
@@ -100,6 +113,7 @@ class ImageView {
   // Another server learns about the reader, so its images load only on request. That holds for this document.
   #offer(url) {
     const key = `${url.host} ${this.doc.name}`;
+    /** @returns {string[]} */
     const allowed = () => remembered("image_hosts", []);
     if (url.origin !== location.origin) url.protocol = "https:"; // the page allows no other images
     if (allowed().includes(key)) return this.#show(url);
@@ -143,7 +157,7 @@ class ImageView {
   destroy() {
     this.deselectNode();
     this.#stopWaiting();
-    this.editor = null;
+    this.isDestroyed = true;
   }
 }
 
@@ -157,7 +171,7 @@ export const Image = TiptapImage.extend({
     const renderHTML = ({ src }) => ({
       src: hashOf(src) ? `${documentsUrl()}${encodeURIComponent(nameOf(location))}/${src}` : src,
     });
-    return { ...this.parent(), src: { default: null, renderHTML }, width: size("width"), height: size("height") };
+    return { ...this.parent?.(), src: { default: null, renderHTML }, width: size("width"), height: size("height") };
   },
   addNodeView: () => (props) => new ImageView(props),
 }).configure({ inline: true, allowBase64: true }); // inline, as in Markdown

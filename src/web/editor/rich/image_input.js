@@ -6,16 +6,24 @@ import { Fragment, Slice } from "@tiptap/pm/model";
 import { Plugin, TextSelection } from "@tiptap/pm/state";
 import { isAtGoogle } from "../shell/address.js";
 import { $, element } from "../shell/dom.js";
-import { notice, unnotice } from "../shell/notices.js";
+import { notice, removeNotice } from "../shell/notices.js";
 import { plural } from "../shell/words.js";
-import { documentsUrl, hashOf } from "./image.js";
+import { documentsUrl, hashOf, selectedImage } from "./image.js";
+
+/** @import { Editor } from "@tiptap/core" */
+/** @import { EditorView } from "@tiptap/pm/view" */
 
 const TYPES = "image/png,image/jpeg,image/gif,image/webp"; // a phone offers its camera, too
 
 // Whether an image stays on another server.
 const isElsewhere = (src) => /^https?:\/\//i.test(src) && !src.startsWith(documentsUrl()) && !isAtGoogle(src);
 
-// Puts the result of make(images) in place of a range, wherever that is by then. `images` is the module ../images.js.
+/**
+ * Puts the result of make(images) in place of a range, wherever that is by then.
+ * @param {Editor} editor
+ * @param {{ from: number, to: number }} range
+ * @param {(images: typeof import("../document/images.js")) => Promise<Slice>} make
+ */
 async function insertLater(editor, { from, to }, make) {
   const { doc } = editor.rich;
   const isEditing = () => !editor.isDestroyed && editor.isEditable && editor.rich.mode === "editing";
@@ -26,7 +34,7 @@ async function insertLater(editor, { from, to }, make) {
     }
   };
   if (!isEditing()) return notice("image", "Switch to Editing to add images.");
-  unnotice("image");
+  removeNotice("image");
   editor.on("transaction", follow);
   try {
     const slice = await make(await import("../document/images.js"));
@@ -35,7 +43,7 @@ async function insertLater(editor, { from, to }, make) {
     const hasCaret = selection.from === from && selection.to === to;
     // Code cannot contain images, so they follow it.
     const $to = tr.doc.resolve(to);
-    if ($to.parent.type.spec.code && slice.content.firstChild.isInline) from = to = $to.after();
+    if ($to.parent.type.spec.code && slice.content.child(0).isInline) from = to = $to.after();
     if (hasCaret && to === selection.to) tr.replaceSelection(slice);
     else tr.replaceRange(from, to, slice);
     if (hasCaret) tr.setSelection(TextSelection.near(tr.selection.$to)).scrollIntoView();
@@ -68,7 +76,10 @@ const insertFiles = (editor, range, files) =>
     return new Slice(Fragment.from(nodes), 0, 0);
   });
 
-/** Says how many images were left out of what was pasted, if any. */
+/**
+ * Says how many images were left out of what was pasted, if any.
+ * @param {number} count
+ */
 export function reportLost(count) {
   const advice = count === 1 ? "Save it, then add it here." : "Save them, then add them here.";
   if (count > 0) notice("image", `${plural(count, "image")} couldn't be pasted. ${advice}`);
@@ -103,9 +114,12 @@ function receive(editor, range, data, slice) {
   return true;
 }
 
-/** Asks for files, and adds them at the selection. */
+/**
+ * Asks for files, and adds them at the selection.
+ * @param {Editor} editor
+ */
 export function chooseImages(editor) {
-  $("image_files")?.remove();
+  document.getElementById("image_files")?.remove();
   const input = element("input", {
     id: "image_files",
     type: "file",
@@ -115,7 +129,7 @@ export function chooseImages(editor) {
     onchange() {
       if (editor.isDestroyed) return;
       editor.view.focus();
-      insertFiles(editor, editor.state.selection, [...input.files]);
+      insertFiles(editor, editor.state.selection, [...(input.files ?? [])]);
     },
   });
   document.body.append(input); // Safari forgets an input that is not in the page
@@ -129,7 +143,7 @@ function acceptDropsAround(editor) {
     $("sheet").addEventListener(
       type,
       (event) => {
-        if (event.defaultPrevented || !event.dataTransfer.types.includes("Files")) return;
+        if (event.defaultPrevented || !event.dataTransfer?.types.includes("Files")) return;
         event.preventDefault();
         if (!editor.rich.locked && !editor.rich.dom.hidden) act(event);
       },
@@ -140,6 +154,10 @@ function acceptDropsAround(editor) {
   return { destroy: () => closed.abort() };
 }
 
+/**
+ * @param {EditorView} view
+ * @param {MouseEvent} event
+ */
 function placeOf(view, { clientX, clientY: top }) {
   const { left, right } = view.dom.getBoundingClientRect();
   const { doc } = view.state;
@@ -153,7 +171,7 @@ export const ImageInput = Extension.create({
   priority: 150, // before other pasting, and before Enter splits the paragraph
   addKeyboardShortcuts: () => ({
     Enter({ editor }) {
-      if (editor.state.selection.node?.type.name !== "image") return false;
+      if (selectedImage(editor.state) === null) return false;
       import("./image_tools.js").then(({ openImageMenu }) => openImageMenu(editor));
       return true;
     },

@@ -4,13 +4,17 @@ import { hide } from "../shell/dialogs.js";
 import { button, element } from "../shell/dom.js";
 import { extensionOf, saveFile } from "../shell/download.js";
 import { notice } from "../shell/notices.js";
-import { hashOf } from "./image.js";
+import { hashOf, selectedImage } from "./image.js";
 import { openMenu, openPopup, showCard } from "./popup.js";
+
+/** @import { Editor } from "@tiptap/core" */
+/** @import { ImageView } from "./image.js" */
 
 const WIDTH_MIN_PX = 32;
 const SIZES = { Small: 0.25, Medium: 0.5, Large: 0.75, "Full width": 1 }; // of the column
 
-const selected = ({ state: { selection } }) => (selection.node?.type.name === "image" ? selection.node : null);
+const selected = ({ state }) => selectedImage(state);
+const attributesOf = (editor) => selected(editor)?.attrs ?? {};
 const domOf = ({ view }) => view.nodeDOM(view.state.selection.from);
 const mayChange = (editor) => editor.isEditable && editor.rich.mode === "editing";
 
@@ -33,7 +37,7 @@ const sizesOf = (editor) =>
 
 function describe(editor) {
   const field = element("input", {
-    value: selected(editor).attrs.alt ?? "",
+    value: attributesOf(editor).alt ?? "",
     "aria-label": "Description",
     dir: "auto",
     placeholder: "What does the image show?",
@@ -62,7 +66,7 @@ function describe(editor) {
 }
 
 async function download(editor) {
-  const { src, alt } = selected(editor).attrs;
+  const { src, alt } = attributesOf(editor);
   const blob = await editor.rich.doc.files.get(hashOf(src)).catch(() => null);
   if (blob === null) notice("image", "This image isn't on this device yet.");
   else saveFile(alt?.slice(0, 60) || "Image", extensionOf(blob), blob);
@@ -70,10 +74,11 @@ async function download(editor) {
 
 const actionsOf = (editor) => [
   { label: "Description", disabled: !mayChange(editor), run: () => describe(editor) },
-  { label: "Download", disabled: !hashOf(selected(editor).attrs.src), run: () => download(editor) },
+  { label: "Download", disabled: !hashOf(attributesOf(editor).src), run: () => download(editor) },
   { label: "Delete", disabled: !mayChange(editor), run: () => editor.chain().focus().deleteSelection().run() },
 ];
 
+/** @param {Editor} editor */
 export function openImageMenu(editor) {
   if (!selected(editor)) return;
   domOf(editor).setAttribute("aria-label", "Image"); // names the menu
@@ -82,31 +87,36 @@ export function openImageMenu(editor) {
 }
 
 // side: 1 for the right edge, -1 for the left one. The document changes only when the handle is released.
-const gripOf = ({ editor, dom }, side) =>
-  element("span", {
+function gripOf({ editor, dom }, side) {
+  const grip = element("span", {
     className: side > 0 ? "grip right" : "grip left",
     onpointerdown(event) {
-      const { target, clientX: startX } = event;
+      const { clientX: startX } = event;
       const before = dom.style.width;
       const startWidth = dom.offsetWidth;
       event.preventDefault();
-      target.setPointerCapture(event.pointerId);
-      target.onpointermove = ({ clientX }) =>
+      grip.setPointerCapture(event.pointerId);
+      grip.onpointermove = ({ clientX }) =>
         (dom.style.width = `${Math.max(WIDTH_MIN_PX, startWidth + side * (clientX - startX))}px`);
-      target.onlostpointercapture = () => {
+      grip.onlostpointercapture = () => {
         const width = dom.offsetWidth;
-        target.onpointermove = null;
+        grip.onpointermove = null;
         dom.style.width = before;
         if (width !== startWidth) resize(editor, width);
       };
     },
     onmousedown: (event) => event.preventDefault(), // or the image itself would be dragged
   });
+  return grip;
+}
 
-/** Shows the tools of an image's view. Returns a function that removes them. */
+/**
+ * Shows the tools of an image's view. Returns a function that removes them.
+ * @param {ImageView} view
+ */
 export function showTools(view) {
   const { editor, dom } = view;
-  if (editor === null || !selected(editor)) return () => {};
+  if (view.isDestroyed || !selected(editor)) return () => {};
   const size = { label: "Size", disabled: !mayChange(editor), run: ({ target }) => openMenu(target, sizesOf(editor)) };
   const buttons = [size, ...actionsOf(editor)]
     .filter(({ disabled }) => !disabled)

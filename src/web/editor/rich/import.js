@@ -6,10 +6,12 @@ import { go } from "../shell/address.js";
 import { fileNameOf } from "../shell/download.js";
 import { adoptImages, Refusal } from "../document/images.js";
 import { createDocument } from "../list/new_document.js";
-import { notice, unnotice } from "../shell/notices.js";
+import { notice, removeNotice } from "../shell/notices.js";
 import { plural } from "../shell/words.js";
 import { repairHtml } from "./paste.js";
 import { extensions } from "./schema.js";
+
+/** @import { RichNode } from "../../client/index.js" */
 
 const BYTES_MAX = 200 << 20; // of a web page or an unpacked ZIP file, with the images
 const TEXT_BYTES_MAX = 5 << 20;
@@ -18,7 +20,7 @@ const TEXT = /\.(md|markdown|html?|txt)$/i;
 
 async function textOf(blob) {
   const bytes = new Uint8Array(await blob.arrayBuffer());
-  const encoding = { "255,254": "utf-16le", "254,255": "utf-16be" }[bytes.subarray(0, 2)] ?? "utf-8";
+  const encoding = { "255,254": "utf-16le", "254,255": "utf-16be" }[bytes.subarray(0, 2).join()] ?? "utf-8";
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes);
   } catch {
@@ -29,17 +31,20 @@ async function textOf(blob) {
 const paragraphOf = (text) => ({ type: "paragraph", content: text ? [{ type: "text", text }] : [] });
 const wordsOf = (json) => json.text ?? (json.content ?? []).map(wordsOf).join("");
 
+/** @returns {Promise<RichNode>} */
+async function toJson(path, text) {
+  if (/\.html?$/i.test(path)) return { type: "doc", ...generateJSON(repairHtml(text), extensions) };
+  if (/\.txt$/i.test(path)) return { type: "doc", content: text.replace(/\n$/, "").split("\n").map(paragraphOf) };
+  return (await import("./markdown.js")).parseMarkdown(text);
+}
+
 // Returns { title, json }. A first heading that only repeats the title is left out.
 async function parse(path, blob) {
   const isHtml = /\.html?$/i.test(path);
   if (blob.size > (isHtml ? BYTES_MAX : TEXT_BYTES_MAX)) throw new Refusal("It is too large.");
   const text = (await textOf(blob)).replace(/\r\n?/g, "\n");
   if (text.includes("\0")) throw new Refusal("It doesn't contain text.");
-  const json = isHtml
-    ? generateJSON(repairHtml(text), extensions)
-    : /\.txt$/i.test(path)
-      ? { type: "doc", content: text.replace(/\n$/, "").split("\n").map(paragraphOf) }
-      : (await import("./markdown.js")).parseMarkdown(text);
+  const json = { content: [], ...(await toJson(path, text)) };
   const named = isHtml && new DOMParser().parseFromString(text, "text/html").title;
   let title =
     named ||
@@ -63,7 +68,7 @@ async function unpack(file) {
     return !name.startsWith("__MACOSX/") && (TEXT.test(name) || IMAGE.test(name));
   };
   const entries = Object.entries(unzipSync(new Uint8Array(await file.arrayBuffer()), { filter }));
-  return new Map(entries.map(([path, bytes]) => [path, new Blob([bytes])]));
+  return new Map(entries.map(([path, bytes]) => [path, new Blob([bytes.slice()])]));
 }
 
 // folder: a map from paths to blobs, which may have the images. Returns false if the user may not create documents.
@@ -78,8 +83,12 @@ async function importOne(path, folder, result) {
   return name !== null;
 }
 
-/** Imports files, and says how that went. If there was one document, it is opened. */
+/**
+ * Imports files, and says how that went. If there was one document, it is opened.
+ * @param {File[]} files
+ */
 export async function importFiles(files) {
+  /** @type {{ names: string[], lost: number }} */
   const result = { names: [], lost: 0 };
   const problems = [];
   const chosen = new Map(files.map((file) => [file.name, file]));
@@ -91,7 +100,7 @@ export async function importFiles(files) {
       const folder = isZip ? await unpack(file) : chosen.set(file.name, file);
       const paths = (isZip ? [...folder.keys()] : [file.name]).filter((path) => TEXT.test(path));
       if (paths.length === 0) throw new Refusal("Choose .md, .html or .txt files.");
-      for (const path of paths) if (!(await importOne(path, folder, result))) return unnotice("import");
+      for (const path of paths) if (!(await importOne(path, folder, result))) return removeNotice("import");
     } catch (error) {
       problems.push(`“${file.name}” couldn't be imported. ${error instanceof Refusal ? error.message : ""}`.trim());
     }

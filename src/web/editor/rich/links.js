@@ -11,6 +11,9 @@ import { Choices } from "./choices.js";
 import { openPopup, showCard } from "./popup.js";
 import { refuse } from "./suggesting.js";
 
+/** @import { Editor } from "@tiptap/core" */
+/** @import { EditorState } from "@tiptap/pm/state" */
+
 const OFFERED = 5; // documents
 
 const selectionOf = ({ view }) => ({
@@ -32,7 +35,10 @@ function setLink(editor, href, label) {
   else chain.insertContent({ type: "text", text: label, marks: [{ type: "link", attrs: { href } }] }).run();
 }
 
-/** Asks where the selection, or the link at the caret, should lead. */
+/**
+ * Asks where the selection, or the link at the caret, should lead.
+ * @param {Editor} editor
+ */
 export function openLinkDialog(editor) {
   if (editor.rich.mode === "suggesting") return refuse();
   const finish = ({ href, label }) => {
@@ -53,7 +59,7 @@ export function openLinkDialog(editor) {
       const isAddress = addressFrom(text) !== null;
       wrong.textContent = "";
       choices.show([], -1);
-      const { rows } = text === "" ? { rows: [] } : await findDocuments(text, OFFERED);
+      const rows = text === "" ? [] : (await findDocuments(text, OFFERED)).rows;
       if (text !== field.value.trim()) return;
       choices.show(
         rows
@@ -91,16 +97,21 @@ const cardOf = (editor, url) => [
   button("Remove", () => editor.chain().focus().unsetLink().run()),
 ];
 
-// The address of the link that the caret is in, or null. Its ends don't count, so that typing on shows no card.
+/**
+ * The address of the link that the caret is in, or null. Its ends don't count, so that typing on shows no card.
+ * @param {EditorState} state
+ */
 function addressAtCaret({ selection: { empty, $from }, schema }) {
   const range = empty && getMarkRange($from, schema.marks.link);
   return range && range.from < $from.pos && $from.pos < range.to
-    ? urlOf(schema.marks.link.isInSet($from.nodeAfter.marks).attrs.href)
+    ? urlOf(schema.marks.link.isInSet($from.nodeAfter?.marks ?? [])?.attrs.href)
     : null;
 }
 
 function showCards(editor) {
+  /** @type {URL | null} */
   let shown = null;
+  /** @type {(() => void) | null} */
   let remove = null;
   const update = (view) => {
     const url = view.editable && view.hasFocus() ? addressAtCaret(view.state) : null;

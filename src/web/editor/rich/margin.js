@@ -4,8 +4,10 @@
 import chevronDown from "lucide-static/icons/chevron-down.svg";
 import chevronUp from "lucide-static/icons/chevron-up.svg";
 import x from "lucide-static/icons/x.svg";
-import { $, element, iconButton } from "../shell/dom.js";
+import { $, closest, element, iconButton } from "../shell/dom.js";
 import { Card } from "./card.js";
+
+/** @import { Item, Review } from "./review.js" */
 
 const WIDE = "(min-width: 68.75rem)"; // review.css has the same
 const GAP_PX = 12; // between two cards
@@ -13,14 +15,21 @@ const RAISE_PX = 16; // so that a card's first line is level with its text
 const AROUND_PX = 48; // kept visible around the text of the open card
 
 export class Margin {
-  cards = new Map(); // by the id of their item, in the order of the text
+  /** @type {Map<string, Card>} by the id of their item, in the order of the text */
+  cards = new Map();
+  openIndex = -1;
   #wide = matchMedia(WIDE);
   #title = element("h2", { "aria-live": "polite" });
   #sizes = new ResizeObserver(() => this.#arrange());
 
-  // review: see review.js. page: the element around the text.
+  /**
+   * @param {Review} review
+   * @param {HTMLElement} page the element around the text
+   */
   constructor(review, page) {
-    Object.assign(this, { review, page, view: review.editor.view });
+    this.review = review;
+    this.page = page;
+    this.view = review.editor.view;
     this.steps = [
       iconButton("Previous", () => this.#step(-1), chevronUp),
       iconButton("Next", () => this.#step(1), chevronDown),
@@ -58,7 +67,11 @@ export class Margin {
     document.body.classList.add("reviewed");
   }
 
-  /** Shows a card for each item. */
+  /**
+   * Shows a card for each item.
+   * @param {Item[]} items
+   * @param {string | null} openId
+   */
   show(items, openId) {
     const cards = new Map(items.map((item) => [item.id, this.cards.get(item.id) ?? this.#createCard(item)]));
     for (const [id, card] of this.cards) {
@@ -67,9 +80,9 @@ export class Margin {
       card.element.remove();
     }
     this.cards = cards;
-    let previous = this.element.firstChild;
-    for (const item of items) {
-      const card = cards.get(item.id);
+    let previous = this.element.children[0];
+    for (const [index, card] of [...cards.values()].entries()) {
+      const item = items[index];
       card.update(item);
       card.element.classList.toggle("open", item.id === openId);
       if (previous.nextSibling !== card.element && !card.element.matches(":focus-within")) previous.after(card.element);
@@ -77,10 +90,8 @@ export class Margin {
     }
     const index = items.findIndex(({ id }) => id === openId);
     const open = items[index];
-    const title =
-      !open || open.isDraft
-        ? "New comment"
-        : `${open.suggestion ? "Suggestion" : "Comment"} ${index + 1} of ${items.length}`;
+    const kind = open?.suggestion ? "Suggestion" : "Comment";
+    const title = !open || open.isDraft ? "New comment" : `${kind} ${index + 1} of ${items.length}`;
     if (this.#title.textContent !== title) this.#title.textContent = title;
     for (const step of this.steps) step.disabled = items.length < 2;
     this.element.hidden = this.isWide ? items.length === 0 : !open;
@@ -93,7 +104,7 @@ export class Margin {
     const open = () => this.review.open(item.id);
     // Opening moves the card, so the mouse must have finished its click.
     card.element.addEventListener("click", () => this.cards.get(item.id) === card && open());
-    card.element.addEventListener("focusin", ({ target }) => target.matches(":focus-visible") && open());
+    card.element.addEventListener("focusin", (event) => closest(event, ":focus-visible") && open());
     card.element.addEventListener("keydown", ({ key }) => key === "Escape" && this.review.leave());
     this.#sizes.observe(card.element);
     return card;
@@ -101,7 +112,7 @@ export class Margin {
 
   #step(direction) {
     const ids = [...this.cards.keys()];
-    this.review.open(ids.at((this.openIndex + direction) % ids.length));
+    this.review.open(ids.at((this.openIndex + direction) % ids.length) ?? null);
     this.scrollTo(this.review.openId);
   }
 
@@ -109,10 +120,13 @@ export class Margin {
     return this.view.coordsAtPos(Math.min(item.from, this.view.state.doc.content.size), 1);
   }
 
-  /** Scrolls until the text of a card is visible. */
+  /**
+   * Scrolls until the text of a card is visible.
+   * @param {string | null} id
+   */
   scrollTo(id) {
-    if (!this.cards.has(id)) return;
-    const card = this.cards.get(id);
+    const card = id === null ? undefined : this.cards.get(id);
+    if (!card) return;
     const { top, bottom } = this.#coordsOf(card);
     const paper = $("paper").getBoundingClientRect();
     const end = this.isWide ? top + card.element.offsetHeight : bottom + AROUND_PX;

@@ -3,6 +3,8 @@
 import { MarkdownManager } from "@tiptap/markdown";
 import { extensions } from "./schema.js";
 
+/** @import { RichNode } from "../../client/index.js" */
+
 const markdown = new MarkdownManager({ extensions });
 
 // The parser makes an image that is alone on its line a block, but here all images are in paragraphs.
@@ -16,5 +18,9 @@ function wrapImages(node) {
   };
 }
 
-/** Returns ProseMirror's JSON. */
+/**
+ * Returns ProseMirror's JSON.
+ * @param {string} text
+ * @returns {RichNode}
+ */
 export const parseMarkdown = (text) => wrapImages(markdown.parse(text));

@@ -5,6 +5,9 @@ import { MarkdownManager } from "@tiptap/markdown";
 import { Fragment } from "@tiptap/pm/model";
 import { extensions } from "./schema.js";
 
+/** @import { Schema } from "@tiptap/pm/model" */
+/** @import { RichNode } from "../../client/index.js" */
+
 // Markdown's tables have one header row, and one paragraph in each cell.
 const isSimple = (table) =>
   table.content.every((row, index) =>
@@ -18,13 +21,19 @@ const isSimple = (table) =>
     ),
   );
 
+// Tiptap escapes only the signs of inline formatting, and has no option for more. So its private method is replaced.
+const escapeInline = Reflect.get(MarkdownManager.prototype, "escapeMarkdownSyntax");
+const escapeText = (text) =>
+  escapeInline(text)
+    .replace(/^ *(\d+|[a-z]|[ivx]+)(?=[.)](\s|$))|^ *(?=[-+#=|])/i, "$&\\")
+    .replace(/([=+])\1/g, "$1\\$1"); // it reads == as highlight, and ++ as underline
+
 class Writer extends MarkdownManager {
-  // Tiptap escapes only the signs of inline formatting, and not those that begin a block.
-  escapeMarkdownSyntax(text) {
-    return super
-      .escapeMarkdownSyntax(text)
-      .replace(/^ *(\d+|[a-z]|[ivx]+)(?=[.)](\s|$))|^ *(?=[-+#=|])/i, "$&\\")
-      .replace(/([=+])\1/g, "$1\\$1"); // it reads == as highlight, and ++ as underline
+  /** @param {Schema} schema */
+  constructor(schema) {
+    super({ extensions });
+    this.schema = schema;
+    Reflect.set(this, "escapeMarkdownSyntax", escapeText);
   }
 
   renderNodeToMarkdown(node, ...rest) {
@@ -32,7 +41,7 @@ class Writer extends MarkdownManager {
       // an empty line would end the HTML
       return getHTMLFromFragment(Fragment.fromJSON(this.schema, [node]), this.schema).replaceAll("\n", "&#10;");
     if (node.type === "image") {
-      const alt = super.escapeMarkdownSyntax(node.attrs.alt ?? "");
+      const alt = escapeInline(node.attrs.alt ?? "");
       const src = node.attrs.src?.replace(/[ ()]/g, escape);
       return super.renderNodeToMarkdown({ ...node, attrs: { ...node.attrs, alt, src } }, ...rest);
     }
@@ -43,4 +52,8 @@ class Writer extends MarkdownManager {
   }
 }
 
-export const writeMarkdown = (json, schema) => Object.assign(new Writer({ extensions }), { schema }).serialize(json);
+/**
+ * @param {RichNode} json
+ * @param {Schema} schema
+ */
+export const writeMarkdown = (json, schema) => new Writer(schema).serialize(json);

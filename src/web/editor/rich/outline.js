@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: MIT
 // The outline: a document's title and headings, in the left margin. Without room there, the menu offers it.
-import { $, element } from "../shell/dom.js";
+import { $, element, query } from "../shell/dom.js";
 import { openMenu } from "./popup.js";
-import { perBlock } from "./schema.js";
+import { elementAt, perBlock } from "./schema.js";
+
+/** @import { Editor } from "@tiptap/core" */
 
 const HEADINGS_MIN = 3;
 const REST_MS = 200; // between a change and the next drawing
@@ -11,10 +13,12 @@ const READING_PX = 96; // a heading this close to the top of the paper is the cu
 const headingsOf = perBlock((block) => block.type.name === "heading" && block.textContent.trim());
 
 export class Outline {
-  #entries = []; // { label, level, target }
+  /** @type {{ label: string, level: number, target: Element }[]} */
+  #entries = [];
   #timer = 0;
   #stop = new AbortController();
 
+  /** @param {Editor} editor */
   constructor(editor) {
     const { signal } = this.#stop;
     this.editor = editor;
@@ -40,11 +44,11 @@ export class Outline {
     const isSame = (entry, index) => ["label", "target"].every((key) => entry[key] === before[index][key]);
     this.#timer = 0;
     this.#entries = [
-      { label: title.firstElementChild.textContent, level: 1, target: title },
+      { label: query(title, "p").textContent, level: 1, target: title },
       ...headings.map(({ block, pos, found }) => ({
         label: found,
         level: block.attrs.level,
-        target: view.nodeDOM(pos),
+        target: elementAt(view, pos),
       })),
     ].filter(({ label }) => label !== "");
     this.element.hidden = $("menu_outline").hidden = headings.length < HEADINGS_MIN;
@@ -73,7 +77,7 @@ export class Outline {
     const rows = [...this.element.children];
     const next = this.#entries.findIndex(({ target }) => target.getBoundingClientRect().top > line);
     const current = rows.at(next < 0 ? -1 : Math.max(next - 1, 0));
-    for (const row of rows) row.setAttribute("aria-current", row === current);
+    for (const row of rows) row.setAttribute("aria-current", String(row === current));
   }
 
   #goTo({ target }) {

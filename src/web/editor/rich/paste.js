@@ -5,26 +5,30 @@ import { Extension } from "@tiptap/core";
 import { Plugin, TextSelection } from "@tiptap/pm/state";
 import { urlOf } from "../shell/address.js";
 import { element } from "../shell/dom.js";
-import { notice, unnotice } from "../shell/notices.js";
+import { notice, removeNotice } from "../shell/notices.js";
 import { reportLost } from "./image_input.js";
 
 const JUDGED = 10000; // characters that decide whether a text is Markdown
 const WORD_ITEM = /mso-list:\s*l\d+\s+level(\d)/; // Word wraps its lines anywhere, even in a style
 const NUMBER = /^\(?(\d+|[a-z]+)[.)]|^\d/i;
 
-// Puts paragraphs into nested lists. items: [{ paragraph, level, tag, start }], in the order of the text.
+/**
+ * Puts paragraphs into nested lists.
+ * @param {{ paragraph: Element, level: string, tag: "ol" | "ul", start: number }[]} items in the order of the text
+ */
 function nest(items) {
-  let open = []; // the lists around the last item, outermost first
+  /** @type {{ level: string, list: Element }[]} the lists around the last item, outermost first */
+  let open = [];
   for (const { paragraph, level, tag, start } of items) {
     open = paragraph.previousElementSibling === open[0]?.list ? open.filter((each) => each.level <= level) : [];
-    if (open.at(-1)?.level === level && open.at(-1).list.localName !== tag) open.pop();
+    if (open.at(-1)?.level === level && open.at(-1)?.list.localName !== tag) open.pop();
     if (open.at(-1)?.level !== level) {
-      const list = element(tag, tag === "ol" ? { start: start || 1 } : {});
+      const list = tag === "ol" ? element(tag, { start: start || 1 }) : element(tag);
       if (open.length === 0) paragraph.before(list);
-      else open.at(-1).list.lastChild.append(list);
+      else open.at(-1)?.list.lastElementChild?.append(list);
       open.push({ level, list });
     }
-    open.at(-1).list.append(element("li", {}, paragraph));
+    open.at(-1)?.list.append(element("li", {}, paragraph));
   }
 }
 
@@ -49,6 +53,7 @@ function repairWord(body) {
 function repairWordOnline(body) {
   nest(
     [...body.querySelectorAll(".ListContainerWrapper")].flatMap((wrapper) => {
+      /** @type {Parameters<typeof nest>[0]} */
       const items = [...wrapper.querySelectorAll("li")].map(({ childNodes, dataset, parentElement: list }) => ({
         paragraph: element("div", {}, ...childNodes),
         level: dataset.ariaLevel ?? "1",
@@ -61,7 +66,9 @@ function repairWordOnline(body) {
   );
   for (const heading of body.querySelectorAll("p[role=heading]")) {
     const [level] = /^[1-6]$/.exec(heading.getAttribute("aria-level")) ?? [2];
-    heading.replaceWith(element(`h${level}`, {}, ...heading.childNodes));
+    const real = document.createElement(`h${level}`);
+    real.append(...heading.childNodes);
+    heading.replaceWith(real);
   }
 }
 
@@ -100,7 +107,10 @@ function repairGoogleDocs(body) {
     gap.remove();
 }
 
-/** Rewrites HTML from other programs so that the schema understands it. */
+/**
+ * Rewrites HTML from other programs so that the schema understands it.
+ * @param {string} html
+ */
 export function repairHtml(html) {
   if (html.includes("data-pm-slice")) return html; // from an editor like this one
   const { head, body } = new DOMParser().parseFromString(html, "text/html");
@@ -133,13 +143,14 @@ function isMarkdown(text) {
   return CERTAIN_MARKDOWN.test(start) || MARKDOWN_SIGNS.filter((sign) => sign.test(start)).length > 1;
 }
 
-async function pasteMarkdown(editor, doc, text) {
+async function pasteMarkdown(editor, text) {
+  const { doc } = editor.rich;
   const parts = await Promise.all([import("./markdown.js"), import("../document/images.js")]).catch(() => null);
-  const json = parts?.[0].parseMarkdown(text);
-  const lost = await parts?.[1].adoptImages(doc, json);
-  const pastePlain = () => editor.view.pasteText(text);
-  if (editor.isDestroyed) return;
+  const pastePlain = () => editor.isDestroyed || editor.view.pasteText(text);
   if (parts === null) return void pastePlain();
+  const json = parts[0].parseMarkdown(text);
+  const lost = await parts[1].adoptImages(doc, json);
+  if (editor.isDestroyed) return;
   doc.undo.stop();
   editor.chain().insertContent(json.content).scrollIntoView().run();
   doc.undo.stop();
@@ -148,7 +159,7 @@ async function pasteMarkdown(editor, doc, text) {
   const stop = doc.on("change", ({ origin }) => {
     if (origin === "remote") return;
     stop();
-    unnotice("pasted");
+    removeNotice("pasted");
   });
   notice("pasted", "Pasted as formatted text.", {
     actions: {
@@ -175,12 +186,8 @@ function linkSelection(editor, href) {
 
 export const Paste = Extension.create({
   name: "pasting",
-  addOptions: () => ({ doc: null }),
   addProseMirrorPlugins() {
-    const {
-      editor,
-      options: { doc },
-    } = this;
+    const { editor } = this;
     let isPlain = false; // Ctrl+Shift+V
     return [
       new Plugin({
@@ -191,8 +198,8 @@ export const Paste = Extension.create({
             const text = clipboardData?.getData("text/plain").replace(/\r\n?/g, "\n");
             if (!text || isPlain || editor.isActive("codeBlock")) return false;
             if (linkSelection(editor, text.trim())) return true;
-            if (clipboardData.getData("text/html") || !isMarkdown(text)) return false;
-            pasteMarkdown(editor, doc, text);
+            if (clipboardData?.getData("text/html") || !isMarkdown(text)) return false;
+            pasteMarkdown(editor, text);
             return true;
           },
         },

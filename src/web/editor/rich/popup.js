@@ -5,12 +5,24 @@ import { hide, show } from "../shell/dialogs.js";
 import { element, icon } from "../shell/dom.js";
 import { named } from "../shell/keys_help.js";
 
+/** @import { Placement, ReferenceElement } from "@floating-ui/dom" */
+/** @import { ChainedCommands, Editor } from "@tiptap/core" */
+/** @import { Tool } from "./tools.js" */
+
+/** @typedef {{ label: string, icon?: string, key?: string }} Row what a row of a menu shows */
+/** @typedef {Row & { run: () => unknown, pressed?: boolean, disabled?: boolean, title?: string }} MenuItem */
+
 const GAP_PX = 6;
 
 /** How the arrow keys move in a menu. */
 export const STEPS = { ArrowDown: 1, ArrowUp: -1 };
 
-/** Keeps an element with `position: fixed` beside an anchor. Returns a function that stops this. */
+/**
+ * Keeps an element with `position: fixed` beside an anchor. Returns a function that stops this.
+ * @param {HTMLElement} popup
+ * @param {ReferenceElement} anchor
+ * @param {Placement} [placement]
+ */
 export const placeBeside = (popup, anchor, placement = "bottom-start") =>
   autoUpdate(anchor, popup, async () => {
     const { x, y } = await computePosition(anchor, popup, {
@@ -22,7 +34,13 @@ export const placeBeside = (popup, anchor, placement = "bottom-start") =>
     popup.style.setProperty("--y", `${y}px`);
   });
 
-/** Opens a dialog beside an anchor, and returns it. It is removed when it closes. */
+/**
+ * Opens a dialog beside an anchor, and returns it. It is removed when it closes.
+ * @param {ReferenceElement} anchor
+ * @param {string} className
+ * @param {string} label
+ * @param {...Node} children
+ */
 export function openPopup(anchor, className, label, ...children) {
   const dialog = element("dialog", { className: `popup ${className}`, "aria-label": label }, ...children);
   show(document.body.appendChild(dialog));
@@ -34,7 +52,14 @@ export function openPopup(anchor, className, label, ...children) {
   return dialog;
 }
 
-/** Shows buttons beside an anchor, while the text keeps the focus. Returns a function that removes them. */
+/**
+ * Shows buttons beside an anchor, while the text keeps the focus. Returns a function that removes them.
+ * @param {Element} parent
+ * @param {ReferenceElement} anchor
+ * @param {string} className
+ * @param {string} label
+ * @param {Node[]} children
+ */
 export function showCard(parent, anchor, className, label, children) {
   const card = parent.appendChild(
     element(
@@ -56,43 +81,63 @@ export function showCard(parent, anchor, className, label, children) {
   };
 }
 
-/** Describes a tool that is one of Tiptap's commands. See tools.js. */
+/**
+ * Describes a tool that is one of Tiptap's commands. See tools.js.
+ * @param {Exclude<keyof ChainedCommands, "run">} name
+ * @param {...unknown} args
+ * @returns {Required<Pick<Tool, "run" | "enabled">>}
+ */
 export const command = (name, ...args) => ({
-  run: (editor) =>
-    editor
-      .chain()
-      .focus()
-      [name](...args)
-      .run(),
-  enabled: (editor) => editor.isEditable && editor.can()[name](...args),
+  run: (editor) => Reflect.apply(editor.chain().focus()[name], null, args).run(),
+  enabled: (editor) => editor.isEditable && Reflect.apply(editor.can()[name], null, args),
 });
 
-/** What a row of a menu shows for a tool. */
+/**
+ * What a row of a menu shows for a tool.
+ * @param {Row} tool
+ */
 export const rowOf = (tool) => [
   ...(tool.icon ? [icon(tool.icon)] : []),
   tool.label,
   ...(tool.key ? [element("kbd", { "aria-hidden": "true" }, named(tool.key))] : []),
 ];
 
-/** Whether a tool can be used now. See tools.js. */
+/**
+ * Whether a tool can be used now. See tools.js.
+ * @param {Tool} tool
+ * @param {Editor} editor
+ */
 export const isEnabled = (tool, editor) => !needsEditing(tool, editor) && (tool.enabled?.(editor) ?? editor.isEditable);
 
-/** Whether a tool is disabled because the user is suggesting. */
+/**
+ * Whether a tool is disabled because the user is suggesting.
+ * @param {Tool} tool
+ * @param {Editor} editor
+ */
 export const needsEditing = (tool, editor) => editor.storage.suggesting.on && !tool.whileSuggesting;
 
-/** Opens a menu of tools. */
+/**
+ * Opens a menu of tools.
+ * @param {Element} anchor
+ * @param {Editor} editor
+ * @param {Tool[]} tools
+ */
 export const openTools = (anchor, editor, tools) =>
   openMenu(
     anchor,
     tools.map((tool) => ({
       ...tool,
-      run: () => tool.run(editor),
+      run: () => tool.run?.(editor),
       pressed: tool.active?.(editor),
       disabled: !isEnabled(tool, editor),
     })),
   );
 
-/** Opens a menu. items: [{ label, icon, key, run(), pressed, disabled, title }]; only label and run are needed. */
+/**
+ * Opens a menu.
+ * @param {Element} anchor
+ * @param {MenuItem[]} items
+ */
 export function openMenu(anchor, items) {
   const buttons = items.map((item) =>
     element(
@@ -110,11 +155,11 @@ export function openMenu(anchor, items) {
       ...rowOf(item),
     ),
   );
-  const menu = openPopup(anchor, "menu", anchor.getAttribute("aria-label"), ...buttons);
+  const menu = openPopup(anchor, "menu", anchor.getAttribute("aria-label") ?? "Menu", ...buttons);
   menu.onkeydown = (event) => {
     if (!(event.key in STEPS)) return;
     const enabled = buttons.filter(({ disabled }) => !disabled);
     event.preventDefault();
-    enabled.at((enabled.indexOf(event.target) + STEPS[event.key]) % enabled.length)?.focus();
+    enabled.at((enabled.findIndex((each) => each === event.target) + STEPS[event.key]) % enabled.length)?.focus();
   };
 }

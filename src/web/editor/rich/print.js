@@ -3,10 +3,13 @@
 
 const LINES = "p, h1, h2, h3, h4, h5, h6";
 
-/** Returns a copy of the editor's element without the suggested paragraph breaks; null if it has none. */
+/**
+ * Returns a copy of the editor's element without the suggested paragraph breaks; null if it has none.
+ * @param {Element} text
+ */
 export function withoutSuggestedBreaks(text) {
   if (text.querySelector("ins.break") === null) return null;
-  const copy = text.cloneNode(true);
+  const copy = document.importNode(text, true);
   const lines = [...copy.querySelectorAll(LINES)];
   for (let index = lines.length - 2; index >= 0; index--) {
     const line = lines[index];

@@ -1,22 +1,16 @@
 // SPDX-License-Identifier: MIT
 // Comments and suggestions in the rich editor: which there are, which one is open, and what people can do with them.
-// margin.js places their cards, and review_list.js lists them. Each is an item:
-//
-//     id, from, to, author, time, label, quote
-//     suggestion          see listSuggestions(); or null
-//     threads, messages   the ids of its threads (two people may reply to a suggestion at once), and their
-//                         [{ id, body, author, time }]
-//     resolved, isDraft, isOrphan (its text was deleted), data (of a comment)
+// margin.js places their cards, and review_list.js lists them.
 import { PluginKey, TextSelection } from "@tiptap/pm/state";
 import { Decoration, DecorationSet } from "@tiptap/pm/view";
-import { mayComment, mayWrite } from "../../bindings/access.js";
+import { mayComment, mayWrite } from "../../bindings/kit.js";
 import { addComment, comments } from "../../bindings/prosemirror.js";
 import { addressOf } from "../shell/address.js";
 import { colorOf } from "../shell/colors.js";
 import { hide } from "../shell/dialogs.js";
-import { copyText, element, remember, remembered, speak } from "../shell/dom.js";
+import { copyText, element, remember, remembered, required, speak } from "../shell/dom.js";
 import { awaitName, me, needsName, ownName, postponeQuestion } from "../account/me.js";
-import { notice, unnotice } from "../shell/notices.js";
+import { notice, removeNotice } from "../shell/notices.js";
 import { personOf } from "../document/people.js";
 import { shorten } from "./card.js";
 import { conflictsOf, recordDecision, repair } from "./decisions.js";
@@ -24,7 +18,32 @@ import { Margin } from "./margin.js";
 import { ReviewList } from "./review_list.js";
 import { decorating } from "./schema.js";
 import { ALLOWED } from "./suggesting.js";
-import { decide, listSuggestions } from "./suggestions.js";
+import { cursorOf, decide, listSuggestions } from "./suggestions.js";
+
+/** @import { Comments, Thread } from "../../client/index.js" */
+/** @import { Editor } from "./editor.js" */
+/** @import { Suggestion } from "./suggestions.js" */
+
+/** @typedef {{ id: string, body: string, author: string | null, time: number | null }} Message */
+/** @typedef {{ from: number, to: number }} Range */
+
+/**
+ * @typedef {object} Item a thread of comments, a suggestion, or a comment that is being written
+ * @property {string} id
+ * @property {number} from
+ * @property {number} to
+ * @property {string | null} author
+ * @property {number | null} time
+ * @property {string} label for screen readers
+ * @property {string} quote the text that it is about
+ * @property {Pick<Suggestion, "insertion" | "deletion" | "breaks"> | null} suggestion
+ * @property {string[]} threads their ids; two people may reply to a suggestion at once
+ * @property {Message[]} messages of all its threads
+ * @property {boolean} resolved
+ * @property {boolean} isDraft
+ * @property {boolean} isOrphan its text was deleted
+ * @property {Record<string, unknown>} data of a comment
+ */
 
 const REST_MS = 200; // between a change of the text and the next drawing
 const ITEM_MS = 4; // longer for each card, so that many of them do not slow down typing
@@ -40,11 +59,13 @@ const PART_OF_WORD = "[\\p{L}\\p{N}\\p{M}'’]*";
 const key = new PluginKey("review");
 
 /** Shows the decorations of a Review. */
-export const Reviewing = decorating(key);
+export const Reviewing = decorating("review", key);
 
 // Other programs can write anything into a comment's data and a suggestion's attributes.
 const timeOf = (time) => (Number.isFinite(time) && time > 0 && time < 2 ** 45 ? time : null);
 const textOf = (value) => (typeof value === "string" ? value : "");
+/** @type {(thread: Thread) => Record<string, unknown>} */
+const dataOf = ({ data }) => (typeof data === "object" ? { ...data } : {});
 const messagesOf = (thread) =>
   [thread, ...thread.replies].map(({ id, body, author, data }) => ({ id, body, author, time: timeOf(data?.time) }));
 const quoteOf = (doc, { from, to }) => doc.textBetween(from, Math.min(to, from + QUOTE_MAX), " ", "(image)");
@@ -98,29 +119,40 @@ function decorationsOf({ id, from, to, suggestion }, isOpen) {
 }
 
 export class Review {
-  items = []; // in the order of the text
+  /** @type {Item[]} in the order of the text */
+  items = [];
+  /** @type {string | null} */
   openId = null;
-  #draft = null; // the range of the comment that is being written
-  #entered = null; // the id of the item that has the caret
-  #known = null; // the ids of all comments at the last drawing
+  /** @type {Range | null} of the comment that is being written */
+  #draft = null;
+  /** @type {string | null} the id of the item that has the caret */
+  #entered = null;
+  /** @type {Set<string> | null} the ids of all comments at the last drawing */
+  #known = null;
   #wanted = new URLSearchParams(location.search).get("comment");
   #openingUntil = Date.now() + OPENING_MS; // until then, the text may move to make room for cards
   #isTouch = false; // the last click in the text was a tap
   #wasOpen = false; // it hit the item that was already open
-  #warning; // the id of the decision that the user is being warned about
+  /** @type {string | undefined} the id of the decision that the user is being warned about */
+  #warning;
   #drawn = "[]";
   #timer = 0;
 
-  // rich: the page's Editor.
+  /** @param {Editor} rich */
   constructor(rich) {
     const { editor, doc, dom } = rich;
     const refresh = () => this.refresh();
-    Object.assign(this, { rich, editor, doc });
+    this.rich = rich;
+    this.editor = editor;
+    this.doc = doc;
     this.list = new ReviewList(this);
     this.margin = new Margin(this, dom);
     this.clock = setInterval(refresh, CLOCK_MS);
     this.listening = [
-      ...["comments", "access", "data", "synced"].map((event) => doc.on(event, refresh)),
+      doc.on("comments", refresh),
+      doc.on("access", refresh),
+      doc.on("data", refresh),
+      doc.on("synced", refresh),
       doc.on("change", ({ origin }) => origin === "local" && (this.#openingUntil = 0)),
     ];
     refresh();
@@ -139,9 +171,13 @@ export class Review {
     return mayWrite(this.doc) && this.editor.isEditable;
   }
 
+  /** @param {{ author: string | null }} written */
   isMine = ({ author }) => ownName(author) !== undefined;
 
-  /** An author's name and colour. People who are here have the colour of their cursor. */
+  /**
+   * An author's name and colour. People who are here have the colour of their cursor.
+   * @param {string | null} author
+   */
   personOf(author) {
     const { name } = personOf({ name: textOf(author).replace(/^Guest \d+( \(guest\))?$/, "") });
     const here = this.isMine({ author }) ? me : this.doc.presence.others.find((other) => other.name === author);
@@ -155,49 +191,51 @@ export class Review {
     this.#timer ||= setTimeout(() => this.#draw(), REST_MS + ITEM_MS * this.margin.cards.size);
   }
 
+  /**
+   * @param {Partial<Item> & Range & Pick<Item, "id" | "author">} fields
+   * @param {Thread[]} threads
+   * @returns {Item}
+   */
+  #createItem(fields, threads) {
+    const kind = fields.suggestion ? "Suggestion" : "Comment";
+    return {
+      time: null,
+      quote: "",
+      suggestion: null,
+      resolved: false,
+      isDraft: false,
+      isOrphan: false,
+      data: {},
+      ...fields,
+      threads: threads.map(({ id }) => id),
+      messages: threads.flatMap(messagesOf),
+      label: fields.isDraft ? "New comment" : `${kind} by ${this.personOf(fields.author).name}`,
+    };
+  }
+
   #read() {
     const { state } = this.editor;
     const { doc } = state;
     const threads = comments(state);
     const suggestions = listSuggestions(doc).map(({ id, from, to, author, time, ...suggestion }) => {
-      const own = threads.filter(({ data, resolved }) => data?.suggestion === id && !resolved);
-      return { id, from, to, author, time: timeOf(time), suggestion, threads: own };
+      const own = threads.filter((thread) => dataOf(thread).suggestion === id && !thread.resolved);
+      return this.#createItem({ id, from, to, author, time: timeOf(time), suggestion }, own);
     });
     const taken = new Set(suggestions.flatMap((item) => item.threads));
     const others = threads
-      .filter((thread) => !taken.has(thread))
+      .filter(({ id }) => !taken.has(id))
       .map((thread) => {
-        const { id, from, to, author, resolved, data } = thread;
+        const { id, from, to, author, resolved } = thread;
+        const data = dataOf(thread);
         const isOrphan = from === to;
-        return {
-          id,
-          from,
-          to,
-          author,
-          resolved,
-          isOrphan,
-          data,
-          threads: [thread],
-          quote: isOrphan ? textOf(data?.quote) : quoteOf(doc, thread),
-        };
+        const quote = isOrphan ? textOf(data.quote) : quoteOf(doc, thread);
+        return this.#createItem({ id, from, to, author, resolved, isOrphan, data, quote }, [thread]);
       });
     const draft = this.#draft ? [{ ...this.#draft, id: DRAFT }] : [];
-    const drafts = [...draft, ...this.#stranded([...suggestions, ...others])].map((range) => ({
-      ...range,
-      author: me.author,
-      isDraft: true,
-      threads: [],
-    }));
-    return [...suggestions, ...others, ...drafts]
-      .sort((a, b) => a.from - b.from)
-      .map(({ threads: own, ...item }) => ({
-        ...item,
-        threads: own.map(({ id }) => id),
-        messages: own.flatMap(messagesOf),
-        label: item.isDraft
-          ? "New comment"
-          : `${item.suggestion ? "Suggestion" : "Comment"} by ${this.personOf(item.author).name}`,
-      }));
+    const drafts = [...draft, ...this.#stranded([...suggestions, ...others])].map((range) =>
+      this.#createItem({ ...range, author: me.author, isDraft: true }, []),
+    );
+    return [...suggestions, ...others, ...drafts].sort((a, b) => a.from - b.from);
   }
 
   #hasDraft = ({ id }) => this.margin.cards.get(id)?.hasDraft;
@@ -274,12 +312,12 @@ export class Review {
   #settleConflicts() {
     const conflicts = conflictsOf(this.items);
     if (this.mayDecide && conflicts.some((conflict) => repair(this.doc, conflict))) return this.refresh();
-    const isNew = (item) => this.isMine(item) && !remembered("warned", []).includes(item.id);
+    const isNew = (item) => this.isMine(item) && !remembered("warned", []).some((id) => id === item.id);
     const { acceptance, rejection } = conflicts.find((pair) => Object.values(pair).some(isNew)) ?? {};
     const [own, other] = acceptance && isNew(acceptance) ? [acceptance, rejection] : [rejection, acceptance];
     if (own?.id === this.#warning) return;
     this.#warning = own?.id;
-    if (!own) return unnotice("conflict");
+    if (!own || !other || !rejection) return removeNotice("conflict");
     const [mine, theirs] = own.data.accepted ? ["accepted", "rejected"] : ["rejected", "accepted"];
     const Show = () =>
       this.editor
@@ -310,7 +348,10 @@ export class Review {
     this.reveal(wanted);
   }
 
-  /** Opens the card of an item; null closes it. */
+  /**
+   * Opens the card of an item; null closes it.
+   * @param {string | null} id
+   */
   open(id) {
     if (id === this.openId) return;
     if (id !== DRAFT && !this.margin.cards.get(DRAFT)?.hasDraft) this.#draft = null;
@@ -319,7 +360,10 @@ export class Review {
     this.#draw();
   }
 
-  /** Goes to an item's card, wherever it is. */
+  /**
+   * Goes to an item's card, wherever it is.
+   * @param {string} id
+   */
   reveal(id) {
     const item = this.items.find((each) => each.id === id);
     if (!item) return notice("review", "That comment is no longer here.");
@@ -328,7 +372,7 @@ export class Review {
     this.margin.makeRoom();
     this.open(id);
     this.margin.scrollTo(id);
-    const { form, element: card } = this.margin.cards.get(id);
+    const { form, element: card } = required(this.margin.cards.get(id));
     (id === DRAFT ? form.field : card).focus({ preventScroll: true });
   }
 
@@ -361,7 +405,7 @@ export class Review {
         range.from = mapping.map(range.from);
         range.to = Math.max(range.from, mapping.map(range.to, -1));
       }
-      if (this.items.length > 0) this.#drawn = null;
+      if (this.items.length > 0) this.#drawn = "";
       this.refresh();
     }
     if (docChanged || !selectionSet) return;
@@ -391,7 +435,7 @@ export class Review {
   #onClick(event) {
     const item = this.#itemUnder(event);
     if (item === null || (this.#isTouch && this.#wasOpen && !this.margin.isWide)) return this.open(null);
-    if (!getSelection().isCollapsed && !this.#isTouch) return; // the user is selecting
+    if (!getSelection()?.isCollapsed && !this.#isTouch) return; // the user is selecting
     this.margin.makeRoom();
     this.open(item.id);
     if (!this.margin.isWide) this.margin.scrollTo(item.id);
@@ -415,7 +459,8 @@ export class Review {
   /** Opens a card for a comment about the selection, or about the word at the caret. */
   async startComment() {
     const { selection } = this.editor.state;
-    const { from, to } = selection.$cursor ? wordAt(selection.$cursor) : selection;
+    const $cursor = cursorOf(selection);
+    const { from, to } = $cursor ? wordAt($cursor) : selection;
     if (!this.mayComment) return;
     if (from === to) return notice("review", "Select the text that you want to comment on.");
     this.#draft = { from, to };
@@ -427,12 +472,13 @@ export class Review {
   }
 
   /**
-   * Calls change(doc.comments), and says so if that fails. Returns whether it worked.
-   * author: that of the comment to change, which takes the name that it was written under.
+   * Makes a change to the comments, and says so if that fails. Returns whether it worked.
+   * @param {(comments: Comments) => unknown} change
+   * @param {string | null} [author] of the comment to change, which takes the name that it was written under
    */
   attempt(change, author = me.author) {
     try {
-      this.doc.author = ownName(author);
+      this.doc.author = ownName(author) ?? null;
       change(this.doc.comments);
     } catch (error) {
       notice("review", `That didn't work. (${error.message.replace(/^weft: /, "")})`);
@@ -444,12 +490,16 @@ export class Review {
     return true;
   }
 
-  /** Adds a comment to an item. The first reply to a suggestion starts a thread about its text. */
+  /**
+   * Adds a comment to an item. The first reply to a suggestion starts a thread about its text.
+   * @param {Item} item
+   * @param {string} body
+   */
   send({ id, threads: [thread], suggestion, isDraft }, body) {
     const time = Date.now();
     if (thread) return this.attempt((all) => all.reply(thread, body, { time }));
     const { state } = this.editor;
-    const range = this.items.find((item) => item.id === id);
+    const range = required(this.items.find((item) => item.id === id));
     const data = { time, quote: quoteOf(state.doc, range), ...(suggestion ? { suggestion: id } : {}) };
     const selected = selecting(state, range);
     if (!addComment(body)(selected)) {
@@ -460,21 +510,30 @@ export class Review {
     if (!isDraft) return true;
     if (id === DRAFT) this.#draft = null;
     this.leave();
-    if (this.margin.isWide) this.openId = this.doc.comments.list().at(-1).id;
+    if (this.margin.isWide) this.openId = this.doc.comments.list().at(-1)?.id ?? null;
     return true;
   }
 
+  /** @param {Item} item */
   cancel({ id }) {
     if (id === DRAFT) this.#draft = null;
     this.leave();
     this.#draw();
   }
 
+  /**
+   * @param {Item} item
+   * @param {Message} message
+   */
   remove({ threads, messages }, { id, author }) {
     if (threads.includes(id) && messages.length > 1 && !confirm("Delete this comment and its replies?")) return;
     if (this.attempt((all) => all.remove(id), author) && threads.includes(id)) this.leave();
   }
 
+  /**
+   * @param {Pick<Item, "id">} item
+   * @param {boolean} resolved
+   */
   resolve({ id }, resolved) {
     if (!this.attempt((all) => all.resolve(id, resolved)) || !resolved) return;
     const Undo = (close) => {
@@ -485,14 +544,18 @@ export class Review {
     this.leave();
   }
 
-  /** Accepts or rejects a suggestion, or all of them, and resolves the replies. */
+  /**
+   * Accepts or rejects a suggestion, or all of them, and resolves the replies.
+   * @param {boolean} accept
+   * @param {Item | null} [only]
+   */
   decide(accept, only = null) {
     const {
       doc,
       editor: { view },
     } = this;
     const items = only ? [only] : this.items.filter(({ suggestion }) => suggestion);
-    const replacements = items.filter(({ suggestion }) => suggestion.insertion && suggestion.deletion);
+    const replacements = items.filter(({ suggestion }) => suggestion?.insertion && suggestion.deletion);
     doc.undo.stop();
     this.attempt(() =>
       doc.transact(() => {
@@ -505,8 +568,9 @@ export class Review {
     this.leave();
   }
 
+  /** @param {Item} item */
   copyLink({ id }) {
-    const link = new URL(`${addressOf(this.doc.name)}&comment=${encodeURIComponent(id)}`, location).href;
+    const link = new URL(`${addressOf(this.doc.name)}&comment=${encodeURIComponent(id)}`, location.href).href;
     notice("review", copyText(link) ? "Link copied. It works for people who can open this document." : link);
   }
 
@@ -514,7 +578,7 @@ export class Review {
     clearTimeout(this.#timer);
     clearInterval(this.clock);
     for (const stop of this.listening) stop();
-    unnotice("conflict");
+    removeNotice("conflict");
     this.margin.destroy();
     this.list.destroy();
   }

@@ -5,21 +5,26 @@ import { show } from "../shell/dialogs.js";
 import { $, button, element, icon, remember, remembered } from "../shell/dom.js";
 import { Card } from "./card.js";
 
+/** @import { Review } from "./review.js" */
+
 const SEEN_MAX = 2000; // ids that this browser remembers, of all documents
 const SHOWN = 100; // cards at first, and with each "Show more"
 
 export class ReviewList {
+  /** @type {Map<string, Card>} */
   #cards = new Map();
   #showsResolved = false;
   #limit = SHOWN;
-  #wanted = null; // the id of an item that is shown even beyond the limit
+  /** @type {string | null} the id of an item that is shown even beyond the limit */
+  #wanted = null;
+  /** @type {Set<string>} */
   #seen = new Set(remembered("seen", []));
   #count = element("span");
   #list = element("div", { className: "listed" });
   #empty = element("p", { className: "quiet" });
   #more = button("Show more", () => this.#choose(this.#showsResolved, this.#limit + SHOWN));
 
-  // review: see review.js.
+  /** @param {Review} review */
   constructor(review) {
     this.review = review;
     this.button = element(
@@ -54,12 +59,12 @@ export class ReviewList {
     document.body.append(this.dialog);
   }
 
-  /** id: of an item to show. */
+  /** @param {string | null} [id] of an item to show */
   open(id = null) {
     show(this.dialog, $("menu")); // at the edge, where it covers the cards and not the text
     this.#wanted = id;
     this.#choose(this.review.items.some((item) => item.id === id && item.resolved));
-    this.#cards.get(id)?.element.focus();
+    if (id !== null) this.#cards.get(id)?.element.focus();
   }
 
   #choose(resolved, limit = SHOWN) {
@@ -86,7 +91,7 @@ export class ReviewList {
     const open = items.filter((item) => !item.resolved && !item.isDraft);
     this.#noteSeen(this.dialog.open ? open : open.filter(({ id }) => id === openId));
     const isNew = open.some((item) => this.#newsOf(item) !== null);
-    this.#count.textContent = open.length || "";
+    this.#count.textContent = String(open.length || "");
     this.button.classList.toggle("new", isNew);
     this.button.setAttribute("aria-label", `Comments and suggestions: ${open.length} open${isNew ? ", some new" : ""}`);
     if (this.dialog.open) this.#draw(this.#showsResolved ? items.filter(({ resolved }) => resolved) : open);
@@ -100,18 +105,18 @@ export class ReviewList {
     );
     this.#more.hidden = items.length === all.length;
     this.#cards = new Map(items.map((item) => [item.id, this.#cards.get(item.id) ?? new Card(review, item, true)]));
-    for (const item of items) this.#cards.get(item.id).update(item);
+    for (const item of items) this.#cards.get(item.id)?.update(item);
     const elements = [...this.#cards.values()].map((card) => card.element);
     const { children } = this.#list;
     if (elements.length !== children.length || elements.some((each, index) => each !== children[index]))
       this.#list.replaceChildren(...elements);
-    this.tabs.forEach((tab, index) => tab.setAttribute("aria-pressed", index === Number(this.#showsResolved)));
+    this.tabs.forEach((tab, index) => tab.setAttribute("aria-pressed", String(index === Number(this.#showsResolved))));
     this.all.hidden = !review.mayDecide || !all.some(({ suggestion }) => suggestion);
     this.#empty.hidden = items.length > 0;
     this.#empty.textContent = this.#showsResolved
       ? "No resolved comments."
       : `No open comments.${review.mayComment ? " Select some text to add one." : ""}`;
-    if (hadFocus && !document.activeElement.closest("dialog")) this.tabs[Number(this.#showsResolved)].focus();
+    if (hadFocus && !document.activeElement?.closest("dialog")) this.tabs[Number(this.#showsResolved)].focus();
   }
 
   destroy() {

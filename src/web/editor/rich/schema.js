@@ -12,15 +12,24 @@ import { Decoration, DecorationSet } from "@tiptap/pm/view";
 import { StarterKit } from "@tiptap/starter-kit";
 import { urlOf } from "../shell/address.js";
 import { isRightToLeft } from "../document/direction.js";
-import { copyText, element, speak } from "../shell/dom.js";
+import { copyText, element, required, speak } from "../shell/dom.js";
 import { Image } from "./image.js";
 import { Suggestions } from "./suggestion_schema.js";
+
+/** @import { Node } from "@tiptap/pm/model" */
+/** @import { PluginKey } from "@tiptap/pm/state" */
+/** @import { EditorView } from "@tiptap/pm/view" */
 
 const CELL_PX = 96; // the least width of a column; early.js has the same
 const SPAN_MAX = 100; // drawing a table takes time for each row and column that a cell covers
 const FILE_NAME = /^[^/@]+\.(md|py|sh|rs|pl|cc|so|ps|zip|mov)$/i; // these endings are top-level domains, too
 
-/** Returns a function that lists something for each top-level block. It calls find(block) only for changed blocks. */
+/**
+ * Returns a function that lists something for each top-level block. It calls find(block) only for changed blocks.
+ * @template Found
+ * @param {(block: Node) => Found | false} find
+ * @returns {(doc: Node) => { block: Node, pos: number, found: Found }[]}
+ */
 export function perBlock(find) {
   const known = new WeakMap();
   return (doc) => {
@@ -33,10 +42,24 @@ export function perBlock(find) {
   };
 }
 
-/** An extension that shows the DecorationSet in a transaction's meta under a key, and moves it with the text. */
-export const decorating = (key) =>
+/**
+ * The element that draws the block at a position.
+ * @param {EditorView} view
+ * @param {number} pos
+ */
+export function elementAt(view, pos) {
+  const dom = view.nodeDOM(pos);
+  return required(dom instanceof HTMLElement ? dom : null, "a block's element");
+}
+
+/**
+ * An extension that shows the DecorationSet in a transaction's meta under a key, and moves it with the text.
+ * @param {string} name
+ * @param {PluginKey<DecorationSet>} key
+ */
+export const decorating = (name, key) =>
   Extension.create({
-    name: key.key,
+    name,
     addProseMirrorPlugins: () => [
       new Plugin({
         key,
@@ -50,7 +73,8 @@ export const decorating = (key) =>
 // a list all follow the list. Returns [{ node, offset, dir }] for the blocks that differ from the one around them.
 function turnsIn(node, offset, around, mayTurn) {
   const text = mayTurn ? node.textContent : "";
-  const dir = node.type.spec.code ? "ltr" : !/\p{L}/u.test(text) ? around : isRightToLeft(text) ? "rtl" : "ltr";
+  const own = isRightToLeft(text) && !node.type.spec.code ? "rtl" : "ltr";
+  const dir = node.type.spec.code || /\p{L}/u.test(text) ? own : around;
   const turns = dir === around ? [] : [{ node, offset, dir }];
   const childrenMayTurn = ["blockquote", "tableCell", "tableHeader"].includes(node.type.name);
   if (!node.isTextblock)
@@ -79,6 +103,7 @@ const decorate = (doc, editable) =>
 const BlockAttributes = Extension.create({
   name: "blockAttributes",
   addProseMirrorPlugins() {
+    /** @type {{ doc?: Node, editable?: boolean, set?: DecorationSet }} */
     let last = {};
     const decorations = ({ doc }) => {
       const editable = this.editor.isEditable;
@@ -93,7 +118,7 @@ const BlockAttributes = Extension.create({
 const PlainLink = Link.extend({
   inclusive: false,
   addOptions() {
-    const options = this.parent();
+    const options = required(this.parent?.());
     return { ...options, shouldAutoLink: (text) => options.shouldAutoLink(text) && !FILE_NAME.test(text) };
   },
   addAttributes: () => ({
@@ -138,7 +163,7 @@ const tightSigns = {
   addInputRules() {
     return this.parent().map(
       ({ find, handler }) =>
-        new InputRule({ find, handler: (typed) => (/^\s|\s$/.test(typed.match.at(-1)) ? null : handler(typed)) }),
+        new InputRule({ find, handler: (typed) => (/^\s|\s$/.test(typed.match.at(-1) ?? "") ? null : handler(typed)) }),
     );
   },
 };

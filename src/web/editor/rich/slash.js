@@ -7,14 +7,19 @@ import { Choices } from "./choices.js";
 import { isEnabled, placeBeside } from "./popup.js";
 import { INSERT, TOOLS } from "./tools.js";
 
+/** @import { SuggestionProps } from "@tiptap/suggestion" */
+/** @import { Tool } from "./tools.js" */
+
 // The list is filtered here, because Suggestion would deliver items only after the next key may have come.
 function render() {
+  /** @type {Choices<Tool> | null} */
   let choices = null;
-  let current = null;
-  let stop = null;
+  /** @type {SuggestionProps} */
+  let current;
+  let stop = () => {};
   const update = (props) => {
     const { editor, query } = (current = props);
-    choices.show(
+    choices?.show(
       INSERT.map((id) => TOOLS[id]).filter(
         (tool) => ` ${tool.label.toLowerCase()}`.includes(` ${query.toLowerCase()}`) && isEnabled(tool, editor),
       ),
@@ -32,9 +37,9 @@ function render() {
       stop = placeBeside(choices.element, { contextElement: dom, getBoundingClientRect: props.clientRect });
     },
     onUpdate: update,
-    onKeyDown: ({ event }) => choices.onKey(event),
+    onKeyDown: ({ event }) => choices?.onKey(event) ?? false,
     onExit() {
-      stop?.();
+      stop();
       choices?.destroy();
     },
   };

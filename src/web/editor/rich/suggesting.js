@@ -7,7 +7,9 @@ import { fromDocument } from "../../bindings/prosemirror.js";
 import { me } from "../account/me.js";
 import { notice } from "../shell/notices.js";
 import { randomName } from "../shell/titles.js";
-import { endBefore, KINDS, linesOf, suggest, suggestionAt, textRange } from "./suggestions.js";
+import { cursorOf, endBefore, KINDS, linesOf, suggest, suggestionAt, textRange } from "./suggestions.js";
+
+/** @import { EditorProps } from "@tiptap/pm/view" */
 
 export const ONLY_EDITING = "Switch to Editing to change this.";
 
@@ -38,15 +40,14 @@ const replaceSelection = (view, lines) => replace(view, view.state.selection.fro
 
 // Handles Backspace (-1) and Delete (1). Within a line, the browser knows best what they delete.
 function erase(view, direction) {
-  const {
-    doc,
-    selection: { from, to, empty, $cursor },
-  } = view.state;
+  const { doc, selection } = view.state;
+  const { from, to, empty } = selection;
+  const $cursor = cursorOf(selection);
   if (!empty) return replace(view, from, to, [], direction < 0);
   if (direction < 0 ? $cursor?.nodeBefore : $cursor?.nodeAfter) return false;
-  const start = direction < 0 ? $cursor : $cursor && Selection.findFrom(doc.resolve($cursor.after()), 1)?.$cursor;
+  const start = direction < 0 ? $cursor : $cursor && cursorOf(Selection.findFrom(doc.resolve($cursor.after()), 1));
   const end = start ? endBefore(doc, start.pos) : null;
-  return end === null || replace(view, end, start.pos, [], direction < 0);
+  return !start || end === null || replace(view, end, start.pos, [], direction < 0);
 }
 
 // Returns a transaction that suggests what `original` does; null if that is more than changing text.
@@ -56,7 +57,8 @@ function convert(original, { tr, selection }) {
   for (const [index, step] of original.steps.entries()) {
     const back = original.mapping.slice(0, index).invert();
     const lines = linesOf(step.slice);
-    const range = textRange(tr.doc, ...[step.from, step.to].map((pos) => tr.mapping.map(back.map(pos))));
+    const [from, to] = [step.from, step.to].map((pos) => tr.mapping.map(back.map(pos)));
+    const range = textRange(tr.doc, from, to);
     if (range === null) return null;
     const end = suggest(tr, range.from, range.to, lines, fresh());
     const isBackward = lines.length === 0 && !(selection.empty && selection.from === step.from);
@@ -66,6 +68,7 @@ function convert(original, { tr, selection }) {
   return tr.setMeta("composition", original.getMeta("composition")).setMeta(ALLOWED, true);
 }
 
+/** @type {EditorProps} */
 const handlers = {
   handleKeyDown(view, { key, shiftKey, ctrlKey, metaKey }) {
     if (key === "Backspace" || key === "Delete") return erase(view, key === "Delete" ? 1 : -1);

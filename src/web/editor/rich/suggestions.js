@@ -6,8 +6,30 @@
 // Text that one person suggested and another wants to delete has both.
 import { Selection, TextSelection } from "@tiptap/pm/state";
 
+/** @import { Node, Slice } from "@tiptap/pm/model" */
+/** @import { Transform } from "@tiptap/pm/transform" */
+
+/** @typedef {{ id: string, author: string | null, time: number }} Origin which suggestion something belongs to */
+
+/**
+ * @typedef {object} Changes what a suggestion does
+ * @property {number} from
+ * @property {number} to
+ * @property {string} insertion the text that it adds
+ * @property {string} deletion and the text that it deletes
+ * @property {{ pos: number, kind: string }[]} breaks
+ */
+
+/** @typedef {Origin & Changes} Suggestion */
+
 export const KINDS = ["insertion", "deletion"];
 const ITEMS = ["listItem", "taskItem"];
+
+/**
+ * Where the caret is; null if something is selected.
+ * @param {Selection | null} selection
+ */
+export const cursorOf = (selection) => (selection instanceof TextSelection ? selection.$cursor : null);
 
 // The start of the table cell around a position; 0 outside of tables.
 function cellOf($pos) {
@@ -16,10 +38,14 @@ function cellOf($pos) {
   return $pos.start(depth);
 }
 
-/** Where the text before a block's text ends; null if the two cannot be joined. start: that of the block's text. */
+/**
+ * Where the text before a block's text ends; null if the two cannot be joined. start: that of the block's text.
+ * @param {Node} doc
+ * @param {number} start
+ */
 export function endBefore(doc, start) {
   const $start = doc.resolve(start);
-  const $end = Selection.findFrom(doc.resolve(start - 1), -1)?.$cursor;
+  const $end = cursorOf(Selection.findFrom(doc.resolve(start - 1), -1));
   const joins = $end && [$start, $end].every(({ parent }) => "insertion" in parent.attrs);
   return joins && cellOf($end) === cellOf($start) ? $end.pos : null;
 }
@@ -49,11 +75,18 @@ function setKind(tr, { node, from, to }, kind, suggestion) {
 
 // ---------------------------------------------------------------------------------------------------------- suggesting
 
-/** The suggestion that a change of a range belongs to: the author's own one beside it, or else `fresh`. */
+/**
+ * The suggestion that a change of a range belongs to: the author's own one beside it, or else `fresh`.
+ * @param {Node} doc
+ * @param {number} from
+ * @param {number} to
+ * @param {Origin} fresh
+ * @returns {Origin}
+ */
 export function suggestionAt(doc, from, to, fresh) {
   const before = doc.resolve(from);
   const after = doc.resolve(to);
-  const next = after.nodeAfter ? null : Selection.findFrom(doc.resolve(after.after()), 1)?.$cursor;
+  const next = after.nodeAfter ? null : cursorOf(Selection.findFrom(doc.resolve(after.after()), 1));
   const beside = [
     ...(before.nodeBefore ? piecesOf(doc, from - 1, from) : [before.parent.attrs]),
     ...(after.nodeAfter ? piecesOf(doc, to, to + 1) : [next?.parent.attrs ?? {}]),
@@ -70,6 +103,7 @@ function split(tr, pos, suggestion) {
   const { schema } = parent.type;
   const type = $pos.nodeAfter ? parent.type : schema.nodes.paragraph;
   const item = $pos.node(-1).type;
+  /** @type {{ type: import("@tiptap/pm/model").NodeType, attrs?: object }[]} */
   const types = [{ type, attrs: { ...parent.attrs, insertion: suggestion, deletion: null } }];
   if (ITEMS.includes(item.name) && $pos.index(-1) === 0) types.unshift({ type: item });
   tr.split(pos, types.length, types);
@@ -79,9 +113,12 @@ function split(tr, pos, suggestion) {
 /**
  * Suggests replacing a range of the text. What the author has only suggested is really deleted.
  *
- * @param lines arrays of inline nodes, with a break between each two; empty to insert nothing
- * @param fresh { id, author, time }, in case this starts a new suggestion
- * @returns the position after the change
+ * @param {Transform} tr
+ * @param {number} from
+ * @param {number} to
+ * @param {Node[][]} lines of inline nodes, with a break between each two; empty to insert nothing
+ * @param {Origin} fresh in case this starts a new suggestion
+ * @returns {number} the position after the change
  */
 export function suggest(tr, from, to, lines, fresh) {
   const suggestion = suggestionAt(tr.doc, from, to, fresh);
@@ -94,8 +131,8 @@ export function suggest(tr, from, to, lines, fresh) {
   }
   let pos = tr.mapping.slice(first).map(to);
   if (lines.length === 0) return pos;
-  for (let next; schema.marks.deletion.isInSet((next = tr.doc.nodeAt(pos))?.marks ?? []);)
-    // new text follows old text
+  // New text follows old text.
+  for (let next; (next = tr.doc.nodeAt(pos)) && schema.marks.deletion.isInSet(next.marks);)
     pos += next.nodeSize - tr.doc.resolve(pos).textOffset;
   const { type } = tr.doc.resolve(pos).parent;
   const mark = schema.marks.insertion.create(suggestion);
@@ -113,7 +150,11 @@ export function suggest(tr, from, to, lines, fresh) {
   return pos;
 }
 
-/** The lines of a slice, for suggest(). Only text and line breaks can be suggested. */
+/**
+ * The lines of a slice, for suggest(). Only text and line breaks can be suggested.
+ * @param {Slice} slice
+ * @returns {Node[][]}
+ */
 export function linesOf({ content }) {
   const lines = [];
   content.descendants((node) => {
@@ -124,7 +165,12 @@ export function linesOf({ content }) {
   return lines;
 }
 
-/** The part of a range that is text: { from, to }, or null if it has none. */
+/**
+ * The part of a range that is text: { from, to }, or null if it has none.
+ * @param {Node} doc
+ * @param {number} from
+ * @param {number} to
+ */
 export function textRange(doc, from, to) {
   const range = TextSelection.between(doc.resolve(from), doc.resolve(to));
   return range instanceof TextSelection && range.from >= from && range.to <= to ? range : null;
@@ -147,8 +193,9 @@ function suggestedPieces(doc) {
 }
 
 /**
- * Lists the suggestions in the order of the text: { id, author, time, from, to, insertion, deletion, breaks }.
- * `insertion` and `deletion` are their texts, and `breaks` is [{ pos, kind }].
+ * Lists the suggestions in the order of the text.
+ * @param {Node} doc
+ * @returns {Suggestion[]}
  */
 export function listSuggestions(doc) {
   const found = new Map();
@@ -165,7 +212,13 @@ export function listSuggestions(doc) {
   return [...found.values()];
 }
 
-/** Accepts or rejects the suggestion with an id, or all of them. Returns the transform. */
+/**
+ * Accepts or rejects the suggestion with an id, or all of them. Returns the transform.
+ * @template {Transform} T
+ * @param {T} tr
+ * @param {boolean} accept
+ * @param {string | null} [id]
+ */
 export function decide(tr, accept, id = null) {
   const [kept, dropped] = accept ? KINDS : [...KINDS].reverse();
   for (const piece of suggestedPieces(tr.doc).reverse()) {

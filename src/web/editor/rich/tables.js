@@ -14,12 +14,13 @@ import tableCellsMerge from "lucide-static/icons/table-cells-merge.svg";
 import tableCellsSplit from "lucide-static/icons/table-cells-split.svg";
 import textAlignEnd from "lucide-static/icons/text-align-end.svg";
 import trash2 from "lucide-static/icons/trash-2.svg";
-import { element, icon } from "../shell/dom.js";
+import { closest, element, icon, required } from "../shell/dom.js";
 import { command, openTools } from "./popup.js";
+import { elementAt } from "./schema.js";
 
 const tool = (label, icon, name) => ({ label, icon, ...command(name) });
 
-const cellElement = ({ view, state }) => view.nodeDOM(selectionCell(state).pos);
+const cellElement = ({ view, state }) => elementAt(view, selectionCell(state).pos);
 
 // In a table that is written from right to left, the column before is on the right.
 const addColumn = (isLeft) => (editor) =>
@@ -27,7 +28,7 @@ const addColumn = (isLeft) => (editor) =>
     isLeft === (getComputedStyle(cellElement(editor)).direction === "ltr") ? "addColumnBefore" : "addColumnAfter",
   ).run(editor);
 
-const isAlignedRight = ({ state }) => selectionCell(state).nodeAfter.attrs.align === "right";
+const isAlignedRight = ({ state }) => selectionCell(state).nodeAfter?.attrs.align === "right";
 
 // Aligns whole columns, as Markdown does.
 function alignRight(editor) {
@@ -73,7 +74,7 @@ function handlesOf(editor) {
           tabIndex: -1,
           hidden: true,
           onmousedown: (event) => event.preventDefault(),
-          onclick: ({ currentTarget }) => openTools(currentTarget, editor, tools),
+          onclick: (event) => openTools(required(closest(event, "button")), editor, tools),
         },
         icon(ellipsis),
       ),
@@ -112,7 +113,7 @@ function handlesOf(editor) {
 function outlineCell({ doc, selection }) {
   const $cell = cellAround(selection.$head);
   return (
-    $cell &&
+    $cell?.nodeAfter &&
     DecorationSet.create(doc, [Decoration.node($cell.pos, $cell.pos + $cell.nodeAfter.nodeSize, { class: "current" })])
   );
 }

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: MIT
 // The toolbar of the rich editor. It is one tab stop, and the arrow keys move within it.
 import chevronDown from "lucide-static/icons/chevron-down.svg";
-import { $, element, icon } from "../shell/dom.js";
+import { $, element, icon, query } from "../shell/dom.js";
 import { named } from "../shell/keys_help.js";
 import { isEnabled, needsEditing, openMenu, openTools } from "./popup.js";
 import { ONLY_EDITING } from "./suggesting.js";
-import { MODES, PHONE_TOOLBAR, TOOLBAR, TOOLS } from "./tools.js";
+import { MODE_IDS, MODES, PHONE_TOOLBAR, TOOLBAR, TOOLS } from "./tools.js";
+
+/** @import { Editor } from "./editor.js" */
+/** @import { Tool } from "./tools.js" */
 
 const PHONE = "(pointer: coarse) and (max-width: 44rem)"; // text.css and tools.css have the same
 const STEPS = { ArrowLeft: -1, ArrowRight: 1 };
@@ -16,13 +19,15 @@ function setAttribute(target, name, value) {
 }
 
 export class Toolbar {
-  #buttons = new Map(); // tool -> its button
+  /** @type {Map<Tool, HTMLButtonElement>} */
+  #buttons = new Map();
   #frame = 0;
   #phone = matchMedia(PHONE);
 
-  // rich: the page's Editor.
+  /** @param {Editor} rich */
   constructor(rich) {
-    Object.assign(this, { rich, editor: rich.editor });
+    this.rich = rich;
+    this.editor = rich.editor;
     this.mode = element("button", {
       type: "button",
       id: "mode",
@@ -100,7 +105,7 @@ export class Toolbar {
       setAttribute(button, "title", needsEditing(tool, editor) ? ONLY_EDITING : title);
       if (tool.active) setAttribute(button, "aria-pressed", tool.active(editor));
       if (!tool.shown || button.textContent.trim() === tool.shown(editor)) continue;
-      button.firstChild.textContent = tool.shown(editor);
+      query(button, "span").textContent = tool.shown(editor);
       button.setAttribute("aria-label", `${tool.label}: ${tool.shown(editor)}`);
     }
     if (this.mode.value === id) return;
@@ -113,10 +118,10 @@ export class Toolbar {
     const { rich } = this;
     openMenu(
       this.mode,
-      Object.entries(MODES).map(([id, mode]) => ({
-        ...mode,
+      MODE_IDS.map((id) => ({
+        ...MODES[id],
         pressed: id === this.mode.value,
-        disabled: rich.locked && !mode.locks,
+        disabled: rich.locked && !MODES[id].locks,
         run: () => (rich.mode = id),
       })),
     );
@@ -130,7 +135,7 @@ export class Toolbar {
   focus() {
     const { style } = this.element;
     style.display = getComputedStyle(this.element).display;
-    this.element.querySelector("[tabindex='0']").focus();
+    query(this.element, "[tabindex='0']").focus();
     style.display = "";
   }
 

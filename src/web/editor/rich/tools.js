@@ -1,11 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The tools of the rich editor, and where they appear. A tool has:
-//
-//     label, icon, key    what people see; Tiptap or the tool's own extension handles the key
-//     run(editor)         applies it to a Tiptap editor; or `menu`, the tools that it offers
-//     active(editor)      optional: whether the selection has it already
-//     enabled(editor)     optional: whether it can be used now. Default: if the text can be edited
-//     whileSuggesting     optional: it can also be used in Suggesting
+// The tools of the rich editor, and where they appear.
 import bold from "lucide-static/icons/bold.svg";
 import code from "lucide-static/icons/code.svg";
 import ellipsis from "lucide-static/icons/ellipsis.svg";
@@ -40,17 +34,41 @@ import { openLinkDialog } from "./links.js";
 import { command } from "./popup.js";
 import { TABLE_TOOLS } from "./tables.js";
 
-// The command toggles a mark or a block of the same name.
-const toggle = (name, ...args) => ({
-  run: command(`toggle${name[0].toUpperCase()}${name.slice(1)}`, ...args).run,
-  active: (editor) => editor.isActive(name, ...args),
+/** @import { Editor } from "@tiptap/core" */
+
+/**
+ * @typedef {object} Tool
+ * @property {string} label
+ * @property {string} [icon]
+ * @property {string} [key] only to show it; Tiptap or the tool's own extension handles the key
+ * @property {(editor: Editor) => unknown} [run] applies it
+ * @property {(editor: Editor) => Tool[] | false} [menu] the tools that it offers instead
+ * @property {(editor: Editor) => string} [shown] the text of its button, if it has no icon
+ * @property {(editor: Editor) => boolean} [active] whether the selection has it already
+ * @property {(editor: Editor) => boolean} [enabled] whether it can be used now. Default: if the text can be edited
+ * @property {boolean} [whileSuggesting] it can also be used in Suggesting
+ */
+
+/**
+ * A tool whose command toggles a mark or a block, which has the same name: `toggleBold` and `bold`.
+ * @param {Parameters<typeof command>[0] & `toggle${string}`} name
+ * @param {object} [attributes]
+ * @returns {Pick<Tool, "run" | "active">}
+ */
+const toggle = (name, attributes) => ({
+  run: command(name, attributes).run,
+  active: (editor) =>
+    editor.isActive(
+      name.replace(/^toggle(.)/, (_, first) => first.toLowerCase()),
+      attributes,
+    ),
 });
 
 const heading = (level, icon) => ({
   label: `Heading ${level}`,
   icon,
   key: `Mod-Alt-${level}`,
-  ...toggle("heading", { level }),
+  ...toggle("toggleHeading", { level }),
 });
 
 // The type of the innermost list item around the selection, or null.
@@ -69,6 +87,7 @@ const nesting = (name) => ({
   enabled: (editor) => itemType(editor) !== null && command(name, itemType(editor)).enabled(editor),
 });
 
+/** @type {Record<string, Tool>} */
 export const TOOLS = {
   undo: { label: "Undo", icon: undo2, key: "Mod-z", whileSuggesting: true, ...command("undo") },
   redo: { label: "Redo", icon: redo2, key: "Mod-Shift-z", whileSuggesting: true, ...command("redo") },
@@ -87,14 +106,14 @@ export const TOOLS = {
   heading1: heading(1, heading1),
   heading2: heading(2, heading2),
   heading3: heading(3, heading3),
-  bold: { label: "Bold", icon: bold, key: "Mod-b", ...toggle("bold") },
-  italic: { label: "Italic", icon: italic, key: "Mod-i", ...toggle("italic") },
-  underline: { label: "Underline", icon: underline, key: "Mod-u", ...toggle("underline") },
-  highlight: { label: "Highlight", icon: highlighter, key: "Mod-Shift-h", ...toggle("highlight") },
+  bold: { label: "Bold", icon: bold, key: "Mod-b", ...toggle("toggleBold") },
+  italic: { label: "Italic", icon: italic, key: "Mod-i", ...toggle("toggleItalic") },
+  underline: { label: "Underline", icon: underline, key: "Mod-u", ...toggle("toggleUnderline") },
+  highlight: { label: "Highlight", icon: highlighter, key: "Mod-Shift-h", ...toggle("toggleHighlight") },
   link: { label: "Link", icon: link, key: "Mod-k", run: openLinkDialog },
-  bullets: { label: "Bulleted list", icon: list, key: "Mod-Shift-8", ...toggle("bulletList") },
-  numbers: { label: "Numbered list", icon: listOrdered, key: "Mod-Shift-7", ...toggle("orderedList") },
-  tasks: { label: "Task list", icon: listTodo, key: "Mod-Shift-9", ...toggle("taskList") },
+  bullets: { label: "Bulleted list", icon: list, key: "Mod-Shift-8", ...toggle("toggleBulletList") },
+  numbers: { label: "Numbered list", icon: listOrdered, key: "Mod-Shift-7", ...toggle("toggleOrderedList") },
+  tasks: { label: "Task list", icon: listTodo, key: "Mod-Shift-9", ...toggle("toggleTaskList") },
   image: { label: "Image", icon: image, run: chooseImages },
   table: {
     label: "Table",
@@ -111,10 +130,10 @@ export const TOOLS = {
     enabled: ({ rich }) => rich.review.mayComment,
   },
   more: { label: "More", icon: ellipsis, menu: () => MORE.map((id) => TOOLS[id]) },
-  strike: { label: "Strikethrough", icon: strikethrough, key: "Mod-Shift-s", ...toggle("strike") },
-  code: { label: "Code", icon: code, key: "Mod-e", ...toggle("code") },
-  quote: { label: "Quote", icon: textQuote, key: "Mod-Shift-b", ...toggle("blockquote") },
-  codeBlock: { label: "Code block", icon: squareCode, key: "Mod-Alt-c", ...toggle("codeBlock") },
+  strike: { label: "Strikethrough", icon: strikethrough, key: "Mod-Shift-s", ...toggle("toggleStrike") },
+  code: { label: "Code", icon: code, key: "Mod-e", ...toggle("toggleCode") },
+  quote: { label: "Quote", icon: textQuote, key: "Mod-Shift-b", ...toggle("toggleBlockquote") },
+  codeBlock: { label: "Code block", icon: squareCode, key: "Mod-Alt-c", ...toggle("toggleCodeBlock") },
   divider: { label: "Divider", icon: minus, ...command("setHorizontalRule") },
   indent: { label: "Indent", icon: listIndentIncrease, key: "Tab", ...nesting("sinkListItem") },
   outdent: { label: "Outdent", icon: listIndentDecrease, key: "Shift-Tab", ...nesting("liftListItem") },
@@ -159,7 +178,12 @@ export const INSERT = [
   "divider",
 ];
 
-/** The values of Editor.mode. In a mode with `locks`, the text cannot be changed. */
+/** @typedef {"editing" | "suggesting" | "viewing"} Mode */
+
+/** @type {Mode[]} */
+export const MODE_IDS = ["editing", "suggesting", "viewing"];
+
+/** @type {Record<Mode, { label: string, icon: string, locks?: boolean }>} locks: the text cannot be changed */
 export const MODES = {
   editing: { label: "Editing", icon: pencil },
   suggesting: { label: "Suggesting", icon: penLine },

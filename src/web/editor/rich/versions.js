@@ -4,6 +4,9 @@
 import { Decoration } from "@tiptap/pm/view";
 import { element } from "../shell/dom.js";
 
+/** @import { Node } from "@tiptap/pm/model" */
+/** @import { Piece } from "../history/past.js" */
+
 const EMBED = "\ufffc"; // stands for an image or a line break
 
 // Calls visit(block, pos, text) for each block that has a line in the plain text.
@@ -56,7 +59,13 @@ function withoutDeleted(pieces, text) {
   return [moved, rest + text.slice(end)];
 }
 
-/** Decorations for pieces of a text, in order: { index, length, kind, attributes }. `doc` lacks the deleted ones. */
+/**
+ * Decorations for pieces of a text.
+ * @param {Piece[]} allPieces in order
+ * @param {string} allText
+ * @param {Node} doc lacks the deleted pieces
+ * @returns {Decoration[]}
+ */
 export function decorationsOf(allPieces, allText, doc) {
   const [pieces, text] = withoutDeleted(allPieces, allText);
   const lines = linesOf(text, doc);
@@ -89,7 +98,12 @@ function formatOf(doc, block, pos) {
   return JSON.stringify([block, around.map(({ type, attrs }) => [type.name, attrs])]);
 }
 
-/** Decorations that outline the blocks whose text was there before, with other formatting. */
+/**
+ * Decorations that outline the blocks whose text was there before, with other formatting.
+ * @param {Node} before
+ * @param {Node} doc
+ * @returns {Decoration[]}
+ */
 export function reformatted(before, doc) {
   const formats = new Map();
   const decorations = [];

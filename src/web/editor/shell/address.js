@@ -8,15 +8,25 @@ export const homePath = () => new URL(".", location.href).pathname;
 /** The URL of the node that served this page, without a slash at the end. */
 export const ownNode = () => location.origin + homePath().slice(0, -1);
 
-/** Removes /shard/NAME from the end of a URL or a path. */
+/**
+ * Removes /shard/NAME from the end of a URL or a path.
+ * @param {string} url
+ */
 export const withoutShard = (url) => url.replace(/\/shard\/[a-z0-9-]+$/, "");
 
 /** The name under which the browser stores things. Two clusters may share a host, each below its own path. */
 export const storageName = () => `weft${withoutShard(homePath().slice(0, -1))}`;
 
+/**
+ * The address of a document, or for "" that of the list.
+ * @param {string} name
+ */
 export const addressOf = (name) => homePath() + (name === "" ? "" : `?doc=${encodeURIComponent(name)}`);
 
-/** The name in an address, or "" for the list. */
+/**
+ * The name in an address, or "" for the list.
+ * @param {{ search: string }} address
+ */
 export function nameOf({ search }) {
   const [, name] = /(?:^\?|&)doc=([^&]*)/.exec(search) ?? ["", ""];
   try {
@@ -33,20 +43,30 @@ export function takeMatch() {
   return word;
 }
 
-/** The URL of a link in a text, or null if it must not be opened. */
+/**
+ * The URL of a link in a text, or null if it must not be opened.
+ * @param {string | null | undefined} address
+ */
 export function urlOf(address) {
   try {
-    const url = new URL(address, location.href);
+    const url = new URL(address ?? "", location.href);
     return address && /^(https?|mailto):$/.test(url.protocol) ? url : null;
   } catch {
     return null;
   }
 }
 
-/** Whether an image was copied from Google Docs, where its address stops working after a while. */
+/**
+ * Whether an image was copied from Google Docs, where its address stops working after a while.
+ * @param {string} src
+ */
 export const isAtGoogle = (src) => /^https:\/\/[\w.-]+\.googleusercontent\.com\//.test(src);
 
-/** Opens a document, or the list, in this page. */
+/**
+ * Opens a document, or the list, in this page.
+ * @param {string} name
+ * @param {string} [address]
+ */
 export function go(name, address = addressOf(name)) {
   history.pushState(null, "", address);
   dispatchEvent(new PopStateEvent("popstate"));
@@ -55,7 +75,7 @@ export function go(name, address = addressOf(name)) {
 /** Opens links to documents in this page, unless the user asks for a new window or tab. */
 export function followLinks() {
   addEventListener("click", (event) => {
-    const link = event.target.closest("a");
+    const link = event.target instanceof Element ? event.target.closest("a") : null;
     const { button, altKey, ctrlKey, metaKey, shiftKey } = event;
     if (link?.origin !== location.origin || link.pathname !== homePath() || link.target !== "") return;
     if (button !== 0 || altKey || ctrlKey || metaKey || shiftKey) return;

@@ -2,7 +2,6 @@
 // People's colours. They derive from the name, so that everyone sees an author in the same colour. White text has a
 // contrast of at least 4.5:1 on each, and each stands out on light and dark backgrounds.
 
-// White text on each has at least 4.5:1, and each can be told from light and dark paper.
 export const COLORS = [
   ["Blue", "#2f6fd0"],
   ["Red", "#c8402f"],
@@ -13,10 +12,14 @@ export const COLORS = [
   ["Pink", "#c03a80"],
 ];
 
-/** Returns the colour for a name or, if that is taken, the next free one if there is any. */
+/**
+ * Returns the colour for a name or, if that is taken, the next free one if there is any.
+ * @param {string} name
+ * @param {Set<string>} [taken]
+ */
 export function colorOf(name, taken = new Set()) {
   let hash = 0;
-  for (const letter of name) hash = (125 * hash + letter.codePointAt(0)) % 257; // spreads guests evenly
+  for (const letter of name) hash = (125 * hash + (letter.codePointAt(0) ?? 0)) % 257; // spreads guests evenly
   const colors = COLORS.map((_, index) => COLORS[(hash + index) % COLORS.length][1]);
   return colors.find((color) => !taken.has(color)) ?? colors[0];
 }

@@ -2,54 +2,149 @@
 // Helpers to find and create elements.
 import { storageName } from "./address.js";
 
-export const $ = (id) => document.getElementById(id);
+/**
+ * What element() takes. Names with a hyphen, such as `aria-label`, are attributes.
+ * @template {HTMLElement} E
+ * @typedef {Partial<Omit<E, "style">> & { style?: string, [name: `${string}-${string}`]: string | boolean }} Properties
+ */
 
-/** Creates an element with properties (`data-` and `aria-` ones as attributes) and children, which may be strings. */
+/**
+ * Returns a value that cannot be missing. If it is, that is a bug.
+ * @template T
+ * @param {T | null | undefined} value
+ * @param {string} [what] names it in the error
+ * @returns {T}
+ */
+export function required(value, what = "a value") {
+  if (value === null || value === undefined) throw new Error(`${what} is missing`);
+  return value;
+}
+
+/**
+ * Returns an element that is always in the page.
+ * @template {string} Id
+ * @param {Id} id
+ */
+export const $ = (id) =>
+  /** @type {Id extends keyof ElementsById ? ElementsById[Id] : HTMLElement} */ (
+    required(document.getElementById(id), id)
+  );
+
+/**
+ * The type of the elements that a selector matches.
+ * @template {string} Selector
+ * @typedef {Selector extends keyof HTMLElementTagNameMap ? HTMLElementTagNameMap[Selector] : HTMLElement} Matched
+ */
+
+/**
+ * Returns all elements below `parent` that match a selector.
+ * @template {string} Selector
+ * @param {ParentNode} parent
+ * @param {Selector} selector
+ */
+export const queryAll = (parent, selector) =>
+  /** @type {Matched<Selector>[]} */ ([...parent.querySelectorAll(selector)]);
+
+/**
+ * Returns the first element below `parent` that matches a selector. There must be one.
+ * @template {string} Selector
+ * @param {ParentNode} parent
+ * @param {Selector} selector
+ */
+export const query = (parent, selector) =>
+  /** @type {Matched<Selector>} */ (required(parent.querySelector(selector), selector));
+
+/**
+ * Returns the element that matches a selector and contains an event's target, or null.
+ * @template {string} Selector
+ * @param {{ target: EventTarget | null }} event
+ * @param {Selector} selector
+ */
+export const closest = ({ target }, selector) =>
+  /** @type {Matched<Selector> | null} */ (target instanceof Element ? target.closest(selector) : null);
+
+/**
+ * Creates an element.
+ * @template {keyof HTMLElementTagNameMap} Tag
+ * @param {Tag} name
+ * @param {Properties<HTMLElementTagNameMap[Tag]>} [properties]
+ * @param {...(Node | string)} children
+ */
 export function element(name, properties = {}, ...children) {
   const made = document.createElement(name);
   for (const [key, value] of Object.entries(properties)) {
-    if (key.includes("-")) made.setAttribute(key, value);
+    if (key.includes("-")) made.setAttribute(key, String(value));
     else made[key] = value;
   }
   made.append(...children);
   return made;
 }
 
-/** Creates an icon from the source of one of Lucide's files. */
+/**
+ * Creates an icon.
+ * @param {string} svg the source of one of Lucide's files
+ */
 export function icon(svg) {
-  const made = element("template", { innerHTML: svg }).content.firstElementChild;
+  const made = query(element("template", { innerHTML: svg }).content, "svg");
   made.setAttribute("aria-hidden", "true");
   return made;
 }
 
-/** Creates a button that submits no form. */
+/**
+ * Creates a button that submits no form.
+ * @param {Node | string | (Node | string)[]} label
+ * @param {(event: MouseEvent) => unknown} onclick
+ * @param {Properties<HTMLButtonElement>} [properties]
+ */
 export const button = (label, onclick, properties = {}) =>
   element("button", { type: "button", onclick, ...properties }, ...[label].flat());
 
-/** Creates a button that shows only an icon. */
+/**
+ * Creates a button that shows only an icon.
+ * @param {string} label
+ * @param {(event: MouseEvent) => unknown} onclick
+ * @param {string} svg
+ */
 export const iconButton = (label, onclick, svg) =>
   button(icon(svg), onclick, { className: "icon", "aria-label": label, title: label });
 
 /** Describes both editors to screen readers. */
 export const LEAVING = "To leave the text, press Escape, then Tab.";
 
-/** Says something to screen readers, once. */
+/**
+ * Says something to screen readers, once.
+ * @param {string} text
+ */
 export function speak(text) {
   $("spoken").textContent = text;
 }
 
-/** The key of a value in localStorage. */
+/**
+ * The key of a value in localStorage.
+ * @param {string} key
+ */
 export const storageKey = (key) => `${storageName()}.${key}`;
 
-/** Reads a value from localStorage; returns the default if it cannot be read. */
+/**
+ * Reads a value from localStorage; returns the default if it cannot be read.
+ * @template T
+ * @param {string} key
+ * @param {T} otherwise
+ * @returns {T}
+ */
 export function remembered(key, otherwise) {
   try {
-    return JSON.parse(localStorage.getItem(storageKey(key))) ?? otherwise;
+    return JSON.parse(localStorage.getItem(storageKey(key)) ?? "null") ?? otherwise;
   } catch {
     return otherwise;
   }
 }
 
+/**
+ * Writes a value to localStorage, as JSON, if the browser allows that.
+ * @param {string} key
+ * @param {unknown} value
+ */
 export function remember(key, value) {
   try {
     localStorage.setItem(storageKey(key), JSON.stringify(value));
@@ -58,7 +153,10 @@ export function remember(key, value) {
   }
 }
 
-/** Copies a text to the clipboard, and returns whether that worked. Pages on plain http have no navigator.clipboard. */
+/**
+ * Copies a text to the clipboard, and returns whether that worked. Pages on plain http have no navigator.clipboard.
+ * @param {string} text
+ */
 export function copyText(text) {
   const fill = (event) => {
     event.clipboardData.setData("text/plain", text);

@@ -4,11 +4,11 @@
 // start, and any earlier request to the browser would delay the text.
 import { nameOf } from "./address.js";
 import { isRightToLeft } from "../document/direction.js";
-import { $, element } from "./dom.js";
+import { $, element, query, queryAll } from "./dom.js";
 import { takeKey } from "../account/keys.js";
 import { isRandomName } from "./titles.js";
 
-// bundle.mjs fills in CORE_URL, and MODULES: the URLs of what the page and each kind of editor import.
+/* global CORE_URL, MODULES -- bundle.mjs fills them in */
 const FOLLOWS = ["v1/cluster/members", CORE_URL]; // the editor fetches these when it opens a document
 const CELL_PX = 96; // as in rich/schema.js
 const WAIT_MS = 400; // then the editor starts anyway: a background tab never paints
@@ -29,23 +29,21 @@ const painted = () =>
 // The node sends a plain text as it is. It sends a rich one as HTML, which begins with the title.
 function draw(name) {
   const early = $("early");
-  const content = early.firstChild;
+  const content = query(early, "div");
   const title = content.firstElementChild;
   if (title === null) {
-    early.source = content.textContent.replace(/\r\n?/g, "\n"); // for early_text.js
-    content.replaceChildren(
-      ...early.source.split("\n").map((line) => element("div", { className: "cm-line" }, line || element("br"))),
-    );
+    const lines = content.textContent.split(/\r\n?|\n/);
+    content.replaceChildren(...lines.map((line) => element("div", { className: "cm-line" }, line || element("br"))));
     return;
   }
   $("sheet").dataset.kind = "rich";
-  $("headline").firstElementChild.textContent = title.textContent.trim() || (isRandomName(name) ? "" : name);
+  query($("headline"), "p").textContent = title.textContent.trim() || (isRandomName(name) ? "" : name);
   title.remove();
   early.className = "page";
   content.className = "text";
   for (const table of content.querySelectorAll("table"))
     table.style.minWidth = `${CELL_PX * table.rows[0]?.cells.length}px`;
-  for (const block of content.children)
+  for (const block of queryAll(content, ":scope > *"))
     if (block.localName !== "pre" && isRightToLeft(block.textContent)) block.dir = "rtl";
 }
 
@@ -54,11 +52,12 @@ async function begin() {
   if (!pathname.endsWith("/")) history.replaceState(history.state, "", `${pathname}/${search}${hash}`); // /weft
   takeKey();
   const name = nameOf(location);
-  const isEmpty = !$("early").firstChild.hasChildNodes();
+  const isEmpty = !query($("early"), "div").hasChildNodes();
   draw(name);
   // After Back, the browser shows its cached copy of the page, even if the node is up, so newer edits would be missing.
   // Requests made before the page has loaded are served from that cache too.
-  const isOld = /back|restore/.test(performance.getEntriesByType("navigation")[0]?.type);
+  const [page] = performance.getEntriesByType("navigation");
+  const isOld = page instanceof PerformanceNavigationTiming && /back|restore/.test(page.type);
   if (!isOld) await framed();
   const early = $("early");
   if (isOld || isEmpty) {
@@ -69,9 +68,10 @@ async function begin() {
     if (!document.hidden) await painted();
   }
   for (const part of document.querySelectorAll("[type='text/html']")) part.outerHTML = part.textContent;
-  $("name").textContent = $("headline").firstElementChild.textContent || (isRandomName(name) ? "" : name);
+  $("name").textContent = query($("headline"), "p").textContent || (isRandomName(name) ? "" : name);
   const isRich = $("sheet").dataset.kind === "rich" || (isEmpty && isRandomName(name));
-  for (const href of [...MODULES.main, ...(isRich ? MODULES.rich : isEmpty ? [] : MODULES.plain)])
+  const plain = isEmpty ? [] : MODULES.plain;
+  for (const href of [...MODULES.main, ...(isRich ? MODULES.rich : plain)])
     document.head.append(element("link", { rel: "modulepreload", href }));
   import(MODULES.main[0]);
   for (const href of name === "" ? [] : FOLLOWS)

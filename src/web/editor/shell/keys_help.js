@@ -1,19 +1,22 @@
 // SPDX-License-Identifier: MIT
 // Help on keyboard shortcuts: the names of keys on this platform, and the table that lists them.
 import { showOnce } from "./dialogs.js";
-import { $, element } from "./dom.js";
+import { element, query } from "./dom.js";
 
 const isMac = /Mac|iP(hone|ad|od)/.test(navigator.platform);
 
-/** Turns a key into its name on this platform: Ctrl+Alt+1, or ⌘⌥1. */
+/**
+ * Turns a key into its name on this platform: Ctrl+Alt+1, or ⌘⌥1.
+ * @param {string} key such as Mod-Alt-1
+ */
 export const named = (key) =>
   (isMac
     ? key.replace("Mod-", "⌘").replace("Alt-", "⌥").replace("Shift-", "⇧").replace("Enter", "↩")
     : key.replace("Mod", "Ctrl").replaceAll("-", "+")
   ).replace(/\b[a-z]$/, (letter) => letter.toUpperCase());
 
+/** @type {[what: string, typed: string, keys: string[]][]} */
 const ROWS = [
-  // what, what to type, keys
   ["Insert a block", "/", []],
   ["Heading", "# Heading", ["Mod-Alt-1", "2", "3"]],
   ["Bold", "**bold**", ["Mod-b"]],
@@ -54,23 +57,23 @@ const rowOf = ([what, typed, keys]) =>
 
 /** Shows the table in a dialog. */
 export function showKeys() {
-  const { firstChild: title } = showOnce(
+  const dialog = showOnce(
     "Shortcuts",
     { id: "keys" },
     element("table", {}, element("tbody", {}, ...ROWS.map(rowOf))),
     element("form", { method: "dialog", className: "row" }, element("button", {}, "Close")),
   );
-  Object.assign(title, { tabIndex: -1 }).focus(); // so that the table is read from its start
+  Object.assign(query(dialog, "h2"), { tabIndex: -1 }).focus(); // so that the table is read from its start
 }
 
 /** Ctrl+/ shows the table. */
-export function offerKeys() {
+export function initKeys() {
   addEventListener(
     "keydown",
     (event) => {
       if (event.key !== "/" || !(event.ctrlKey || event.metaKey)) return;
       event.preventDefault(); // or the editor would insert a comment
-      if ($("keys") === null) showKeys();
+      if (document.getElementById("keys") === null) showKeys();
     },
     { capture: true },
   );

@@ -1,30 +1,31 @@
 // SPDX-License-Identifier: MIT
 // The page: `/` lists documents, `/?doc=NAME` is one of them, whatever its name.
-import { offerAccount } from "../account/account.js";
+import { initAccount } from "../account/account.js";
 import { followLinks, nameOf } from "./address.js";
-import { beginBar } from "../document/bar.js";
-import { offerDeletion } from "../document/deletion.js";
+import { initBar } from "../document/bar.js";
+import { initDeletion } from "../document/deletion.js";
 import { closeDialogs } from "./dialogs.js";
-import { $, remembered } from "./dom.js";
+import { $, remembered, required } from "./dom.js";
 import { takeKey } from "../account/keys.js";
-import { offerKeys } from "./keys_help.js";
-import { saveEarly } from "./early_text.js";
-import { offerImport } from "../list/import_button.js";
-import { beginList, hideList, showList } from "../list/list.js";
+import { initKeys } from "./keys_help.js";
+import { removeEarlyUnlessOf } from "./early_text.js";
+import { initImport } from "../list/import_button.js";
+import { initList, hideList, showList } from "../list/list.js";
 import { returned } from "../account/login.js";
-import { offerMe, takeOwnName } from "../account/me.js";
+import { initMe, useAccountName } from "../account/me.js";
 import { nodes } from "./nodes.js";
 import { notice } from "./notices.js";
 import { entered } from "../account/passes.js";
 import { fitAboveKeyboard } from "./screen_keyboard.js";
-import { offerShare } from "../account/share.js";
+import { initShare } from "../account/share.js";
 import { PAST, Sheet } from "../document/sheet.js";
-import { isLeftUnsafe, noteOffline, sendUnsent, switchLeft, shareNodes } from "./unsent.js";
-import { wrongWithName } from "./words.js";
+import { isBackgroundUnsafe, noteOffline, sendUnsent, setBackgroundOffline, updateCookie } from "./unsent.js";
+import { validateName } from "./words.js";
 
 const UNSENT_MS = 2000; // wait until the page has loaded its own content
 const WORKER_MS = 1000; // the service worker caches for the next visit, and must not slow down this one
 
+/** @type {Sheet | null} */
 let sheet = null;
 let offline = remembered("offline", false); // the switch applies to all documents and tabs of this browser
 let turn = 0; // the address can change faster than documents open
@@ -32,11 +33,11 @@ let turn = 0; // the address can change faster than documents open
 async function route() {
   const mine = ++turn;
   const name = nameOf(location);
-  const wrong = name === "" ? "" : wrongWithName(name);
+  const wrong = name === "" ? "" : validateName(name);
   const open = name !== "" && wrong === "";
   sheet?.close();
   sheet = null;
-  saveEarly(name);
+  removeEarlyUnlessOf(name);
   closeDialogs();
   $("list").hidden = open;
   $("sheet").hidden = !open;
@@ -46,40 +47,40 @@ async function route() {
   }
   hideList();
   await entered;
-  takeOwnName();
+  useAccountName();
   const known = await nodes();
   if (mine !== turn) return;
   sheet = new Sheet(name, { ...known, offline });
 }
 
 // From the history view, Back returns to the document first, and only then leaves it.
-function travel() {
+function onNavigate() {
   if (sheet?.name === nameOf(location)) sheet.showPast(history.state === PAST);
   else route();
 }
 
-function setOffline(way) {
-  offline = $("offline").checked = way;
-  sheet?.setOffline(way);
-  switchLeft(way);
+function setOffline(wanted) {
+  offline = $("offline").checked = wanted;
+  sheet?.setOffline(offline);
+  setBackgroundOffline(offline);
 }
 
 // All tabs follow the switch, or another tab would send the edits that this one holds back.
-const followSwitch = () => setOffline(remembered("offline", offline));
+const syncOfflineSwitch = () => setOffline(remembered("offline", offline));
 
-function beginTools() {
-  beginBar(() => sheet);
+function initTools() {
+  initBar(() => sheet);
   $("offline").addEventListener("change", () => {
     noteOffline($("offline").checked);
     setOffline($("offline").checked);
   });
   addEventListener("beforeprint", () => sheet?.layOut());
-  addEventListener("afterprint", () => $("printed")?.remove());
+  addEventListener("afterprint", () => document.getElementById("printed")?.remove());
 }
 
 // The service worker lets the page open without a node. It never serves older files than a reachable node has. It is
 // unavailable over plain http except on localhost, and some browsers throw on the check itself.
-async function beginWorker() {
+async function registerWorker() {
   try {
     await navigator.serviceWorker?.register("sw.js");
   } catch {
@@ -87,11 +88,11 @@ async function beginWorker() {
   }
 }
 
-addEventListener("popstate", travel);
+addEventListener("popstate", onNavigate);
 addEventListener("hashchange", () => takeKey() && location.reload()); // a link to the document that is open
-addEventListener("storage", followSwitch);
-addEventListener("pageshow", followSwitch); // it may have been frozen
-addEventListener("beforeunload", (event) => (sheet?.unsafe || isLeftUnsafe()) && event.preventDefault());
+addEventListener("storage", syncOfflineSwitch);
+addEventListener("pageshow", syncOfflineSwitch); // it may have been frozen
+addEventListener("beforeunload", (event) => (sheet?.unsafe || isBackgroundUnsafe()) && event.preventDefault());
 for (const leaving of ["visibilitychange", "beforeunload"])
   // the second fires before the next page is requested
   addEventListener(leaving, () => sheet?.saving.noteUnsent());
@@ -100,24 +101,24 @@ addEventListener("unhandledrejection", ({ reason }) => {
   const detail = reason?.message ?? reason;
   const [what, actions] = isSaved
     ? ["Reload the page; your changes are saved.", { Reload: () => location.reload() }]
-    : ["Download the text before you reload the page.", { Download: () => sheet.download() }];
+    : ["Download the text before you reload the page.", { Download: () => sheet?.download() }];
   notice("fault", `Something went wrong. ${what} (${detail})`, { tone: isSaved ? "" : "bad", actions });
 });
 $("offline").checked = offline;
-offerMe(
+initMe(
   () => sheet?.doc.presence.others ?? [],
   () => sheet?.publishMe(),
 );
-offerDeletion(() => sheet?.doc);
-offerShare(() => sheet?.doc);
-offerAccount();
-beginList();
-offerImport();
+initDeletion(() => sheet?.doc ?? null);
+initShare(() => required(sheet).doc);
+initAccount();
+initList();
+initImport();
 followLinks();
-beginTools();
-offerKeys();
+initTools();
+initKeys();
 fitAboveKeyboard($("sheet"));
 returned.then(route);
-entered.then(shareNodes);
-setTimeout(beginWorker, WORKER_MS);
+entered.then(updateCookie);
+setTimeout(registerWorker, WORKER_MS);
 setTimeout(async () => sendUnsent((await nodes()).urls, sheet?.name), UNSENT_MS);

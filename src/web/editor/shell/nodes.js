@@ -11,7 +11,8 @@ const REQUEST_MS = 5000;
 const PATIENCE_MS = 300; // if nodes are remembered
 const SLOW_MS = 100; // with a longer round trip, they are used at once
 
-let known = remembered("nodes", null); // { urls of others, count of all }
+/** @type {{ urls: string[], count: number } | null} the URLs of the other nodes, and the number of all */
+let known = remembered("nodes", null);
 
 async function request() {
   await entered;
@@ -29,12 +30,18 @@ async function request() {
 
 const requested = request().catch(() => {}); // on page load; the node may be down
 
-/** Whether an error of requestAny() means that the user has no access. */
+/**
+ * Whether an error of requestAny() means that the user has no access.
+ * @param {{ status?: number }} error
+ */
 export const isRefusal = ({ status }) => status === 401 || status === 403;
 
 /**
  * GETs a relative path below the URL of a shard. For null, it asks this page's node or, if that fails, whichever other
  * node answers first. Resolves to the response if it is a success.
+ * @param {string} path
+ * @param {string | null} [shard]
+ * @returns {Promise<Response>}
  */
 export async function fetchAny(path, shard = null) {
   const headers = await authorization();
@@ -47,13 +54,16 @@ export async function fetchAny(path, shard = null) {
   });
 }
 
-/** Like fetchAny(), but resolves to the JSON. */
+/**
+ * Like fetchAny(), but resolves to the JSON.
+ * @param {string} path
+ */
 export const requestAny = async (path) => (await fetchAny(path)).json();
 
 /** Returns { urls, count } of the nodes. If some are remembered, it waits only briefly for an answer. */
 export async function nodes() {
   const [page] = performance.getEntriesByType("navigation");
-  const isSlow = page?.responseStart - page?.fetchStart > SLOW_MS;
+  const isSlow = page instanceof PerformanceNavigationTiming && page.responseStart - page.fetchStart > SLOW_MS;
   const patience = isSlow ? null : new Promise((done) => setTimeout(done, PATIENCE_MS));
   await (known === null ? requested : Promise.race([requested, patience]));
   const { urls, count } = known ?? { urls: [], count: 1 };

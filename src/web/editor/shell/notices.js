@@ -5,9 +5,13 @@ import { $, element } from "./dom.js";
 
 const SHOWN_MS = 8000;
 
-const shown = new Map(); // kind -> card
+/** @typedef {Record<string, (close: () => void) => unknown>} Actions a notice's buttons, by their labels */
 
-export function unnotice(kind) {
+/** @type {Map<string, HTMLElement>} the cards, by kind */
+const shown = new Map();
+
+/** @param {string} kind */
+export function removeNotice(kind) {
   shown.get(kind)?.remove();
   shown.delete(kind);
 }
@@ -25,12 +29,14 @@ function expire(card, close) {
  *
  * @param {string} kind
  * @param {string} text
- * @param {object} [options] tone: "bad" if something may be lost; screen readers then announce it at once. actions:
- *   label -> function. done(): called when the notice is dismissed.
+ * @param {object} [options]
+ * @param {"" | "bad"} [options.tone] "bad" if something may be lost; screen readers then announce it at once
+ * @param {Actions} [options.actions]
+ * @param {() => void} [options.done] called when the notice is dismissed
  */
 export function notice(kind, text, { tone = "", actions = {}, done = () => {} } = {}) {
   const close = () => {
-    unnotice(kind);
+    removeNotice(kind);
     done();
   };
   const buttons = Object.entries(actions).map(([name, act]) =>
@@ -44,12 +50,12 @@ export function notice(kind, text, { tone = "", actions = {}, done = () => {} } 
     element("button", { type: "button", className: "icon", "aria-label": "Dismiss", onclick: close }, "✕"),
   );
   if (tone === "bad") card.setAttribute("role", "alert");
-  unnotice(kind);
+  removeNotice(kind);
   shown.set(kind, card);
   $("notices").append(card);
   if (buttons.length === 0 && tone !== "bad") expire(card, close);
 }
 
 export function clearNotices() {
-  for (const kind of [...shown.keys()]) unnotice(kind);
+  for (const kind of [...shown.keys()]) removeNotice(kind);
 }

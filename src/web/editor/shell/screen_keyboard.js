@@ -4,13 +4,17 @@
 
 const KEYBOARD_PX = 120; // the browser's own bars, which come and go, are smaller
 
-/** Keeps all of an element visible. Does nothing while the user has zoomed in. */
+/**
+ * Keeps all of an element visible. Does nothing while the user has zoomed in.
+ * @param {HTMLElement} page
+ */
 export function fitAboveKeyboard({ style }) {
   const { visualViewport: seen } = globalThis;
+  if (!seen) return;
   const fit = () => {
     const covered = seen.scale < 1.01 && document.documentElement.clientHeight - seen.height > KEYBOARD_PX;
     style.height = covered ? `${seen.height}px` : "";
     style.translate = covered ? `0 ${seen.offsetTop}px` : "";
   };
-  for (const event of ["resize", "scroll"]) seen?.addEventListener(event, fit);
+  for (const event of ["resize", "scroll"]) seen.addEventListener(event, fit);
 }

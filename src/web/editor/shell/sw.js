@@ -4,6 +4,7 @@
 // It asks the node first, so that the page is as new as the node, except for files that have a hash in their URL. A
 // page from the cache also gets its files from the cache, so that they are from the same build. bundle.mjs fills in
 // FILES and BUILD, so a change to any file makes a new worker with its own cache.
+/* global BUILD, FILES */
 const SCOPE = new URL(".", location.href).pathname.slice(0, -1); // empty, unless the node is served below a path
 const FAMILY = `weft${SCOPE} `;
 const CACHE = FAMILY + BUILD;
@@ -30,10 +31,10 @@ async function renew(path, response) {
   const before = await cache.match(path, { ignoreVary: true });
   if (before === undefined || !response.headers.has("Content-Security-Policy")) return; // not a page
   const [own, now] = [before, response].map(({ headers }) =>
-    headers.get("Content-Security-Policy").split("connect-src"),
+    (headers.get("Content-Security-Policy") ?? "").split("connect-src"),
   );
   const headers = {
-    "Content-Type": before.headers.get("Content-Type"),
+    "Content-Type": before.headers.get("Content-Type") ?? "text/html",
     "Content-Security-Policy": `${own[0]}connect-src${now[1]}`,
   };
   await cache.put(path, new Response(await before.blob(), { headers }));

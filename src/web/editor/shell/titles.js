@@ -14,9 +14,16 @@ export function randomName(prefix = "") {
   return `${prefix}d-${Array.from(bytes, (byte) => DIGITS[byte % DIGITS.length]).join("")}`;
 }
 
-/** Whether randomName() made this name. */
+/**
+ * Whether randomName() made this name.
+ * @param {string} name
+ */
 export const isRandomName = (name) => RANDOM.test(name);
 
-/** What people call a document. `title` is the value in its data, which any program may have set to anything. */
+/**
+ * What people call a document. `title` is the value in its data, which any program may have set to anything.
+ * @param {string} name
+ * @param {unknown} [title]
+ */
 export const titleOf = (name, title) =>
   (typeof title === "string" && title.trim()) || (isRandomName(name) ? UNTITLED : name);

@@ -2,36 +2,64 @@
 // The page's wording for save status, times and errors. These are pure functions, so each can be tested.
 import { savedWord } from "../../client/saved.js";
 
+/** @import { Pending, Status } from "../../client/index.js" */
+
+/** @typedef {{ reason: string, detail?: string, permanent?: boolean }} Problem an error of the client */
+
 const MINUTE_MS = 60000;
 const DAY_MS = 86400000;
 
+/**
+ * @param {number} count
+ * @param {string} one
+ * @param {string} [many]
+ */
 export const plural = (count, one, many = `${one}s`) => `${count.toLocaleString()} ${count === 1 ? one : many}`;
+
+// The year is left out if it is this one.
+const yearOf = (ms, now) => (new Date(ms).getFullYear() === new Date(now).getFullYear() ? undefined : "numeric");
 
 const clocks = new Intl.DateTimeFormat([], { hour: "2-digit", minute: "2-digit", hourCycle: "h23" }); // slow to make
 
-/** The time of day: 09:14. */
+/**
+ * The time of day: 09:14.
+ * @param {number | Date} ms
+ */
 export const clock = (ms) => clocks.format(ms);
 
-/** Formats a time relative to `now`: 09:14, yesterday 09:14, 3 May 09:14. */
-export function moment(ms, now = Date.now()) {
-  const time = clock(ms);
+/**
+ * Formats a time relative to `now`: 09:14, yesterday 09:14, 3 May 09:14.
+ * @param {number | Date} time
+ * @param {number} [now]
+ */
+export function moment(time, now = Date.now()) {
+  const ms = Number(time);
   const midnight = new Date(now).setHours(0, 0, 0, 0);
-  if (ms >= midnight) return time;
-  if (ms >= midnight - DAY_MS) return `yesterday ${time}`;
-  const year = new Date(ms).getFullYear() === new Date(now).getFullYear() ? {} : { year: "numeric" };
-  return `${new Date(ms).toLocaleDateString([], { day: "numeric", month: "short", ...year })} ${time}`;
+  if (ms >= midnight) return clock(ms);
+  if (ms >= midnight - DAY_MS) return `yesterday ${clock(ms)}`;
+  const year = yearOf(ms, now);
+  return `${new Date(ms).toLocaleDateString([], { day: "numeric", month: "short", year })} ${clock(ms)}`;
 }
 
-/** Formats a day relative to `now`: Today, Yesterday, 12 December. */
-export function day(ms, now = Date.now()) {
+/**
+ * Formats a day relative to `now`: Today, Yesterday, 12 December.
+ * @param {number | Date} time
+ * @param {number} [now]
+ */
+export function day(time, now = Date.now()) {
+  const ms = Number(time);
   const midnight = new Date(now).setHours(0, 0, 0, 0);
   if (ms >= midnight) return "Today";
   if (ms >= midnight - DAY_MS) return "Yesterday";
-  const year = new Date(ms).getFullYear() === new Date(now).getFullYear() ? {} : { year: "numeric" };
-  return new Date(ms).toLocaleDateString([], { day: "numeric", month: "long", ...year });
+  const year = yearOf(ms, now);
+  return new Date(ms).toLocaleDateString([], { day: "numeric", month: "long", year });
 }
 
-/** How long ago something was: just now, 12 min ago, 09:40, yesterday, Monday, 12 December. */
+/**
+ * How long ago something was: just now, 12 min ago, 09:40, yesterday, Monday, 12 December.
+ * @param {number} ms
+ * @param {number} [now]
+ */
 export function ago(ms, now = Date.now()) {
   const midnight = new Date(now).setHours(0, 0, 0, 0);
   if (now - ms < MINUTE_MS) return "just now";
@@ -51,8 +79,38 @@ export const BLOCKED =
   "A proxy or firewall blocks WebSockets, so changes can't be sent from here. " +
   "Tell your administrator, or try another network.";
 
-// Without a server, only this device can save edits.
-function whereOfflineEdits({ status, offline, persisted, full, cutOff, blocked, pending }, now) {
+/**
+ * @typedef {object} SaveState the first six are the document's
+ * @property {Status} status
+ * @property {boolean} offline
+ * @property {boolean} synced
+ * @property {boolean} loading
+ * @property {Pending} pending
+ * @property {boolean | null} persisted
+ * @property {number} nodes how many there are
+ * @property {boolean} full the browser's storage is full
+ * @property {boolean} cutOff there is no network
+ * @property {number} patienceMs how long an edit may be in flight before it counts as waiting
+ * @property {number} [changedMs] when the last edit was made here
+ * @property {boolean} blocked see BLOCKED
+ */
+
+/**
+ * @typedef {object} SaveStatus
+ * @property {string} text a word or two, which `title` and `detail` explain
+ * @property {"good" | "busy" | "away" | "bad"} tone
+ * @property {string} title
+ * @property {string} detail
+ * @property {"download" | "connect"} [action]
+ */
+
+/**
+ * Without a server, only this device can save edits.
+ * @param {SaveState} state
+ * @param {number} now
+ * @returns {SaveStatus}
+ */
+function describeOffline({ status, offline, persisted, full, cutOff, blocked, pending }, now) {
   const { count, oldestMs, kept } = pending;
   const changes = plural(count, "change");
   const made = `You've made ${changes} since ${moment(oldestMs, now)}.`;
@@ -125,15 +183,12 @@ function whereOfflineEdits({ status, offline, persisted, full, cutOff, blocked, 
 }
 
 /**
- * Describes the save status as { text, tone, title, detail, action }. `text` is a word or two; title and detail explain
- * it. tone: good, busy, away or bad. action: "download", "connect" or none.
- *
- * @param {object} state the document's status, offline, synced, loading, pending and persisted;
- *   `nodes`: the number of nodes;
- *   `full`: the browser's storage is full; `cutOff`: there is no network; `patienceMs`: how long an edit may be in
- *   flight before it counts as waiting; `changedMs`: when the last edit was made here; `blocked`: see BLOCKED
+ * Describes the save status.
+ * @param {SaveState} state
+ * @param {number} [now]
+ * @returns {SaveStatus}
  */
-export function whereEdits(state, now = Date.now()) {
+export function describeSaving(state, now = Date.now()) {
   const {
     synced,
     persisted,
@@ -158,7 +213,7 @@ export function whereEdits(state, now = Date.now()) {
     };
   if (word === "saved" && state.loading)
     return { text: "Loading…", tone: "busy", title: "Loading", detail: "Loading the latest version of this document." };
-  if (word !== "saved") return whereOfflineEdits(state, now);
+  if (word !== "saved") return describeOffline(state, now);
   if (replicated === 0)
     return {
       text: "Saved",
@@ -189,7 +244,11 @@ const ADVICE = {
   name: "Choose a shorter name without line breaks.",
 };
 
-/** Turns a client error into advice for the user; null if it is temporary and not worth mentioning. */
+/**
+ * Turns a client error into advice for the user; null if it is temporary and not worth mentioning.
+ * @param {Problem} error
+ * @returns {string | null}
+ */
 export function adviceOn({ reason, detail, permanent }) {
   if (ADVICE[reason] !== undefined) return ADVICE[reason];
   return permanent
@@ -200,24 +259,40 @@ export function adviceOn({ reason, detail, permanent }) {
 const RELOADS = new Set(["bad_request", "upgrade_required", "unauthorized", "not_loaded", "not_applied"]);
 const PASSES = new Set(["quarantined", "too_many", "name"]);
 
-/** The button on this error's notice: "Reload", "Download", or "" if no action is needed. */
-export const remedyFor = ({ reason }) => (RELOADS.has(reason) ? "Reload" : PASSES.has(reason) ? "" : "Download");
+/**
+ * The button on this error's notice; "" if no action is needed.
+ * @param {Problem} error
+ */
+export function remedyFor({ reason }) {
+  if (RELOADS.has(reason)) return "Reload";
+  return PASSES.has(reason) ? "" : "Download";
+}
 
-/** Whether something may be lost. */
+/**
+ * Whether something may be lost.
+ * @param {Problem} error
+ */
 export const isDangerous = ({ reason, permanent }) =>
   reason === "not_saved" || reason === "not_loaded" || (permanent && ADVICE[reason] === undefined);
 
-/** Returns why a name is invalid, or "". Works for documents, and for anything else with a limit in bytes. */
-export function wrongWithName(name, bytesMax = 256) {
+/**
+ * Returns why a name is invalid, or "". Works for documents, and for anything else with a limit in bytes.
+ * @param {string} name
+ * @param {number} [bytesMax]
+ */
+export function validateName(name, bytesMax = 256) {
   if (name === "") return "Enter a name.";
   // eslint-disable-next-line no-control-regex
-  if (/[\u0000-\u001f\u007f]/.test(name) || (!name.isWellFormed?.() && /\p{Surrogate}/u.test(name)))
+  if (/[\u0000-\u001f\u007f]/.test(name) || /\p{Surrogate}/u.test(name))
     return "Names can't contain line breaks or control characters.";
   const size = new TextEncoder().encode(name).length;
   return size > bytesMax ? "That name is too long. Choose a shorter one." : "";
 }
 
-/** What was merged after an absence, as a sentence. */
+/**
+ * What was merged after an absence, as a sentence.
+ * @param {{ ranges: unknown[], deleted: number }} merged
+ */
 export function mergedWords({ ranges, deleted }) {
   const wrote = ranges.length > 0 ? `edited the text in ${plural(ranges.length, "place")}` : "";
   const took = deleted > 0 ? `deleted ${plural(deleted, "character")}` : "";

@@ -1,0 +1,6 @@
+// SPDX-License-Identifier: MIT
+// weft-client/bindings/kit: the parts of the bindings that don't depend on an editor, for those who write their own.
+export { difference } from "../client/difference.js";
+export { lockWhileForbidden, mayComment, mayWrite } from "./access.js";
+export { Names } from "./caret_names.js";
+export { LineEnds, shown } from "./line_ends.js";
