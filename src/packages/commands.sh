@@ -72,7 +72,7 @@ EOT
 package() {
   local architecture
   [ $# -gt 0 ] || set -- amd64 arm64
-  build
+  build_with_package
   has_pages || fail "the packages would have no pages; run ./dev install to fetch their dependencies"
   ninja_in build packaged
   need dpkg-dev git xz-utils debian-archive-keyring

@@ -6,11 +6,10 @@
 //
 // OUTPUT.c has the table for web/web.h. OUTPUT.bin has all the bytes, which the C file includes directly, because a
 // compiler takes seconds to parse a megabyte of numbers. Each file is included plain and compressed. The files are
-// also written to assets/ for inspection. The npm package is in weft-client/, and packed in weft-client.tgz. The output
+// also written to assets/ for inspection. The npm package is in weft-client/, where pack.sh adds its types. The output
 // is reproducible.
-import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { brotliCompressSync, constants, deflateRawSync, gzipSync } from "node:zlib";
@@ -105,6 +104,11 @@ const oneBinding = {
 const inputs = new Set([fileURLToPath(import.meta.url), join(web, "package-lock.json")]);
 const assets = new Map();
 
+/**
+ * @param {string} path at which it is served
+ * @param {string} source
+ * @param {{ minify?: boolean, define?: Record<string, string>, plugins?: import("esbuild").Plugin[] }} [options]
+ */
 async function bundle(path, source, { minify = true, define = {}, plugins = [] } = {}) {
   const result = await build({
     entryPoints: [join(web, source)],
@@ -126,7 +130,9 @@ async function bundle(path, source, { minify = true, define = {}, plugins = [] }
   const [{ contents, text }] = result.outputFiles;
   if (!minify || !SMALLER.has(path)) return Buffer.from(contents);
   const compress = { passes: 2, lhs_constants: false, sequences: false }; // these two would make the gzip larger
-  return Buffer.from((await minifyAgain(text, { module: true, ecma: 2021, compress })).code);
+  const { code } = await minifyAgain(text, { module: true, ecma: 2021, compress });
+  if (code === undefined) throw new Error(`terser returned nothing for ${path}`);
+  return Buffer.from(code);
 }
 
 // Bundles the editor page's modules into /editor/, in parts that are loaded when needed. Each has a hash in its name.
@@ -254,7 +260,7 @@ let size = 0;
 const smaller = new Map();
 for (const path of SMALLER) smaller.set(path, Buffer.from(await gzipSlowly(assets.get(path), {})));
 const rows = [...assets].map(([path, bytes]) => {
-  const name = path === "/" ? "index.html" : path === "/cluster" ? "cluster.html" : path.slice(1);
+  const name = { "/": "index.html", "/cluster": "cluster.html" }[path] ?? path.slice(1);
   const [start, end] = path === "/" ? gzipAround(bytes, textAt) : [smaller.get(path) ?? gzipOf(bytes), Buffer.alloc(0)];
   const compressed = Buffer.concat([start, end]);
   const gzip = compressed.length < bytes.length ? compressed : Buffer.alloc(0);
@@ -283,8 +289,9 @@ const coreInside = {
   },
 };
 const packageFolder = join(dirname(folder), "weft-client");
-rmSync(packageFolder, { recursive: true, force: true });
 mkdirSync(join(packageFolder, "bindings"), { recursive: true });
+for (const each of [packageFolder, join(packageFolder, "bindings")])
+  for (const name of readdirSync(each)) if (/\.(js|wasm)$/.test(name)) rmSync(join(each, name));
 for (const [path, bytes] of assets) {
   if (!/^\/((client|closed|history|rich|files|http|list|saved)\.js|weft_core\w*\.wasm|bindings\/.*)$/.test(path))
     continue;
@@ -300,29 +307,10 @@ for (const name of ["prosemirror", "react", "tiptap"]) {
   const path = `/bindings/${name}.js`;
   writeFileSync(join(packageFolder, path), await bundle(path, path.slice(1), { minify: false, plugins: [oneBinding] }));
 }
-for (const [source, name] of [
-  ...["package.json", "index.d.ts", "list.d.ts", "README.md"].map((name) => [join("client", name), name]),
-  ...["codemirror", "monaco", "textarea", "prosemirror", "tiptap", "react"].map((name) =>
-    Array(2).fill(`bindings/${name}.d.ts`),
-  ),
-]) {
-  inputs.add(join(web, source));
-  copyFileSync(join(web, source), join(packageFolder, name));
+for (const name of ["package.json", "README.md"]) {
+  inputs.add(join(web, "client", name));
+  copyFileSync(join(web, "client", name), join(packageFolder, name));
 }
-execFileSync("tar", [
-  "--sort=name",
-  "--mtime=1985-10-26",
-  "--owner=0",
-  "--group=0",
-  "--numeric-owner",
-  "--mode=u=rwX,go=rX",
-  "--transform=s,^weft-client,package,",
-  "-C",
-  dirname(packageFolder),
-  "-czf",
-  `${packageFolder}.tgz`,
-  "weft-client",
-]);
 
 writeFileSync(binPath, Buffer.concat(pieces));
 writeFileSync(

@@ -29,7 +29,7 @@ const noUncheckedTypes = {
 const EXPORTED = "client/(index|files|list|saved)\\.js|bindings/(codemirror|kit|prosemirror|tiptap)\\.js";
 
 export default [
-  { ignores: ["bindings/", "client/", "cluster/", "core/", "editor/", "bundle.mjs"] }, // these don't pass yet
+  { ignores: ["cluster/", "editor/"] }, // these do not pass yet
   js.configs.recommended,
   {
     languageOptions: { globals: globals.browser },
@@ -45,6 +45,7 @@ export default [
           selector: "CallExpression[callee.object.name=Object][callee.property.name=assign] > ThisExpression.arguments",
           message: "Declare the fields, and assign each of them.",
         },
+        { selector: ":matches(MethodDefinition, PropertyDefinition)[key.name=/._/]", message: "Use camelCase." },
       ],
       "no-unused-vars": ["error", { ignoreRestSiblings: true }],
       "no-var": "error",

@@ -14,11 +14,25 @@ summary('Pages in the program', web_found)
 
 web_sources = files('web_none.c')
 if web_found
-  web_sources = custom_target('web_assets',
+  web_assets = custom_target('web_assets',
     input: ['bundle.mjs', core_modules['weft_core'], core_modules['weft_core_full']],
     output: ['web_assets.c', 'web_assets.bin'],
     depfile: 'web_assets.d',
-    command: [web_node, '@INPUT0@', '@OUTPUT0@', '@OUTPUT1@', '@DEPFILE@', '@INPUT1@', '@INPUT2@'])[0]
+    command: [web_node, '@INPUT0@', '@OUTPUT0@', '@OUTPUT1@', '@DEPFILE@', '@INPUT1@', '@INPUT2@'])
+  web_sources = web_assets[0]
+
+  # The npm package. Its types need tsc, which is a development dependency, so the program does not depend on it.
+  web_types = custom_target('web_types',
+    input: 'declarations.mjs',
+    output: 'declarations.tar',
+    depfile: 'declarations.d',
+    command: [web_node, '@INPUT@', '@OUTPUT@', '@DEPFILE@'])
+  web_package = custom_target('web_package',
+    input: ['pack.sh', web_types],
+    output: 'weft-client.tgz',
+    depends: web_assets,
+    build_by_default: import('fs').exists('node_modules/typescript'),
+    command: ['sh', '@INPUT0@', '@OUTPUT@', '@INPUT1@'])
 endif
 web_lib = static_library('weft_web', web_sources,
   include_directories: root_inc,

@@ -9,7 +9,7 @@ if web_found
     foreach suffix, part : name in ['client', 'offline'] ? {'_1': '0/2', '_2': '1/2'} : {'': '0/1'}
       test('client_' + name + suffix, web_node, args: [files(name + '.mjs'), meson.current_source_dir() / '../golden'],
         env: client_env + size_tolerance + {'WEFT_PART': part},
-        depends: [weft_binary, core_modules['weft_core']],
+        depends: [weft_binary, core_modules['weft_core']] + (name == 'types' ? [web_package] : []),
         suite: name in ['programs', 'backend', 'rich_random', 'shards'] ? ['client', 'full'] : ['client'],
         timeout: 600, protocol: 'tap', priority: 10)
     endforeach

@@ -661,14 +661,14 @@ async function editsMadeWhileAnOldEpochIsArchivedSurviveClosingThePage() {
   const [old, now] = [1, 2].map((byte) => new Uint8Array(24).fill(byte));
   const saved = async (epoch) => {
     persistence.add({ ...row(1, [{ agent: 5n, end: 1n, at: 1, edits: 1 }]), epoch });
-    persistence.hurry();
+    persistence.saveNow();
     await new Promise((done) => setImmediate(done));
     return (await store.load("a")).rows.length;
   };
   store.replace = () => new Promise(() => {}); // it takes its time
-  persistence.setAside({ epoch: old, clusters: [] }, { reason: "epoch" });
+  persistence.archive({ epoch: old, clusters: [] }, { reason: "epoch" });
   assert.equal(await saved(old), 0, "that would be set aside as well");
-  persistence.setAside({ epoch: old, clusters: [] }, { reason: "epoch" });
+  persistence.archive({ epoch: old, clusters: [] }, { reason: "epoch" });
   assert.equal(await saved(now), 1);
 }
 

@@ -98,7 +98,7 @@ class Course {
     this.pages.splice(this.pages.indexOf(page), 1);
     if (crash && !this.refuses && page.document.persisted && this.random() < 0.5) { // a browser that has a moment left
       this.write(page);
-      page.document.hurry();
+      page.document.saveNow();
     } else if (crash || this.refuses) for (const piece of page.unkept) this.doubtful.add(piece);
     if (crash) {
       const { storage } = page.document;

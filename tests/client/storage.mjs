@@ -39,7 +39,7 @@ function crash(doc, at) {
 async function deliveredEditsAreNotPendingAfterAPageCloses() {
   await nothingWaitsAfter((doc, at) => at.close(doc), "closed");
   await nothingWaitsAfter(async (doc, at) => {
-    doc.hurry(); // as the event pagehide does
+    doc.saveNow(); // as the event pagehide does
     await sleep(0);
     crash(doc, at);
   }, "hidden");

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
-// Checks that programs compile against src/web/client/index.d.ts, and that it matches the real exports.
+// Checks that programs compile against the npm package's generated types, and that these are complete and public.
 import assert from "node:assert/strict";
 import { createRequire } from "node:module";
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import * as client from "../../src/web/client/index.js";
@@ -10,16 +11,16 @@ import { IDBFactory, modules, WebSocket } from "./support.mjs";
 
 const ts = createRequire(new URL("../../src/web/package.json", import.meta.url))("typescript");
 const path = (name) => fileURLToPath(new URL(name, import.meta.url));
-const types = path("../../src/web/client/index.d.ts"), user = path("types.ts");
-const listTypes = path("../../src/web/client/list.d.ts");
+const folder = join(dirname(process.env.WEFT_CORE), "../weft-client");
+const types = join(folder, "index.d.ts"), listTypes = join(folder, "list.d.ts"), user = path("types.ts");
+const paths = { "weft-client": [types], "*": [path("../../src/web/node_modules/*")] };
 
 // As `tsc --noEmit --strict`.
 const program = ts.createProgram([user, types, listTypes], { noEmit: true, strict: true, noUnusedLocals: true,
   types: [], target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.NodeNext,
-  lib: ["lib.es2022.d.ts", "lib.dom.d.ts"],
-  skipDefaultLibCheck: true });
+  lib: ["lib.es2022.d.ts", "lib.dom.d.ts"], skipDefaultLibCheck: true, paths });
 const checker = program.getTypeChecker();
-const exported = checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(types)));
+const index = checker.getSymbolAtLocation(program.getSourceFile(types)), exported = checker.getExportsOfModule(index);
 const typeOf = (name) => checker.getDeclaredTypeOfSymbol(exported.find((symbol) => symbol.name === name));
 
 function aProgramThatUsesAllNamesCompiles() {
@@ -31,7 +32,7 @@ function aProgramThatUsesAllNamesCompiles() {
 }
 
 function theTypesMatchTheExportsExactly() {
-  const values = exported.filter(({ flags }) => flags & ts.SymbolFlags.Value).map(({ name }) => name);
+  const values = checker.getPropertiesOfType(checker.getTypeOfSymbol(index)).map(({ name }) => name);
   assert.deepEqual(values.sort(), Object.keys(client).sort());
 }
 
@@ -41,25 +42,45 @@ function missing(type, value, at) {
     const where = `${at}.${member.name}`;
     if (!(member.name in value)) return member.flags & ts.SymbolFlags.Optional ? [] : [where];
     const inner = checker.getTypeOfSymbol(member);
-    const ours = inner.symbol?.declarations?.[0].getSourceFile().fileName === types;
+    const ours = inner.symbol?.declarations?.[0].getSourceFile().fileName.startsWith(folder);
     return ours && inner.getCallSignatures().length === 0 ? missing(inner, value[member.name], where) : [];
   });
 }
 
+const BINDINGS = ["codemirror", "monaco", "textarea", "prosemirror", "tiptap", "react"];
+const whole = ts.createProgram([listTypes, ...BINDINGS.map((name) => join(folder, `bindings/${name}.d.ts`))], {
+  noEmit: true, strict: true, types: [], target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.ESNext,
+  moduleResolution: ts.ModuleResolutionKind.Bundler, lib: ["lib.es2022.d.ts", "lib.dom.d.ts"], paths });
+const ourFiles = whole.getSourceFiles().filter(({ fileName }) => fileName.startsWith(folder));
+
 async function theBindingTypesCompileAndMatchTheirExports() {
-  const names = ["codemirror", "monaco", "textarea", "prosemirror", "tiptap", "react"]
-    .map((name) => path(`../../src/web/bindings/${name}.d.ts`));
-  const bindings = ts.createProgram(names, { noEmit: true, strict: true, types: [], target: ts.ScriptTarget.ES2022,
-    module: ts.ModuleKind.ESNext, moduleResolution: ts.ModuleResolutionKind.Bundler, skipDefaultLibCheck: true,
-    lib: ["lib.es2022.d.ts", "lib.dom.d.ts"], paths: { "weft-client": [types] } });
-  const errors = names.flatMap((name) => ts.getPreEmitDiagnostics(bindings, bindings.getSourceFile(name)));
-  assert.deepEqual(errors.map(({ messageText }) => messageText), []);
-  const ofBindings = bindings.getTypeChecker();
-  for (const name of names.filter((each) => !each.endsWith("react.d.ts"))) { // React is not here
-    const values = ofBindings.getExportsOfModule(ofBindings.getSymbolAtLocation(bindings.getSourceFile(name)))
-      .filter(({ flags }) => flags & ts.SymbolFlags.Value).map((symbol) => symbol.name);
-    assert.deepEqual(values.sort(), Object.keys(await import(name.replace(".d.ts", ".js"))), name);
+  const errors = ourFiles.flatMap((file) => whole.getSemanticDiagnostics(file));
+  assert.deepEqual(errors.map(({ file, messageText }) => [file.fileName, messageText]), []);
+  const ofBindings = whole.getTypeChecker();
+  for (const name of BINDINGS.filter((each) => each !== "react")) { // React is not here
+    const module = ofBindings.getSymbolAtLocation(whole.getSourceFile(join(folder, `bindings/${name}.d.ts`)));
+    const values = ofBindings.getPropertiesOfType(ofBindings.getTypeOfSymbol(module)).map((symbol) => symbol.name);
+    assert.deepEqual(values.sort(), Object.keys(await import(`../../src/web/bindings/${name}.js`)), name);
   }
+}
+
+function nothingIsOfTypeAny() {
+  const found = [];
+  const visit = (node) => {
+    if (node.kind === ts.SyntaxKind.AnyKeyword)
+      found.push(`${node.getSourceFile().fileName}: ${node.parent.getText()}`);
+    ts.forEachChild(node, visit);
+  };
+  whole.getTypeChecker(); // gives the nodes their parents
+  ourFiles.forEach(visit);
+  assert.deepEqual(found, []);
+}
+
+function internalsAreLeftOut() {
+  const inner = ourFiles.filter(({ fileName }) => /\/(replication|session|room|notes|binding)\.d\.ts$/.test(fileName));
+  assert.deepEqual(inner.map(({ fileName }) => fileName), []);
+  for (const name of ["emit", "editElsewhere", "sessionFailed"])
+    assert(!typeOf("WeftDocument").getProperty(name), name);
 }
 
 async function declaredMembersOfDocumentsAndStoragesExist() {
@@ -76,5 +97,6 @@ async function declaredMembersOfDocumentsAndStoragesExist() {
 
 await run([
   aProgramThatUsesAllNamesCompiles, theTypesMatchTheExportsExactly,
-  theBindingTypesCompileAndMatchTheirExports, declaredMembersOfDocumentsAndStoragesExist,
+  theBindingTypesCompileAndMatchTheirExports, nothingIsOfTypeAny, internalsAreLeftOut,
+  declaredMembersOfDocumentsAndStoragesExist,
 ]);

@@ -5,17 +5,19 @@ import {
   type Access, type At, type Change, type ChangeEvent, type Copy, type Cursor, type Events, type Saved, type Level,
   type Meta, type Moment, type Options, type Other, type Pending, type PresenceState, type Row, type Selection,
   type Status, type Storage, type Text, type Version, type WeftDocument,
-  type Comments, type Data, type Json, type Reply, type Rich, type RichNode, type Thread,
-} from "../../src/web/client/index.js";
+  type Comments, type Data, type Json, type JsonArray, type JsonObject, type Reply, type Rich, type RichNode,
+  type Thread, type Token,
+} from "weft-client";
 
-export async function review(document: WeftDocument): Promise<(Json | undefined)[]> {
+export async function review(document: WeftDocument): Promise<JsonArray> {
   await document.loadRich();
   const rich: Rich = document.rich, data: Data = document.data, comments: Comments = document.comments;
   const before: RichNode = await document.history.jsonAt("a label");
   document.undo.ignore(() => rich.replace(before));
   comments.reply(comments.add({ from: 0, to: 1, body: "Why?" }), "Because.");
   const replies: Reply[] = comments.list().flatMap((thread: Thread) => thread.replies);
-  return [data.get("title"), ...replies.map(({ author }) => author)];
+  const all: JsonObject = data.toJSON(), title: Json | undefined = data.get("title");
+  return [all, title ?? null, ...replies.map(({ author }) => author)];
 }
 
 class CountingStore extends MemoryStore {
@@ -68,8 +70,8 @@ function selectWord(document: WeftDocument, index: number): Cursor {
 }
 
 export async function main(title: HTMLElement): Promise<string[]> {
-  const options: Options = { storage: await IndexedDBStore.open({ database: "notes" }), token: async () => "t",
-    user: "17" };
+  const token: Token = async () => "t";
+  const options: Options = { storage: await IndexedDBStore.open({ database: "notes" }), token, user: "17" };
   const document = connect(["http://a.example:9338", "http://b.example:9338"], "notes", options);
   const other = connect("http://a.example:9338", "other", { storage: new CountingStore(), connect: false });
   const level: Level = "replicated", stop = follow(document, title);

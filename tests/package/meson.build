@@ -18,9 +18,9 @@ endif
 # Tests that need npm's registry, root, or a whole minute: ./dev test release.
 if web_found and chromium.found()
   test('release_client', web_node, args: files('client.mjs'), env: browser_env,
-    depends: [weft_binary, core_modules['weft_core']], suite: 'release', timeout: 60, protocol: 'tap')
+    depends: [weft_binary, web_package], suite: 'release', timeout: 60, protocol: 'tap')
   test('release_examples', web_node, args: files('examples.mjs'), env: browser_env,
-    depends: [weft_binary, core_modules['weft_core']], suite: 'release', timeout: 600, protocol: 'tap')
+    depends: [weft_binary, web_package], suite: 'release', timeout: 600, protocol: 'tap')
 endif
 test('release_prometheus', import('python').find_installation('python3'), args: files('prometheus.py'),
   env: scenario_env + {'PYTHONPATH': meson.project_source_root() / 'tests/integration'},

@@ -1,12 +1,20 @@
 // SPDX-License-Identifier: MIT
 // Editors are read-only while their user may not write in the document.
 
-/** Whether a document's user may write in it. */
+/** @import { WeftDocument } from "../client/index.js" */
+
+/**
+ * Whether a document's user may write in it.
+ * @param {WeftDocument} doc
+ */
 export const mayWrite = ({ access }) => !["none", "view", "read", "comment"].includes(access);
 
 /**
  * Calls lock() whenever the user may not write; lock() returns a function that unlocks. Returns a function that stops
  * watching.
+ *
+ * @param {WeftDocument} doc
+ * @param {() => () => void} lock
  */
 export function lockWhileForbidden(doc, lock) {
   let unlock = null;
@@ -26,5 +34,8 @@ export function lockWhileForbidden(doc, lock) {
   };
 }
 
-/** Whether a document's user may write comments. */
+/**
+ * Whether a document's user may write comments.
+ * @param {WeftDocument} doc
+ */
 export const mayComment = (doc) => doc.access === "comment" || mayWrite(doc);

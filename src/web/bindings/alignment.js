@@ -7,28 +7,43 @@
 //
 // This lets it translate edits here into edits there. Positions are UTF-16 units.
 
+/** @import { Change } from "../client/index.js" */
+
 export class Alignment {
   #runs = [{ here: 0, there: 0, length: Infinity }];
 
-  /** Maps a position here to the end, there, of the character before it, or of the text that replaced it. */
+  /**
+   * Maps a position here to the end, there, of the character before it, or of the text that replaced it.
+   * @param {number} position
+   */
   after(position) {
     const run = this.#runs.filter(({ here }) => here < position).at(-1) ?? { here: 0, there: 0, length: 0 };
     const behind = position > run.here + run.length && this.#runs.find(({ here }) => here === position);
     return behind ? behind.there : run.there + Math.min(position - run.here, run.length);
   }
 
-  /** Maps a position here to the start, there, of the character after it. */
+  /**
+   * Maps a position here to the start, there, of the character after it.
+   * @param {number} position
+   */
   before(position) {
-    const run = this.#runs.find(({ here, length }) => here + length > position);
+    const run = this.#runs[this.#runs.findIndex(({ here, length }) => here + length > position)]; // the last never ends
     return run.there + Math.max(position - run.here, 0);
   }
 
-  /** The text there was edited: { index, deleted, text }. */
+  /**
+   * The text there was edited.
+   * @param {Change} change
+   */
   editedThere({ index, deleted, text }) {
     this.#cut("there", index, deleted, text.length);
   }
 
-  /** The text here was edited. Returns the equivalent edits there, to be applied in order. */
+  /**
+   * The text here was edited. Returns the equivalent edits there, to be applied in order.
+   * @param {Change} change
+   * @returns {Change[]}
+   */
   editedHere({ index, deleted, text }) {
     const edits = [];
     for (const { here, there, length } of this.#runs) {
@@ -38,10 +53,11 @@ export class Alignment {
       if (from < to) edits.unshift({ index: there + from - here, deleted: to - from, text: "" });
     }
     if (edits.length === 0) edits.push({ index: this.after(index), deleted: 0, text: "" });
-    edits.at(-1).text = text;
+    const last = edits[edits.length - 1];
+    last.text = text;
     this.#cut("here", index, deleted, text.length);
     edits.forEach((edit) => this.editedThere(edit));
-    this.#add({ here: index, there: edits.at(-1).index, length: text.length });
+    this.#add({ here: index, there: last.index, length: text.length });
     return edits;
   }
 

@@ -6,9 +6,15 @@
 //     in order    { index: 6, deleted: 0, text: "new " }, { index: 0, deleted: 5, text: "Hi" }
 //     a batch     { index: 0, deleted: 5, text: "Hi" },   { index: 6, deleted: 0, text: "new " }
 
+/** @import { Change } from "../client/index.js" */
+
 const growth = ({ deleted, text }) => text.length - deleted;
 
-/** Converts changes in order to a batch. Needs only one pass if they move through the text in one direction. */
+/**
+ * Converts changes in order to a batch. Needs only one pass if they move through the text in one direction.
+ * @param {Change[]} changes
+ * @returns {Change[]}
+ */
 export function batchOf(changes) {
   const before = [];
   const behind = []; // the changes on both sides of the last one, the nearest one last
@@ -44,7 +50,11 @@ export function batchOf(changes) {
   return [...before, ...behind.reverse()].filter(({ deleted, text }) => deleted > 0 || text !== "");
 }
 
-/** The text after a batch. */
+/**
+ * The text after a batch.
+ * @param {string} text
+ * @param {Change[]} batch
+ */
 export function applyBatch(text, batch) {
   const pieces = [];
   let end = 0;
@@ -55,7 +65,11 @@ export function applyBatch(text, batch) {
   return pieces.join("") + text.slice(end);
 }
 
-/** Maps a position through a batch. It stays before text inserted at that position, or after it if `behind`. */
+/**
+ * Maps a position through a batch. It stays before text inserted at that position, or after it if `behind`.
+ * @param {Change[]} batch
+ * @param {number} position
+ */
 export function positionAfter(batch, position, behind = false) {
   let shift = 0;
   for (const change of batch) {

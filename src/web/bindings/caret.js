@@ -8,8 +8,28 @@
 //     .weft-caret.weft-top     has no room above it
 //     .weft-caret.weft-named   shows its name; a page may show it at other times, too
 
+/**
+ * Another person, with the positions of their selection in an editor.
+ * @typedef {{ id: string, name: string, color?: string, anchor: number, head: number }} Person
+ */
+
+const NAME_MAX = 40; // characters of a name that are shown
 const NAMED_MS = 2000;
 const REST_MS = 5000; // typing after a pause this long shows the name again
+
+/**
+ * The other people who have a cursor that an editor shows.
+ * @param {import("../client/index.js").WeftDocument} doc
+ * @param {(index: number) => number | null} positionOf converts an index in the document to a position in the editor
+ * @returns {Person[]}
+ */
+export const peopleOf = (doc, positionOf) =>
+  doc.presence.others.flatMap(({ id, name, color, cursor }) => {
+    const anchor = cursor ? positionOf(cursor.anchor) : null;
+    const head = cursor ? positionOf(cursor.head) : null;
+    if (anchor === null || head === null) return [];
+    return { id, name: String(name ?? "").slice(0, NAME_MAX), color, anchor, head };
+  });
 
 /** Other clients can send anything as their color. */
 export const paint = ({ style }, color) =>
@@ -43,21 +63,37 @@ export const styles = {
 };
 
 export class Caret {
+  element = document.createElement("div");
+  label = this.element.appendChild(document.createElement("span"));
+  /** @type {string | null} */
+  name = null;
+  /** @type {string | null | undefined} */
+  color = null;
+  /** @type {number | undefined} */
+  timer; // runs while the name is shown
+  pointed = false;
+  head = -1;
+  wrote = false;
+  active = -Infinity; // when the person last moved or wrote
+
   constructor() {
-    this.element = document.createElement("div");
     this.element.className = "weft-caret";
-    this.label = this.element.appendChild(document.createElement("span"));
-    Object.assign(this, { name: null, color: null, timer: null, pointed: false });
-    Object.assign(this, { head: -1, wrote: false, active: -Infinity });
   }
 
-  /** An edit moved the caret along to `head`. wrote: the edit was made right there. */
+  /**
+   * An edit moved the caret along to `head`. wrote: the edit was made right there.
+   * @param {number} head
+   * @param {boolean} wrote
+   */
   follow(head, wrote) {
     this.wrote ||= wrote;
     this.head = head;
   }
 
-  /** Shows the person's current position. If edits don't account for it, the person moved the caret. */
+  /**
+   * Shows the person's current position. If edits don't account for it, the person moved the caret.
+   * @param {Person} person
+   */
   show({ name, color, head }) {
     const now = performance.now();
     const went = head !== this.head;
@@ -72,20 +108,23 @@ export class Caret {
   introduce() {
     clearTimeout(this.timer);
     this.timer = setTimeout(() => {
-      this.timer = null;
+      this.timer = undefined;
       this.publish();
     }, NAMED_MS);
     this.publish();
   }
 
-  /** Sets whether the mouse is over the caret. */
+  /**
+   * Sets whether the mouse is over the caret.
+   * @param {boolean} pointed
+   */
   point(pointed) {
     this.pointed = pointed;
     this.publish();
   }
 
   publish() {
-    this.element.classList.toggle("weft-named", this.pointed || this.timer !== null);
+    this.element.classList.toggle("weft-named", this.pointed || this.timer !== undefined);
   }
 
   remove() {

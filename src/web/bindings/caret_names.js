@@ -66,8 +66,12 @@ function labelsOf(people, narrow) {
 }
 
 export class Names {
+  element;
+  shown = "[]";
+
+  /** @param {HTMLElement} element */
   constructor(element) {
-    Object.assign(this, { element, shown: "[]" });
+    this.element = element;
   }
 
   /** Read this before drawing anything. */

@@ -17,15 +17,33 @@ import { Annotation, ChangeSet, Compartment, EditorSelection, EditorState, Prec,
 import { EditorView, ViewPlugin, keymap } from "@codemirror/view";
 import { mayWrite } from "./access.js";
 import { batchOf } from "./batch.js";
+import { peopleOf } from "./caret.js";
 import { Carets, theme } from "./codemirror_carets.js";
 import { LineEnds, shown } from "./line_ends.js";
+
+/** @import { AnnotationType, Extension } from "@codemirror/state" */
+/** @import { ViewUpdate } from "@codemirror/view" */
+/** @import { Selection, WeftDocument } from "../client/index.js" */
+
+/**
+ * @typedef {object} WeftOptions
+ * @property {boolean} [cursors] Whether others see your cursor and you see theirs. Default true.
+ * @property {"above" | "beside"} [names] Where other people's names appear. "above" (the default): above their cursors,
+ *   briefly, when they join, move or start typing. "beside": always visible in the margin, level with their cursors.
+ *   The CSS variable `--weft-margin` sets the width of the margin.
+ * @property {boolean} [undo] Whether the undo keys undo only your own edits. Default true.
+ * @property {(error: unknown) => void} [failed] Called when the document rejected an edit, which was then reverted.
+ * @property {number} [apart] How many ms to delay other people's edits after a key press, and between batches.
+ *   Default 40.
+ * @property {(doc: WeftDocument, cursor: Selection) => void} [tell] Called with your cursor whenever it moves. Default:
+ *   `doc.presence.set({ cursor })`.
+ */
 
 const APART_MS = 40; // delay between a change to the view and remote edits
 const HELD_MS = 100; // the longest that they wait, however fast the user types
 const COMPOSED_MS = 80; // CodeMirror reads a composition up to 50 ms after it ends
 const ANDROID_IDLE_MS = 1000; // Android keyboards compose whenever they are open, so hold only until typing pauses
 const PATCHES_MAX = 4096; // above this, compare the texts instead
-const NAME_MAX = 40; // characters of a name that are shown
 const READ_ONLY = [
   // still within reach of keys and screen readers
   EditorState.readOnly.of(true),
@@ -34,18 +52,30 @@ const READ_ONLY = [
 ];
 const LONE_SURROGATE = /[\ud800-\udfff]/gu; // with the u flag, a whole pair does not match
 
-// Marks transactions that come from the document: other people's edits, undo, and edits made elsewhere on the page.
+/**
+ * Marks transactions that come from the document: other people's edits, undo, and edits made elsewhere on the page.
+ * @type {AnnotationType<boolean>}
+ */
 export const fromDocument = Annotation.define();
 
-const bindings = new WeakMap(); // of views
+/** @type {WeakMap<EditorView, Binding>} */
+const bindings = new WeakMap();
 
-/** Shows the edits that are held back, unless an input method is composing on their line. */
+/**
+ * Shows the edits that are held back, unless an input method is composing on their line.
+ * @param {EditorView} view
+ */
 export function catchUp(view) {
   const binding = bindings.get(view);
   if (binding && binding.held !== null && !binding.mustHold()) binding.release(false);
 }
 
-/** Where a position of the document is in the view. */
+/**
+ * Where a position of the document is in the view.
+ * @param {EditorView} view
+ * @param {number} position
+ * @returns {number}
+ */
 export const shownAt = (view, position) => bindings.get(view)?.places()(position) ?? position;
 
 const lines = EditorState.create({ extensions: EditorState.lineSeparator.of("\n") });
@@ -63,18 +93,42 @@ function difference(before, after) {
 }
 
 class Binding {
+  view;
+  doc;
+  options;
+  carets;
+  listening;
+  destroyed = false;
+  seen; // the view's text at its last update
+  /** @type {ChangeSet | null} */
+  held = null;
+  ends = new LineEnds("");
+  /** @type {number | undefined} */
+  timer;
+  kind = ""; // of the edits in the current undo step
+  hadFocus = false;
+  refused = false; // the view has rejected the held edits, and they are retried in a moment
+  comparing = true; // events are ignored: the whole text is about to be compared
+  changed = -Infinity; // when the view last changed
+  composed = -Infinity; // when the last composition ended
+  since = 0; // when the oldest held edit arrived
+
+  /**
+   * @param {EditorView} view
+   * @param {WeftDocument} doc
+   * @param {Required<WeftOptions> & { android: boolean, access: Compartment }} options
+   */
   constructor(view, doc, options) {
-    Object.assign(this, { view, doc, options, held: null, timer: null, kind: "", hadFocus: false, refused: false });
-    this.seen = view.state.doc; // the view's text at its last update
-    this.ends = new LineEnds("");
-    this.changed = this.composed = -Infinity; // when the view last changed, and when the last composition ended
-    this.since = 0; // when the oldest held edit arrived
+    this.view = view;
+    this.doc = doc;
+    this.options = options;
+    this.seen = view.state.doc;
     bindings.set(view, this);
     const followAccess = () => view.dispatch({ effects: options.access.reconfigure(mayWrite(doc) ? [] : READ_ONLY) });
     this.listening = [doc.on("change", (event) => this.receive(event)), doc.on("access", followAccess)];
     this.carets = options.cursors ? new Carets(view, () => this.others(), options.names === "beside") : null;
     if (options.cursors) {
-      const look = () => this.held === null && this.receive({ changes: [] });
+      const look = () => this.held === null && this.receive({ changes: [], origin: "remote", source: null });
       this.listening.push(
         doc.on("presence", look),
         doc.on("epoch", () => {
@@ -83,12 +137,11 @@ class Binding {
         }),
       );
     }
-    this.deaf = true; // ignore events: the whole text is about to be compared
     Promise.resolve(doc.ready).then(
       () => {
         // the view may have been given another text
         this.resync();
-        if (this.view !== null && view.state.readOnly === mayWrite(doc)) followAccess();
+        if (!this.destroyed && view.state.readOnly === mayWrite(doc)) followAccess();
       },
       () => {},
     );
@@ -98,11 +151,12 @@ class Binding {
     for (const stop of this.listening) stop();
     clearTimeout(this.timer);
     this.carets?.destroy();
-    this.view = null;
+    this.destroyed = true;
   }
 
   // ------------------------------------------------------------------------------------------------- from the editor
 
+  /** @param {ViewUpdate} update */
   update(update) {
     for (const transaction of update.transactions) {
       this.seen = transaction.newDoc;
@@ -150,7 +204,7 @@ class Binding {
       if (typed !== text) this.compare(); // the app splits lines its own way
       batch.push({ index: from, deleted: to - from, text });
     });
-    return (this.ends.text === null ? batch : this.ends.typedBatch(batch)).reverse();
+    return (this.ends.tracking ? this.ends.typedBatch(batch) : batch).reverse();
   }
 
   // Whether the document has the length that we expect.
@@ -173,8 +227,8 @@ class Binding {
 
   // Compares the whole text, once all listeners have had their events.
   compare() {
-    if (this.deaf) return;
-    this.deaf = true;
+    if (this.comparing) return;
+    this.comparing = true;
     queueMicrotask(() => this.resync());
   }
 
@@ -201,14 +255,14 @@ class Binding {
 
   // An empty list of changes means that other people's cursors moved.
   receive({ changes: patches, origin, source }) {
-    if (source === this || this.view === null || this.deaf) return;
+    if (source === this || this.destroyed || this.comparing) return;
     const changes = this.changesOf(patches);
     if (changes === null) {
       this.resync();
       this.compare(); // the text may already include the next event
       return;
     }
-    queueMicrotask(() => this.view !== null && (this.doc.destroyed || this.fits(this.seen) || this.resync()));
+    queueMicrotask(() => !this.destroyed && (this.doc.destroyed || this.fits(this.seen) || this.resync()));
     if (this.held?.empty !== false) this.since = performance.now(); // waiting cursors must not hurry an edit
     this.held = this.held === null ? changes : this.held.compose(changes);
     if (origin === "undo") this.release(this.view.hasFocus);
@@ -220,11 +274,11 @@ class Binding {
   changesOf(patches) {
     if (patches === null || patches.length > PATCHES_MAX) return null;
     const { ends, held, seen } = this;
-    if (ends.text === null && patches.some(({ text }) => text.includes("\r")))
+    if (!ends.tracking && patches.some(({ text }) => text.includes("\r")))
       ends.begin((held?.apply(seen) ?? seen).toString());
     try {
       const batch = batchOf(patches);
-      const changes = ends.text === null ? batch : ends.receivedBatch(batch);
+      const changes = ends.tracking ? ends.receivedBatch(batch) : batch;
       return ChangeSet.of(
         changes.map(({ index, deleted, text }) => ({ from: index, to: index + deleted, insert: toText(text) })),
         held?.newLength ?? seen.length,
@@ -242,7 +296,7 @@ class Binding {
     else
       this.timer ??= setTimeout(
         () => {
-          this.timer = null;
+          this.timer = undefined;
           if (this.held !== null) this.releaseInTime();
         },
         Math.min(wait, HELD_MS),
@@ -251,7 +305,7 @@ class Binding {
 
   // When the held edits may be shown.
   get due() {
-    if (this.held.empty) return this.since + HELD_MS; // only cursors: they can ride along with the next edit
+    if (this.held?.empty) return this.since + HELD_MS; // only cursors: they can ride along with the next edit
     if (this.mustHold()) return this.options.android ? this.changed + ANDROID_IDLE_MS : Infinity;
     return Math.max(this.composed + COMPOSED_MS, Math.min(this.changed + this.options.apart, this.since + HELD_MS));
   }
@@ -260,14 +314,14 @@ class Binding {
     const { state, composing } = this.view;
     if (!composing) return false;
     const line = state.doc.lineAt(state.selection.main.head);
-    return this.held.touchesRange(line.from, line.to) !== false;
+    return Boolean(this.held?.touchesRange(line.from, line.to));
   }
 
   // A view rejects changes while it is updating. That is when listeners get a key, and they may edit or undo. In that
   // case, retry right afterwards.
   release(follow, again = false) {
-    if (this.refused) return;
     const changes = this.held;
+    if (this.refused || changes === null) return;
     const { state } = this.view;
     const { seen } = this;
     this.held = null;
@@ -280,12 +334,13 @@ class Binding {
       this.show(changes, follow);
     } catch (error) {
       if (this.view.state !== state) throw error;
-      Object.assign(this, { held: changes, seen });
+      this.held = changes;
+      this.seen = seen;
       if (again) throw error;
       this.refused = true;
       queueMicrotask(() => {
         this.refused = false;
-        if (this.view !== null && this.held !== null) this.release(follow, true);
+        if (!this.destroyed && this.held !== null) this.release(follow, true);
       });
     }
   }
@@ -305,8 +360,8 @@ class Binding {
 
   // Sets the view's text to the document's.
   resync() {
-    this.deaf = false;
-    if (this.view === null || this.doc.destroyed) return;
+    this.comparing = false;
+    if (this.destroyed || this.doc.destroyed) return;
     const text = this.doc.text.toString();
     const before = this.seen.toString();
     const after = shown(text);
@@ -335,27 +390,20 @@ class Binding {
 
   // The other people who have a cursor, with positions in the view.
   others() {
-    const here = this.places();
-    return this.doc.presence.others
-      .filter(({ cursor }) => cursor)
-      .map(({ id, name, color, cursor }) => ({
-        id,
-        color,
-        name: String(name ?? "").slice(0, NAME_MAX),
-        anchor: here(cursor.anchor),
-        head: here(cursor.head),
-      }));
+    return peopleOf(this.doc, this.places());
   }
 }
 
-// @param doc The result of connect(); await its `ready` first.
-// @param options cursors: show other people's and share ours (true). names: briefly "above" their cursors, or always
-// "beside" the text ("above"). undo: handle the undo keys and the browser's own commands (true). failed(error): the
-// document rejected an edit, which was reverted. apart: ms to delay remote edits after a key and between batches (40).
+/**
+ * Keeps a view in sync with a document. Create the view with `doc.text.toString()` as its text.
+ * @param {WeftDocument} doc the result of connect(), once it is `ready`
+ * @param {WeftOptions} [options]
+ * @returns {Extension}
+ */
 export function weft(doc, options = {}) {
   const settings = {
     cursors: true,
-    names: "above",
+    names: /** @type {const} */ ("above"),
     undo: true,
     failed: (error) => console.error(error),
     tell: (target, cursor) => target.presence.set({ cursor }),

@@ -6,6 +6,9 @@ import { EditorView, RectangleMarker } from "@codemirror/view";
 import { Caret, paint, styles } from "./caret.js";
 import { Names, nameStyles } from "./caret_names.js";
 
+/** @import { ChangeSet } from "@codemirror/state" */
+/** @import { Person } from "./caret.js" */
+
 const NEAR = 6; // px beside a caret that count as pointing at it
 
 function rectangles(view, from, to) {
@@ -34,7 +37,8 @@ function place({ style }, { left, top, width, height }) {
 }
 
 class PlacedCaret extends Caret {
-  place = {};
+  place = { left: NaN, top: NaN, height: NaN };
+  introduced;
 
   constructor(parent, introduced) {
     super();
@@ -46,12 +50,13 @@ class PlacedCaret extends Caret {
     if (this.introduced) super.introduce();
   }
 
-  follow(changes) {
-    super.follow(changes.mapPos(this.head, 1), changes.touchesRange(this.head) !== false);
+  /** @param {ChangeSet} changes */
+  map(changes) {
+    this.follow(changes.mapPos(this.head, 1), changes.touchesRange(this.head) !== false);
   }
 
-  show(who, to) {
-    super.show(who);
+  showAt(who, to) {
+    this.show(who);
     if (["left", "top", "height"].every((key) => this.place[key] === to[key])) return;
     this.place = to;
     place(this.element, to);
@@ -59,22 +64,36 @@ class PlacedCaret extends Caret {
   }
 
   // The pointer's position, in the same coordinates as `place`.
-  point(x, y) {
+  pointAt(x, y) {
     const { left, top, height } = this.place;
-    super.point(Math.abs(x - left) <= NEAR && y >= top && y <= top + height);
+    this.point(Math.abs(x - left) <= NEAR && y >= top && y <= top + height);
   }
 }
 
 export class Carets {
-  // others(): [{ id, name, color, anchor, head }], with positions in the view. beside: put names in the margin.
+  view;
+  others;
+  /** @type {Map<string, PlacedCaret>} */
+  carets = new Map();
+  selected = "[]"; // the selections that are drawn, as JSON
+  under;
+  over;
+  names;
+  request = { key: this, read: () => this.measure(), write: (read) => this.draw(read) };
+  pointing = new AbortController();
+
+  /**
+   * @param {EditorView} view
+   * @param {() => Person[]} others
+   * @param {boolean} beside whether to put names in the margin
+   */
   constructor(view, others, beside) {
-    Object.assign(this, { view, others, carets: new Map(), selected: "[]" });
+    this.view = view;
+    this.others = others;
     this.under = layer(view, "weft-selections", -1);
     this.over = layer(view, "weft-carets", 150);
     this.names = beside ? new Names(layer(view, "weft-names", 150)) : null;
-    this.request = { key: this, read: () => this.measure(), write: (read) => this.draw(read) };
-    this.pointing = new AbortController();
-    for (const event of ["mousemove", "mouseleave"])
+    for (const event of /** @type {const} */ (["mousemove", "mouseleave"]))
       view.scrollDOM.addEventListener(event, (at) => this.point(at), { signal: this.pointing.signal });
     this.touch();
   }
@@ -87,14 +106,14 @@ export class Carets {
       read,
       write: ({ left, top }) => {
         const x = type === "mouseleave" ? -Infinity : clientX - left;
-        for (const caret of this.carets.values()) caret.point(x, clientY - top);
+        for (const caret of this.carets.values()) caret.pointAt(x, clientY - top);
       },
     });
   }
 
   /** Maps the carets through a change to the text. Call touch() afterwards. */
   follow(changes) {
-    for (const caret of this.carets.values()) caret.follow(changes);
+    for (const caret of this.carets.values()) caret.map(changes);
   }
 
   /** Schedules a redraw, because the carets or the text under them may have moved. */
@@ -120,8 +139,9 @@ export class Carets {
       this.carets.delete(id);
     }
     for (const { who, caret } of seen) {
-      if (!this.carets.has(who.id)) this.carets.set(who.id, new PlacedCaret(this.over, this.names === null));
-      this.carets.get(who.id).show(who, caret);
+      const placed = this.carets.get(who.id) ?? new PlacedCaret(this.over, this.names === null);
+      this.carets.set(who.id, placed);
+      placed.showAt(who, caret);
     }
     this.names?.draw(seen, room);
     const selected = all.flatMap((each) => each.selected.map((mark) => [each.who.color, mark]));

@@ -10,6 +10,8 @@
 
 import { applyBatch } from "./batch.js";
 
+/** @import { Change } from "../client/index.js" */
+
 /** A text as editors show it. */
 export const shown = (text) => text.replace(/\r\n?/g, "\n");
 
@@ -26,22 +28,36 @@ function countBelow(numbers, limit, step = 0) {
 }
 
 export class LineEnds {
-  /** text: the document's. */
+  text; // the document's; it is kept only if `tracking`
+  tracking; // false: all line ends are "\n"
+  wide; // where "\n" is shown for "\r\n", ascending
+
+  /** @param {string} text the document's */
   constructor(text) {
-    this.text = text.includes("\r") ? text : null; // null: all line ends are "\n"
-    this.wide = this.text === null ? [] : this.#find(text); // where "\n" is shown for "\r\n", ascending
+    this.tracking = text.includes("\r");
+    this.text = this.tracking ? text : "";
+    this.wide = this.#find(this.text);
   }
 
-  /** Call this just before the document gets its first "\r". text: its text up to now. */
+  /**
+   * Call this just before the document gets its first "\r".
+   * @param {string} text its text up to now
+   */
   begin(text) {
+    this.tracking = true;
     this.text = text;
   }
 
-  /** Converts a shown position to one in the document. At the end of a line, it is before the whole line end. */
+  /**
+   * Converts a shown position to one in the document. At the end of a line, it is before the whole line end.
+   * @param {number} position
+   * @returns {number}
+   */
   toDocument(position) {
     return position + countBelow(this.wide, position);
   }
 
+  /** @param {number} position */
   toShown(position) {
     return position - countBelow(this.wide, position, 1);
   }
@@ -57,24 +73,36 @@ export class LineEnds {
    * the first "\r"; then call begin() and try again, or start over with the document's text.
    */
   received({ index, deleted, text }) {
-    if (this.text === null) return text.includes("\r") ? null : { index, deleted, text };
+    if (!this.tracking) return text.includes("\r") ? null : { index, deleted, text };
     return this.#change(this.#whole({ index, deleted, text }));
   }
 
-  /** received() for many at once: takes and returns a batch (batch.js). */
+  /**
+   * received() for many at once: takes and returns a batch (batch.js).
+   * @param {Change[]} batch
+   * @returns {Change[]}
+   */
   receivedBatch(batch) {
     return this.#changeAll(batch.map((change) => this.#whole(change)));
   }
 
-  /** Converts an edit { index, deleted, text } of the shown text into a change to the document, and records it. */
+  /**
+   * Converts an edit of the shown text into a change to the document, and records it.
+   * @param {Change} edit
+   * @returns {Change}
+   */
   typed(edit) {
-    if (this.text === null) return { ...edit, text: shown(edit.text) };
+    if (!this.tracking) return { ...edit, text: shown(edit.text) };
     const change = this.#meant(edit);
     this.#change(change);
     return change;
   }
 
-  /** typed() for many at once: takes and returns a batch. */
+  /**
+   * typed() for many at once: takes and returns a batch.
+   * @param {Change[]} batch
+   * @returns {Change[]}
+   */
   typedBatch(batch) {
     const changes = batch.map((edit) => this.#meant(edit));
     this.#changeAll(changes);

@@ -2,17 +2,44 @@
 // Binds a weft document to Monaco (0.34 or newer): const stop = bindMonaco(monaco, editor, doc), after
 // `await doc.ready`. Provides two-way text sync, undo of the user's own edits only, and other people's cursors.
 import { lockWhileForbidden } from "./access.js";
+import { peopleOf } from "./caret.js";
 import { Carets } from "./monaco_carets.js";
 import { ModelText } from "./monaco_text.js";
-/** @typedef {typeof import("monaco-editor")} Monaco */
-/** @typedef {import("monaco-editor").editor.IStandaloneCodeEditor} Editor */
+
+/** @import * as Monaco from "monaco-editor" */
+/** @import { Selection, WeftDocument } from "../client/index.js" */
+
+/**
+ * @typedef {object} MonacoOptions
+ * @property {(cursor: Selection) => void} [tell] Called with your cursor whenever it moves. Default:
+ *   `doc.presence.set({ cursor })`.
+ */
 
 const BINDING = Symbol.for("weft.monaco"); // on an editor: its binding, whichever copy of this module made it
-const NAME_MAX = 40; // characters of a name that are shown
 
 class Binding {
+  monaco;
+  editor;
+  doc;
+  tell;
+  stops;
+  /** @type {{ text: ModelText, carets: Carets, actions: Monaco.IDisposable[] } | null} */
+  attached = null; // null while the editor has no model
+  hadFocus = false;
+  due = false; // later() is scheduled
+  composing = false;
+
+  /**
+   * @param {typeof Monaco} monaco
+   * @param {Monaco.editor.IStandaloneCodeEditor} editor
+   * @param {WeftDocument} doc
+   * @param {(cursor: Selection) => void} tell
+   */
   constructor(monaco, editor, doc, tell) {
-    Object.assign(this, { monaco, editor, doc, tell, text: null, hadFocus: false, due: false, composing: false });
+    this.monaco = monaco;
+    this.editor = editor;
+    this.doc = doc;
+    this.tell = tell;
     const later = () => this.later();
     const { Explicit } = monaco.editor.CursorChangeReason;
     const listening = [
@@ -23,7 +50,7 @@ class Binding {
       editor.onDidCompositionStart(() => this.compose(true)),
       editor.onDidCompositionEnd(() => this.compose(false)),
       editor.onDidChangeCursorSelection(({ reason }) => {
-        if (reason === Explicit) this.text?.newGroup("");
+        if (reason === Explicit) this.attached?.text.newGroup("");
         later();
       }),
     ];
@@ -54,32 +81,34 @@ class Binding {
     const { monaco, editor, doc } = this;
     const model = editor.getModel();
     if (model === null || doc.destroyed) return;
-    this.text = ModelText.join(monaco, model, doc, this);
-    this.carets = new Carets(monaco, editor);
+    const text = ModelText.join(monaco, model, doc, this);
+    const carets = new Carets(monaco, editor);
     // For buttons, menus and the command palette. Monaco's own commands go to the editor that has the focus.
-    this.actions = [
+    const actions = [
       ["undo", "Undo"],
       ["redo", "Redo"],
-    ].map(([id, label]) => editor.addAction({ id, label, run: () => this.text?.undo(id, editor) }));
+    ].map(([id, label]) => editor.addAction({ id, label, run: () => text.undo(id, editor) }));
+    this.attached = { text, carets, actions };
     this.later();
   }
 
   detach() {
-    if (this.text === null) return;
-    this.text.leave(this);
-    this.text = null;
-    this.carets.destroy();
-    this.actions.forEach((action) => action.dispose());
+    if (this.attached === null) return;
+    const { text, carets, actions } = this.attached;
+    text.leave(this);
+    this.attached = null;
+    carets.destroy();
+    actions.forEach((action) => action.dispose());
   }
 
   compose(composing) {
     this.composing = composing;
-    if (!composing) this.text?.composed();
+    if (!composing) this.attached?.text.composed();
   }
 
   /** The text was edited. */
   follow(batch) {
-    this.carets?.follow(batch);
+    this.attached?.carets.follow(batch);
     this.later();
   }
 
@@ -91,14 +120,16 @@ class Binding {
     this.due = true;
     queueMicrotask(() => {
       this.due = false;
-      if (this.text === null || this.doc.destroyed) return;
-      this.sendCursor();
-      this.draw();
+      if (this.attached === null || this.doc.destroyed) return;
+      const { text, carets } = this.attached;
+      this.sendCursor(text);
+      const others = peopleOf(this.doc, (index) => text.lines.toShown(index));
+      carets.draw(others, (offset) => text.position(offset));
     });
   }
 
-  sendCursor() {
-    const { editor, text } = this;
+  sendCursor(text) {
+    const { editor } = this;
     const selection = editor.getSelection();
     this.hadFocus ||= editor.hasTextFocus(); // no cursor until the first focus
     if (!this.hadFocus || selection === null) return;
@@ -108,36 +139,26 @@ class Binding {
       head: at(selection.positionLineNumber, selection.positionColumn),
     });
   }
-
-  draw() {
-    const { text, doc } = this;
-    const place = (position) => text.lines.toShown(position);
-    const others = doc.presence.others
-      .filter(({ cursor }) => cursor)
-      .map(({ id, name, color, cursor }) => ({
-        id,
-        color,
-        name: String(name ?? "").slice(0, NAME_MAX),
-        anchor: place(cursor.anchor),
-        head: place(cursor.head),
-      }));
-    this.carets.draw(others, (offset) => text.position(offset));
-  }
 }
 
 /**
  * Keeps the editor in sync with the document, even when it gets another model. Returns a function that unbinds them. An
  * editor has at most one binding; a new one replaces the old.
  *
- * @param {Monaco} monaco
- * @param {Editor} editor
- * @param {object} doc The result of connect().
+ * @param {typeof Monaco} monaco
+ * @param {Monaco.editor.ICodeEditor | Monaco.editor.IDiffEditor} editor
+ * @param {WeftDocument} doc
+ * @param {MonacoOptions} [options]
+ * @returns {() => void}
  */
 export function bindMonaco(monaco, editor, doc, { tell = (cursor) => doc.presence.set({ cursor }) } = {}) {
   if (doc.destroyed) return () => {}; // in React, an effect may have ended before its document was ready
-  editor = editor.getModifiedEditor?.() ?? editor; // of a diff editor
-  editor[BINDING]?.stop();
-  const binding = new Binding(monaco, editor, doc, tell);
-  editor[BINDING] = binding;
+  // Every editor that Monaco creates has addAction(), but the types that it gives to wrappers don't say so.
+  const code = /** @type {Monaco.editor.IStandaloneCodeEditor} */ (
+    "getModifiedEditor" in editor ? editor.getModifiedEditor() : editor
+  );
+  code[BINDING]?.stop();
+  const binding = new Binding(monaco, code, doc, tell);
+  code[BINDING] = binding;
   return () => binding.stop();
 }

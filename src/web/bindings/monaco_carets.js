@@ -5,6 +5,9 @@
 import { positionAfter } from "./batch.js";
 import { Caret, paint, styles } from "./caret.js";
 
+/** @import * as Monaco from "monaco-editor" */
+/** @import { Person } from "./caret.js" */
+
 const NEAR = 6; // px beside a caret that count as pointing at it
 const TOP_LINE = 1; // has no room above it
 
@@ -36,9 +39,20 @@ function sheetFor(element) {
 let count = 0; // numbers the ids in this page
 
 class CaretWidget extends Caret {
+  monaco;
+  editor;
+  id = `weft.caret.${count++}`;
+  /** @type {Monaco.IPosition | null} */
+  position = null;
+
+  /**
+   * @param {typeof Monaco} monaco
+   * @param {Monaco.editor.ICodeEditor} editor
+   */
   constructor(monaco, editor) {
     super();
-    Object.assign(this, { monaco, editor, id: `weft.caret.${count++}`, position: null });
+    this.monaco = monaco;
+    this.editor = editor;
     this.element.setAttribute("aria-hidden", "true");
     editor.addContentWidget(this);
   }
@@ -56,18 +70,18 @@ class CaretWidget extends Caret {
     return this.position && { position: this.position, preference: [EXACT] };
   }
 
-  show(who, position) {
-    super.show(who);
+  showAt(who, position) {
+    this.show(who);
     this.element.style.height = `${this.editor.getOption(this.monaco.editor.EditorOption.lineHeight)}px`;
-    if (position.lineNumber === this.position?.lineNumber && position.column === this.position.column) return;
+    if (position.lineNumber === this.position?.lineNumber && position.column === this.position?.column) return;
     this.position = position;
     this.element.classList.toggle("weft-top", position.lineNumber === TOP_LINE);
     this.editor.layoutContentWidget(this);
   }
 
-  point(x, y) {
+  pointAt(x, y) {
     const { left, top, bottom } = this.element.getBoundingClientRect();
-    super.point(Math.abs(x - left) <= NEAR && y >= top && y <= bottom);
+    this.point(Math.abs(x - left) <= NEAR && y >= top && y <= bottom);
   }
 
   remove() {
@@ -77,13 +91,29 @@ class CaretWidget extends Caret {
 }
 
 export class Carets {
+  monaco;
+  editor;
+  /** @type {Map<string, CaretWidget>} */
+  carets = new Map();
+  name = `weft-selection-${count++}`;
+  sheet;
+  removeSheet;
+  fixed; // the number of rules before those of the selections
+  selections;
+  listening;
+
+  /**
+   * @param {typeof Monaco} monaco
+   * @param {Monaco.editor.ICodeEditor} editor
+   */
   constructor(monaco, editor) {
-    Object.assign(this, { monaco, editor, carets: new Map(), name: `weft-selection-${count++}` });
+    this.monaco = monaco;
+    this.editor = editor;
     [this.sheet, this.removeSheet] = sheetFor(editor.getDomNode());
     for (const rule of rules(styles)) this.sheet.insertRule(rule, this.sheet.cssRules.length);
     this.fixed = this.sheet.cssRules.length;
     this.selections = editor.createDecorationsCollection();
-    const point = (x, y) => this.carets.forEach((caret) => caret.point(x, y));
+    const point = (x, y) => this.carets.forEach((caret) => caret.pointAt(x, y));
     this.listening = [
       editor.onMouseMove(({ event }) => point(event.browserEvent.clientX, event.browserEvent.clientY)),
       editor.onMouseLeave(() => point(-Infinity, -Infinity)),
@@ -99,7 +129,10 @@ export class Carets {
     }
   }
 
-  /** others: [{ id, name, color, anchor, head }]. position(offset): converts to a Monaco position. */
+  /**
+   * @param {Person[]} others
+   * @param {(offset: number) => Monaco.IPosition} position
+   */
   draw(others, position) {
     const there = new Set(others.map(({ id }) => id));
     for (const [id, caret] of this.carets) {
@@ -108,8 +141,9 @@ export class Carets {
       this.carets.delete(id);
     }
     for (const who of others) {
-      if (!this.carets.has(who.id)) this.carets.set(who.id, new CaretWidget(this.monaco, this.editor));
-      this.carets.get(who.id).show(who, position(who.head));
+      const caret = this.carets.get(who.id) ?? new CaretWidget(this.monaco, this.editor);
+      this.carets.set(who.id, caret);
+      caret.showAt(who, position(who.head));
     }
     const selected = others.filter(({ anchor, head }) => anchor !== head);
     if (selected.length === 0 && this.selections.length === 0) return;

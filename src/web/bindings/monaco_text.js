@@ -16,19 +16,49 @@ import { Alignment } from "./alignment.js";
 import { batchOf, positionAfter } from "./batch.js";
 import { LineEnds, shown } from "./line_ends.js";
 
+/** @import * as Monaco from "monaco-editor" */
+/** @import { Change, WeftDocument } from "../client/index.js" */
+
+/** @typedef {{ editor: Monaco.editor.ICodeEditor, composing: boolean, follow(batch: Change[]): void }} User */
+
 const TEXT = Symbol.for("weft.monaco.text"); // on a model
 const HALF = /[\ud800-\udfff]/gu; // of a surrogate pair; a document has none
 const IMMEDIATE = 1; // Monaco's ScrollType
 
 function linesOf(text) {
   const ends = new LineEnds(text);
-  if (ends.text === null) ends.begin(text);
+  ends.begin(text);
   return ends;
 }
 
 export class ModelText {
+  monaco;
+  model;
+  doc;
+  /** @type {Set<User>} */
+  users = new Set();
+  stops;
+  version;
+  lines; // of the text that the model had at `version`
+  kind = ""; // of the edits in the current undo step
+  /** @type {Monaco.editor.ICodeEditor | null} */
+  undoing = null;
+  ended = false;
+  /** @type {Alignment | null} */
+  alignment = null; // between `seen`, the model's earlier text, and the document; null: they are equal
+  seen = "";
+  due = false; // catchUp() is scheduled
+  lost = false; // only the document is known to be right
+  sent = false; // the document has yet to report our own edit
+  showing = false; // the model has yet to report the edit that we applied
+
   /**
-   * Adds an editor: { editor, composing, follow(batch) }. A model is bound to one document, the one given last.
+   * Adds an editor. A model is bound to one document, the one given last.
+   * @param {typeof Monaco} monaco
+   * @param {Monaco.editor.ITextModel} model
+   * @param {WeftDocument} doc
+   * @param {User} user
+   * @returns {ModelText}
    */
   static join(monaco, model, doc, user) {
     if (model[TEXT]?.doc !== doc) {
@@ -39,18 +69,19 @@ export class ModelText {
     return model[TEXT];
   }
 
+  /**
+   * @param {typeof Monaco} monaco
+   * @param {Monaco.editor.ITextModel} model
+   * @param {WeftDocument} doc
+   */
   constructor(monaco, model, doc) {
-    Object.assign(this, { monaco, model, doc, users: new Set(), kind: "", undoing: null, ended: false });
-    this.lines = linesOf(doc.text.toString()); // of the text that the model had at `version`
+    this.monaco = monaco;
+    this.model = model;
+    this.doc = doc;
+    this.lines = linesOf(doc.text.toString());
     const { LF, CRLF } = monaco.editor.EndOfLineSequence;
     const { text } = this.lines;
     model.setEOL(text[text.indexOf("\n") - 1] === "\r" ? CRLF : LF);
-    this.alignment = null; // between `seen`, the model's earlier text, and the document; null: they are equal
-    this.seen = "";
-    this.due = false; // catchUp() is scheduled
-    this.lost = false; // only the document is known to be right
-    this.sent = false; // the document has yet to report our own edit
-    this.showing = false; // the model has yet to report the edit that we applied
     this.version = model.getVersionId();
     const listener = model.onDidChangeContent((event) => this.typed(event));
     this.stops = [doc.on("change", (event) => this.received(event)), () => listener.dispose()];
@@ -85,7 +116,8 @@ export class ModelText {
     Object.assign(model, own);
     this.stops.push(() => {
       for (const name of Object.keys(own)) delete model[name];
-      if (!model.isDisposed()) model._commandManager?.clear(); // its steps don't account for remote edits
+      // Its own steps don't account for remote edits. Monaco has no public way to drop them.
+      if (!model.isDisposed()) Reflect.get(model, "_commandManager")?.clear();
     });
   }
 
@@ -95,7 +127,10 @@ export class ModelText {
     this.kind = kind;
   }
 
-  /** name: "undo" or "redo". editor: where it was asked for. */
+  /**
+   * @param {string} name "undo" or "redo"
+   * @param {Monaco.editor.ICodeEditor | null} editor where it was asked for
+   */
   undo(name, editor = null) {
     if (this.doc.destroyed || !this.mayWrite(editor)) return;
     this.undoing = editor;
@@ -106,7 +141,10 @@ export class ModelText {
     }
   }
 
-  // Whether people may write in an editor; null: in any that shows the model.
+  /**
+   * Whether people may write in an editor; null: in any that shows the model.
+   * @param {Monaco.editor.ICodeEditor | null} editor
+   */
   mayWrite(editor = null) {
     const { readOnly } = this.monaco.editor.EditorOption;
     return (editor === null ? [...this.users].map((user) => user.editor) : [editor]).some(
@@ -225,8 +263,8 @@ export class ModelText {
     }
     const edits = batchOf(changes);
     if (this.alignment !== null || this.model.getVersionId() !== this.version || this.isComposed(edits)) {
-      this.catchUpSoon();
-      for (const change of changes) this.alignment.editedThere(this.lines.received(change));
+      const alignment = this.catchUpSoon();
+      for (const change of changes) alignment.editedThere(this.lines.receivedBatch([change])[0]);
       return;
     }
     const batch = this.lines.receivedBatch(edits);
@@ -302,12 +340,13 @@ export class ModelText {
 
   // -------------------------------------------------------------------------------------------------- after listeners
 
+  // Returns the alignment that holds until then.
   catchUpSoon(lost = false) {
     this.lost ||= lost;
-    if (this.alignment === null) [this.alignment, this.seen] = [new Alignment(), shown(this.lines.text)];
-    if (this.due) return;
+    if (this.alignment === null) this.seen = shown(this.lines.text);
+    if (!this.due) queueMicrotask(() => this.due && this.catchUp());
     this.due = true;
-    queueMicrotask(() => this.due && this.catchUp());
+    return (this.alignment ??= new Alignment());
   }
 
   // Finds the model's edits since `seen`, repeats them in the document, then updates the model with what it lacks.
@@ -324,9 +363,11 @@ export class ModelText {
       for (const change of difference(whole, shown(this.lines.text))) this.alignment.editedThere(change);
     } else {
       const [edit] = difference(this.seen, whole);
-      if (edit) edits = this.alignment.editedHere(edit).map((each) => this.lines.typed(each));
+      if (edit && this.alignment) edits = this.alignment.editedHere(edit).map((each) => this.lines.typed(each));
     }
-    Object.assign(this, { due: false, lost: false, sent: false, seen: whole, version: model.getVersionId() });
+    this.due = this.lost = this.sent = false;
+    this.seen = whole;
+    this.version = model.getVersionId();
     if (![...this.users].some(({ composing }) => composing)) {
       this.alignment = null;
       const batch = difference(now, shown(this.lines.text));
@@ -343,8 +384,9 @@ export class ModelText {
   // Whether edits to the document touch a line where someone is composing.
   isComposed(edits) {
     return [...this.users].some(({ composing, editor }) => {
-      if (!composing) return false;
-      const { startLineNumber, endLineNumber } = editor.getSelection();
+      const selection = composing && editor.getSelection();
+      if (!selection) return false;
+      const { startLineNumber, endLineNumber } = selection;
       const [start, end] = [
         [startLineNumber, 1],
         [endLineNumber, this.model.getLineMaxColumn(endLineNumber)],

@@ -13,8 +13,24 @@ import { mayComment, mayWrite } from "./access.js";
 import { Binding } from "./prosemirror/binding.js";
 import { fromDocument, key } from "./prosemirror/keys.js";
 
+/** @import { Command, EditorState, Transaction } from "prosemirror-state" */
+/** @import { EditorView } from "prosemirror-view" */
+/** @import { RichNode, Thread, WeftDocument } from "../client/index.js" */
+/** @import { PluginState } from "./prosemirror/keys.js" */
+
+/**
+ * @typedef {object} WeftOptions
+ * @property {RichNode | null} [content] The first content of a document that is empty. Editors that are given the same
+ *   JSON don't double it.
+ * @property {boolean} [cursors] Whether to show other people's carets and share ours. Default true.
+ * @property {boolean} [highlightComments] Whether to highlight commented text. Default true.
+ * @property {(error: Error) => void} [failed] Called if an edit was reverted, or if a block cannot be shown. Default:
+ *   the document's "error" event.
+ */
+
 export { fromDocument };
 
+/** @type {(state: EditorState) => Binding | null} */
 const bindingOf = (state) => {
   const binding = key.get(state)?.spec.binding();
   binding?.start();
@@ -26,8 +42,11 @@ const isPassive = (tr) =>
   tr.getMeta(key) !== undefined ||
   (!tr.docChanged && (tr.isGeneric || ["focus", "blur", "pointer"].some((name) => tr.getMeta(name))));
 
-// The state is { change, decorations, touched }. `change` is the latest of a list of changes to write. It is not
-// `wanted` if a plugin made it in answer to mere reading. touched: the user has placed the caret.
+/**
+ * @param {Transaction} tr
+ * @param {PluginState} state
+ * @returns {PluginState}
+ */
 function apply(tr, { change, decorations, touched }) {
   const own = tr.getMeta(key);
   const cause = tr.getMeta("appendedTransaction");
@@ -62,10 +81,12 @@ const reportTo = (doc) => (error) =>
   );
 
 /**
- * Returns the plugin for one editor. It fills the editor as soon as the document is loaded.
+ * Returns the plugin for one editor. It fills the editor as soon as the document is loaded. Don't use
+ * prosemirror-history with it.
  *
- * @param doc The result of connect().
- * @param options See prosemirror.d.ts.
+ * @param {WeftDocument} doc
+ * @param {WeftOptions} [options]
+ * @returns {Plugin}
  */
 export function weft(doc, { content = null, cursors = true, highlightComments = true, failed = reportTo(doc) } = {}) {
   const settings = {
@@ -75,6 +96,7 @@ export function weft(doc, { content = null, cursors = true, highlightComments = 
     failed,
     android: /Android/.test(globalThis.navigator?.userAgent ?? ""),
   };
+  /** @type {Binding | null} */
   let binding = null;
   return new Plugin({
     key,
@@ -84,7 +106,7 @@ export function weft(doc, { content = null, cursors = true, highlightComments = 
       !tr.docChanged || tr.getMeta(key) !== undefined || (!binding?.showing && mayWrite(doc) && !doc.destroyed),
     props: {
       editable: () => binding?.editable ?? false,
-      decorations: (state) => key.getState(state).decorations,
+      decorations: (state) => key.getState(state)?.decorations,
       handleDOMEvents: {
         beforeinput(view, event) {
           // the browser's own Undo and Redo, as in its menus
@@ -117,6 +139,7 @@ export function weft(doc, { content = null, cursors = true, highlightComments = 
   });
 }
 
+/** @type {(name: "undo" | "redo", possible: "canUndo" | "canRedo") => Command} */
 const stepCommand = (name, possible) => (state, dispatch) => {
   const binding = bindingOf(state);
   if (!binding?.editable || !binding.doc.undo[possible]) return false;
@@ -128,21 +151,30 @@ const stepCommand = (name, possible) => (state, dispatch) => {
 export const undo = stepCommand("undo", "canUndo");
 export const redo = stepCommand("redo", "canRedo");
 
-/** Returns a command that starts a thread of comments about the selection. */
+/**
+ * Returns a command that starts a thread of comments about the selection.
+ * @type {(body: string, data?: unknown) => Command}
+ */
 export const addComment = (body, data) => (state, dispatch) => {
   const binding = bindingOf(state);
   const { from, to } = state.selection;
-  const range = binding && mayComment(binding.doc) && binding.toIndexes(state.doc, from, to);
+  if (!binding || !mayComment(binding.doc)) return false;
+  const range = binding.toIndexes(state.doc, from, to);
   if (!range || range.from === range.to) return false;
   if (dispatch) binding.doc.comments.add({ ...range, body, data });
   return true;
 };
 
-/** The threads of doc.comments.list(), with the editor's positions. A thread whose text is gone has an empty range. */
+/**
+ * The threads of doc.comments.list(), with the editor's positions. A thread whose text is gone has an empty range.
+ * @param {EditorState} state
+ * @returns {Thread[]}
+ */
 export function comments(state) {
   const binding = bindingOf(state);
-  const positionOf = binding?.positionsIn(state.doc);
-  return (binding?.threads() ?? []).map((thread) => {
+  if (!binding) return [];
+  const positionOf = binding.positionsIn(state.doc);
+  return binding.threads().map((thread) => {
     const start = positionOf(thread.from);
     const end = positionOf(thread.to);
     const from = start ?? end ?? 0;
@@ -150,10 +182,16 @@ export function comments(state) {
   });
 }
 
-/** Returns a function from an index of the document's text to a position in the editor, or to null if it is hidden. */
+/**
+ * Returns a function from an index of the document's text to a position in the editor, or to null if it is hidden.
+ * @type {(state: EditorState) => (index: number) => number | null}
+ */
 export const positions = (state) => bindingOf(state)?.positionsIn(state.doc) ?? (() => null);
 
-/** Shows the edits that are held back, unless an input method is composing on their line. */
+/**
+ * Shows the edits that are held back, unless an input method is composing on their line.
+ * @param {EditorView} view
+ */
 export function catchUp(view) {
   bindingOf(view.state)?.update();
 }

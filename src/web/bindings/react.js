@@ -5,27 +5,58 @@ import { connect } from "weft-client";
 
 import { isCutOff, Patience, savedWord, STEADY_MS } from "../client/saved.js";
 
-const EVENTS = ["change", "access", "presence", "status", "pending"];
+/** @import { Access, Options, Other, WeftDocument, WeftError } from "../client/index.js" */
+
+/**
+ * "saved": a node has everything on disk. "saving": edits are on their way. "connecting": the page has just opened.
+ * "offline": edits stay on this device until a node can be reached. "unsaved": edits will be lost when the page closes.
+ * @typedef {"saved" | "saving" | "connecting" | "offline" | "unsaved"} Saved
+ */
+
+/**
+ * @typedef {object} HookOptions
+ * @property {string | string[]} [url] URL of one node or several. Default: the server that the page came from.
+ * @property {(error: WeftError) => void} [onError] Called on errors. By default they are logged to the console.
+ */
+/** @typedef {Options & HookOptions} WeftOptions */
+
+/**
+ * @typedef {object} WeftState
+ * @property {WeftDocument | null} doc null until the copy on this device has loaded. After that, it can be edited.
+ * @property {string} text
+ * @property {Saved} saved
+ * @property {Other[]} others
+ * @property {Access} access
+ */
+
+const EVENTS = /** @type {const} */ (["change", "access", "presence", "status", "pending"]);
+/** @type {WeftState} */
 const LOADING = { doc: null, text: "", saved: "connecting", others: [], access: "manage" };
 
-/** Calls show(state) now and whenever the state changes. Returns a function that stops this. */
+/**
+ * Calls show(state) now and whenever the state changes. Returns a function that stops this.
+ * @param {WeftDocument} doc
+ * @param {(state: WeftState) => void} show
+ */
 function follow(doc, show) {
   const patience = new Patience();
-  let saved = "";
+  /** @type {Saved} */
+  let saved = "connecting";
   let timer = 0;
-  const look = (steady = false) => {
+  const update = (steady = false) => {
     const { pending, status, persisted, access } = doc;
     const before = saved;
     patience.note(pending.oldestMs);
     saved = savedWord({ pending, status, persisted, cutOff: isCutOff(), patienceMs: patience.ms });
     clearTimeout(timer);
-    if (saved === "saving") timer = setTimeout(look, pending.oldestMs + patience.ms - Date.now());
-    if (saved === "saved" && before === "saving" && steady !== true) {
+    if (saved === "saving") timer = setTimeout(update, pending.oldestMs + patience.ms - Date.now());
+    if (saved === "saved" && before === "saving" && !steady) {
       saved = before;
-      timer = setTimeout(look, STEADY_MS, true);
+      timer = setTimeout(update, STEADY_MS, true);
     }
     show({ doc, text: doc.text.toString(), saved, others: doc.presence.others, access });
   };
+  const look = () => update();
   const stops = EVENTS.map((event) => doc.on(event, look));
   for (const event of ["online", "offline"]) {
     addEventListener(event, look);
@@ -39,8 +70,13 @@ function follow(doc, show) {
 }
 
 /**
- * Keeps a document open while the component is mounted. options: those of connect(), plus `url` and `onError`. See
- * react.d.ts.
+ * Keeps a document open while the component is mounted, and re-renders whenever its state changes. Changing `id`, `url`
+ * or `user` opens another document. A new `token` or `author` takes effect at once; other options apply only to the
+ * next document.
+ *
+ * @param {string} id
+ * @param {WeftOptions} [options]
+ * @returns {WeftState}
  */
 export function useWeft(id, { url = globalThis.location?.origin, onError, ...options } = {}) {
   const [state, setState] = useState(LOADING);

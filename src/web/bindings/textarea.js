@@ -18,6 +18,8 @@ import { Alignment } from "./alignment.js";
 import { batchOf, positionAfter } from "./batch.js";
 import { LineEnds, shown } from "./line_ends.js";
 
+/** @import { WeftDocument } from "../client/index.js" */
+
 const BINDING = Symbol.for("weft.textarea"); // on an area: its binding, whichever copy of this module made it
 // A word counts as done this long after the last key. Android keyboards keep composing a word until the next starts.
 const PAUSE_MS = /Android/.test(globalThis.navigator?.userAgent) ? 1000 : 10000;
@@ -37,16 +39,23 @@ function undoOfKey({ key, code, ctrlKey, metaKey, altKey, shiftKey }) {
 class Binding {
   #area;
   #doc;
+  /** @type {LineEnds} */
   #lines; // the document's text, as of the changes that it has reported
   #seen; // the area's text at the last comparison
+  /** @type {Alignment} */
   #alignment; // between #seen and the text to show
   #composing = false;
   #putting = false; // we are setting the area's text
+  /** @type {number | null} */
   #scripted = null; // where a script changed the text since it was last compared
-  #pause = null;
-  #timer = null;
+  /** @type {number | undefined} */
+  #pause;
+  /** @type {number | undefined} */
+  #timer;
+  /** @type {{ undone: boolean, top: number, height: number, text: string } | null} */
   #scroll = null; // the scroll state before this turn's changes
   #stopped = false;
+  /** @type {(() => void)[]} */
   #stops = [];
 
   constructor(area, doc) {
@@ -214,7 +223,7 @@ class Binding {
   // Waits a moment, because the browser may still be changing the text when it reports an input.
   #later() {
     this.#timer ??= setTimeout(() => {
-      this.#timer = null;
+      this.#timer = undefined;
       if (this.#ended) return;
       if (!this.#notified) this.#align(); // edits of this area were a part of somebody else's transact()
       const half = /[\ud800-\udbff]/.test(this.#area.value[this.#area.selectionEnd - 1]); // the other half will follow
@@ -222,7 +231,9 @@ class Binding {
     });
   }
 
-  // undone: where an undo ended, which is where the caret goes; null leaves the caret in place.
+  /**
+   * @param {number | null} undone where an undo ended, which is where the caret goes. null leaves the caret in place.
+   */
   #synchronize(undone = null) {
     this.#send();
     if (!this.#composing || undone !== null) this.#show(undone);
@@ -263,9 +274,9 @@ class Binding {
       this.#scroll.undone ||= undone;
       return;
     }
-    this.#scroll = { undone, top: area.scrollTop, height: area.scrollHeight, text: area.value };
+    const scroll = (this.#scroll = { undone, top: area.scrollTop, height: area.scrollHeight, text: area.value });
     queueMicrotask(() => {
-      const top = this.#scrollTop(this.#scroll);
+      const top = this.#scrollTop(scroll);
       this.#scroll = null;
       if (area.scrollTop !== top) area.scrollTo({ top, behavior: "instant" });
     });
@@ -342,6 +353,10 @@ class Binding {
 /**
  * Fills the area with the document's text, and sends its edits to everyone. Returns a function that unbinds them. An
  * area has at most one binding; a new one replaces the old.
+ *
+ * @param {HTMLTextAreaElement | HTMLInputElement} area
+ * @param {WeftDocument} doc
+ * @returns {() => void}
  */
 export function bindTextarea(area, doc) {
   if (doc.destroyed) return () => {}; // in React, an effect may have ended before its document was ready

@@ -5,6 +5,18 @@
 import { createDocument, Extension } from "@tiptap/core";
 import { addComment, redo, undo, weft } from "./prosemirror.js";
 
+/** @import { JSONContent } from "@tiptap/core" */
+/** @import { WeftDocument } from "../client/index.js" */
+/** @import { WeftOptions } from "./prosemirror.js" */
+
+/**
+ * @typedef {object} DocumentOptions
+ * @property {WeftDocument | null} document The result of connect(). You must set it.
+ * @property {JSONContent | string | null} [content] The first content of a document that is empty, as JSON or HTML. Use
+ *   this, not the editor's own `content`.
+ */
+/** @typedef {Omit<WeftOptions, "content"> & DocumentOptions} WeftExtensionOptions */
+
 // Undo dispatches by itself, which makes the transaction of Tiptap's command stale.
 const stepCommand =
   (command) =>
@@ -14,10 +26,12 @@ const stepCommand =
     return command(editor.state, dispatch);
   };
 
+/** @type {Extension<WeftExtensionOptions, unknown>} */
 export const Weft = Extension.create({
   name: "weft",
   priority: 1000,
 
+  /** @returns {WeftExtensionOptions} */
   addOptions: () => ({ document: null, content: null, cursors: true, highlightComments: true, failed: undefined }),
 
   addProseMirrorPlugins() {

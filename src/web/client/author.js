@@ -4,18 +4,25 @@
 import { agentBytes } from "./versions.js";
 
 const NAME_BYTES_MAX = 64;
-const CONTROLS = /[\u0000-\u001f\u007f-\u009f\u2028\u2029]/g;
+const CONTROLS = /[\p{Cc}\u2028\u2029]/gu;
 
 const encoder = new TextEncoder();
 
-/** Cleans up a name so that nodes accept it. The result may be empty. */
+/**
+ * Cleans up a name so that nodes accept it. The result may be empty.
+ * @param {string} name
+ */
 export function authorName(name) {
   let cleaned = name.replace(CONTROLS, " ").trim();
   while (encoder.encode(cleaned).length > NAME_BYTES_MAX) cleaned = [...cleaned].slice(0, -1).join("");
   return cleaned;
 }
 
-/** Builds the delta in which a new agent states its name; null if the cleaned-up name is empty. */
+/**
+ * Builds the delta in which a new agent states its name; null if the cleaned-up name is empty.
+ * @param {bigint} agent
+ * @param {string} name
+ */
 export function authorDelta(agent, name) {
   const text = encoder.encode(authorName(name));
   const id = agentBytes(agent);

@@ -12,6 +12,9 @@ import { countUnsent } from "./store_indexeddb.js";
 import { MemoryStore } from "./store_memory.js";
 import { readVersion, writeVersion } from "./versions.js";
 
+/** @import { Session } from "./session.js" */
+/** @import { Row, Storage, WeftDocument } from "./types.js" */
+
 const SEND_MS = 120000; // for one document
 
 // Records that a node has the own edits in `sent`. Rows that were saved before any node was reached now belong to its
@@ -32,9 +35,9 @@ function acknowledge({ meta, rows }, sent, { epoch, cluster }) {
  * Sends one document's edits and files, if it has any for this session's cluster.
  *
  * @param {string} name
- * @param {object} store where the document is saved
- * @param {object} session a connected Session
- * @param {(storage: object) => object} open opens the document on another storage
+ * @param {Storage} store where the document is saved
+ * @param {Session} session which is connected
+ * @param {(storage: Storage) => WeftDocument} open opens the document on another storage
  */
 export async function sendClosed(name, store, session, open) {
   const { meta, rows: all } = await store.load(name);
@@ -43,7 +46,9 @@ export async function sendClosed(name, store, session, open) {
   const files = (await store.load(filesKey)).rows.filter(({ own }) => own.length > 0);
   const latest = latestEpoch(all);
   const rows = all.filter(({ epoch }) => sameEpoch(epoch, latest));
-  const isHere = ({ cluster, at }) => (cluster ? session.clusters.includes(cluster) : session.urls.includes(at));
+  /** @type {(row: Row) => boolean} */
+  const isHere = ({ cluster, at }) =>
+    cluster ? session.clusters.includes(cluster) : session.urls.some((url) => url === at);
   if (!session.ready || rows.length === 0 || !all.every(isHere) || countUnsent({ meta, rows }) + files.length === 0)
     return;
   await storage.append(name, rows, meta);
@@ -51,11 +56,13 @@ export async function sendClosed(name, store, session, open) {
   const document = open(storage);
   const [cluster] = session.clusters;
   let failed = false;
-  for (const event of ["epoch", "error"]) document.on(event, () => (failed = true));
+  document.on("epoch", () => (failed = true));
+  document.on("error", () => (failed = true));
   try {
     await inTime(document.flush(), SEND_MS);
     if (failed || (files.length > 0 && !mayWrite(document))) return;
     const { epoch } = document;
+    /** @type {(row: Row) => boolean} */
     const isSent = ({ hash }) => files.some((file) => file.hash === hash);
     await store.replace(name, (saved) => acknowledge(saved, rows, { epoch, cluster }));
     if (files.length > 0)

@@ -3,12 +3,16 @@
 // string, a list of strings, or a function that returns either. If the function fails, the previous token stays in use,
 // since it may still be valid. The very first token identifies the user.
 
+/** @import { Token } from "./types.js" */
+
 const TOKENS_MAX = 16; // the most that a node accepts
 const RENEWED_AT = 0.8; // fraction of a token's lifetime
 
 /**
  * Returns the ms until a token should be renewed, or Infinity if it has no expiry. The device's clock may be wrong: if
  * it is outside the token's lifetime, assume that the lifetime starts now.
+ *
+ * @param {string} token
  */
 export function renewalMs(token, now = Date.now()) {
   try {
@@ -25,67 +29,71 @@ export function renewalMs(token, now = Date.now()) {
 export const fitsHeader = (text) => text.length <= 4096;
 
 export class Credentials {
-  // wanted() returns the `token` of each document.
+  #wanted;
+  /** @type {Map<Token | null | undefined, { text: string | string[], due: number }>} */
+  #known = new Map(); // by a document's `token`; due: when to renew it, in ms
+
+  /** @param {() => (Token | null | undefined)[]} wanted returns the `token` of each document */
   constructor(wanted) {
-    this.wanted = wanted;
-    this.known = new Map(); // a document's `token` -> { text, due }; due: when to renew it, in ms
+    this.#wanted = wanted;
   }
 
   /** All token strings, without duplicates. */
   get texts() {
-    return [...new Set([...this.known.values()].flatMap(({ text }) => text))].slice(0, TOKENS_MAX);
+    return [...new Set([...this.#known.values()].flatMap(({ text }) => text))].slice(0, TOKENS_MAX);
   }
 
   /** When the next token is due for renewal. */
   get due() {
-    return Math.min(...[...this.known.values()].map(({ due }) => due));
+    return Math.min(...[...this.#known.values()].map(({ due }) => due));
   }
 
   get renewable() {
-    return this.wanted().some((token) => typeof token === "function");
+    return this.#wanted().some((token) => typeof token === "function");
   }
 
   /** Whether a document's `token` is due for renewal. */
   isDue(token) {
-    return this.known.get(token)?.due <= Date.now();
+    return (this.#known.get(token)?.due ?? Infinity) <= Date.now();
   }
 
   /** Whether a document's `token` has been resolved to a string, or is not set. */
   has(token) {
-    return !token || this.known.has(token);
+    return !token || this.#known.has(token);
   }
 
   /** Fetches the tokens that are missing or due, or `all` of them. Returns the error if one failed, or null. */
   async renew(all = false) {
-    const before = this.known;
-    const wanted = [...new Set(this.wanted())].filter(Boolean);
+    const before = this.#known;
+    const wanted = [...new Set(this.#wanted())];
+    /** @type {unknown} */
     let failure = null;
     const found = await Promise.all(
       wanted.map(async (token) => {
         let known = before.get(token);
         try {
-          if (all || !(known?.due > Date.now())) {
+          if (token && (all || !known || known.due <= Date.now())) {
             const text = typeof token === "function" ? await token() : token;
             known = { text, due: Date.now() + Math.min(...[text].flat().map((each) => renewalMs(each))) };
           }
         } catch (error) {
           failure = error;
         }
-        return [token, known];
+        return known;
       }),
     );
-    this.known = new Map(found.filter(([, known]) => known));
+    this.#known = new Map(found.flatMap((known, index) => (known ? [[wanted[index], known]] : [])));
     return failure;
   }
 
   /** Resolves to the current strings of a document's `token`. */
   async textsOf(token) {
     if (!this.has(token) || this.isDue(token)) await this.renew();
-    return [this.known.get(token)?.text ?? []].flat();
+    return [this.#known.get(token)?.text ?? []].flat();
   }
 
   /** Discards the tokens, after a node has rejected them. */
   forget() {
-    this.known.clear();
+    this.#known.clear();
   }
 }

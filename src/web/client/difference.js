@@ -7,6 +7,9 @@ const splitsPair = (text, index) =>
 /**
  * Returns the part between the common prefix and the common suffix of two texts, as a list of one change or none.
  * Within a run of equal characters the position is ambiguous; the one closest to `near` is chosen.
+ *
+ * @param {string} before
+ * @param {string} after
  */
 export function difference(before, after, near = Infinity) {
   const shorter = Math.min(before.length, after.length);

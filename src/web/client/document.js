@@ -12,36 +12,132 @@ import { Text } from "./text.js";
 import { UndoManager } from "./undo.js";
 import { DURABLE, mayWrite, RECEIVED, RIGHTS } from "./wire.js";
 
-/** An error in one document. `reason` names a code from docs/reference/wire-protocol.md, or a failure in the client. */
+/** @import { Document, Patch } from "../core/core.js" */
+/** @import { Files } from "./files.js" */
+/** @import { Settings } from "./replication.js" */
+/** @import { createRich } from "./rich.js" */
+/** @import { Session } from "./session.js" */
+/** @import { Access, Change, ChangeEvent, Copy, Cursor, Events, Level, Pending, Status, Token } from "./types.js" */
+
+/**
+ * The files of a document, such as images.
+ * @typedef {object} DocumentFiles
+ * @property {(content: Blob | Uint8Array) => Promise<string>} add Adds a file of up to 10 MB, even offline, and
+ *   resolves to its hash. It is pending until a node has it.
+ * @property {(hash: string) => Promise<Blob>} get Reads a file from this device or a node. Rejects with "behind" or
+ *   "no_document" until it has arrived.
+ * @property {(hash: string) => Promise<string>} url The same as an object URL, which works until the document is
+ *   destroyed.
+ */
+
+/**
+ * The fields of a WeftError.
+ * @typedef {object} ErrorDetails
+ * @property {string} reason
+ * @property {number} [code]
+ * @property {string} [detail]
+ * @property {boolean} [permanent]
+ * @property {number | null} [retryAfterMs]
+ */
+
+/** An error in one document. */
 export class WeftError extends Error {
+  name = "WeftError";
+  /** A code from docs/reference/wire-protocol.md, or 0 if the error arose in the client. */
+  code;
+  /** The name of the code, or of the failure in the client. */
+  reason;
+  detail;
+  permanent;
+  retryAfterMs;
+  /**
+   * The hash of a file that a node has refused.
+   * @type {string | undefined}
+   */
+  file;
+
+  /** @param {ErrorDetails} details */
   constructor({ code = 0, reason, detail = "", permanent = false, retryAfterMs = null }) {
     super(`weft: ${reason}${detail ? `: ${detail}` : ""}`);
-    this.name = "WeftError";
-    Object.assign(this, { code, reason, detail, permanent, retryAfterMs });
+    this.code = code;
+    this.reason = reason;
+    this.detail = detail;
+    this.permanent = permanent;
+    this.retryAfterMs = retryAfterMs;
   }
 }
 
+/**
+ * An open document, as connect() returns it. The events "flush" and "search" are for weft's own use.
+ * @extends {Emitter<Events & { flush: undefined, search: undefined }>}
+ */
 export class WeftDocument extends Emitter {
+  /** @readonly */
+  name;
+  /**
+   * The one text of the document.
+   * @readonly
+   */
+  text;
+  /** @readonly */
+  undo;
+  /** @readonly */
+  presence;
+  /** @readonly */
+  history;
+  /**
+   * @readonly
+   * @type {DocumentFiles}
+   */
+  files = {
+    add: async (content) => (await this.#loadFiles()).add(content),
+    get: async (hash) => (await this.#loadFiles()).get(hash),
+    url: async (hash) => (await this.#loadFiles()).url(hash),
+  };
+  /**
+   * Resolves when the text can be read and edited, even offline. It never resolves if the document is destroyed first,
+   * because whatever the caller wanted to do next would fail.
+   * @readonly
+   * @type {Promise<void>}
+   */
+  ready;
+  /**
+   * Same as the option. A new name applies from the next edit.
+   * @type {string | null}
+   */
+  author;
+  /**
+   * Same as the option.
+   * @type {Token | null | undefined}
+   */
+  token;
+  /** Whether destroy() was called. */
+  destroyed = false;
+
   #options;
   #replication;
-  #transaction = null; // the open one: { changes, source }; `changes` is null before its first edit
-  #waiters = []; // calls of flush() that wait for a node: { level, id, resolve, reject }
-  #away = false; // disconnect() was called
-  #status = null; // the last one that listeners were told
-  #rich = null; // see createRich() in rich.js; null until loadRich() has finished
+  /** @type {{ changes: Change[] | null, source: unknown } | null} */
+  #transaction = null; // the open one; `changes` is null before its first edit
+  /** @type {{ level: number, id: number, resolve(value?: unknown): void, reject(error: WeftError): void }[]} */
+  #waiters = []; // calls of flush() that wait for a node
+  #offline = false;
+  /** @type {Status | null} */
+  #status = null; // the last one that listeners got
+  /** @type {ReturnType<typeof createRich> | null} */
+  #rich = null; // null until loadRich() has finished
+  /** @type {Promise<void> | null} */
   #loadingRich = null;
-  #files = null; // see files.js; null until it is needed
+  /** @type {Files | null} */
+  #files = null; // null until it is needed
   #loaded; // resolves when the copy on this device is loaded
 
-  // options: those of connect() in index.js.
+  /**
+   * @internal
+   * @param {{ name: string, session: Session, options: Settings }} parts
+   */
   constructor({ name, session, options }) {
     super();
     this.name = name;
-    this.synced = false;
-    this.destroyed = false;
-    /** Copies with edits that no node accepts, because the user may not write any more. */
-    this.refused = [];
-    /** The author of the edits from now on: a name that becomes part of the document, or null. */
     this.author = options.author;
     this.token = options.token;
     this.#options = options;
@@ -53,7 +149,6 @@ export class WeftDocument extends Emitter {
       rich: () => this.#rich,
       moved: (url) => this.#move(url),
     });
-    /** The one text of the document. */
     this.text = new Text({
       doc: () => this.#replica.doc,
       edit: (call) => this.#edit(call),
@@ -66,33 +161,44 @@ export class WeftDocument extends Emitter {
       changed: () => this.emit("presence", this.presence.others),
     });
     this.history = new History(this, options.loadFullCore);
-    /** The files of the document: add(blob), get(hash) and url(hash). Each returns a promise. */
-    this.files = {};
-    for (const method of ["add", "get", "url"])
-      this.files[method] = async (argument) => (await this.#loadFiles())[method](argument);
     // Saved files may still have to be sent, or erased.
-    this.#loaded = this.#replication.load().then((files) => files.length > 0 && this.#loadFiles(files).catch(() => {}));
-    /**
-     * Resolves when the text can be read and edited, even offline. It never resolves if the document is destroyed
-     * first, because whatever the caller wanted to do next would fail.
-     */
+    this.#loaded = this.#replication.load().then(async (files) => {
+      if (files.length > 0) await this.#loadFiles(files).catch(() => {});
+    });
     this.ready = new Promise((resolve, reject) =>
       (options.rich ? this.loadRich() : this.#loaded).then(() => this.destroyed || resolve(), reject),
     );
     this.ready.catch(() => {}); // the error event reports it, too
   }
 
-  // ------------------------------------------------------------------------------------------------------- asking
+  // -------------------------------------------------------------------------------------------------------- state
 
-  /** After a redirect, the document is not connected until its shard has answered. */
+  /**
+   * After a redirect, the document is not connected until its shard has answered.
+   * @returns {Status}
+   */
   get status() {
     const { status, tries } = this.#session;
     const redirects = this.#replication.room?.redirects;
-    if (this.#away || this.destroyed || status === "disconnected") return "disconnected";
-    return !redirects ? status : redirects + tries > 1 ? "reconnecting" : "connecting";
+    if (this.#offline || this.destroyed || status === "disconnected") return "disconnected";
+    if (!redirects) return status;
+    return redirects + tries > 1 ? "reconnecting" : "connecting";
   }
 
-  /** What the user may do, as last reported by a node: "none", "view", "read", "comment", "write" or "manage". */
+  /** Whether a node has exactly the edits that this device has. */
+  get synced() {
+    return this.#replication.isSynced;
+  }
+
+  /** The user's edits that nodes refuse because the user may no longer write. */
+  get refused() {
+    return this.#replication.refusedCopies;
+  }
+
+  /**
+   * What the user may do: "manage" until a node says something else.
+   * @returns {Access}
+   */
   get access() {
     return RIGHTS[this.#replication.right];
   }
@@ -104,16 +210,19 @@ export class WeftDocument extends Emitter {
 
   /** Whether disconnect() was called. */
   get offline() {
-    return this.#away;
+    return this.#offline;
   }
 
   /** Whether this device stores edits on its disk; null until that is known. */
   get persisted() {
     const { persistence } = this.#replication;
-    return persistence === null ? null : this.#options.store.persistent && !persistence.broken;
+    return persistence ? this.#options.store.persistent && !persistence.broken : null;
   }
 
-  /** See Ledger.summary(). `kept` says whether all edits are on this device's disk. */
+  /**
+   * How far this device's edits have got.
+   * @returns {Pending}
+   */
   get pending() {
     const { replica, persistence, scheduled } = this.#replication;
     const ledger = replica?.ledger ?? new Ledger(DURABLE);
@@ -121,6 +230,7 @@ export class WeftDocument extends Emitter {
     return this.#files?.count(pending) ?? pending;
   }
 
+  /** The id of this replica's edits, 16 hex digits. */
   get agent() {
     return this.#replication.replica.agent.toString(16).padStart(16, "0");
   }
@@ -130,11 +240,19 @@ export class WeftDocument extends Emitter {
     return this.#replication.replica.epoch ?? FIRST_EPOCH;
   }
 
-  /** The current version vector, encoded. */
+  /**
+   * The current version vector, encoded.
+   * @returns {Uint8Array}
+   */
   version() {
     return this.#replica.doc.version();
   }
 
+  /**
+   * Everything that a version lacks.
+   * @param {Uint8Array} version
+   * @returns {Uint8Array}
+   */
   deltaSince(version) {
     return this.#replica.doc.deltaSince(version);
   }
@@ -142,22 +260,33 @@ export class WeftDocument extends Emitter {
   /**
    * Returns a stable cursor, which sticks to the character "before" or "after" an index, whatever is edited around it.
    * Its JSON form is a string, which position() accepts before and after JSON.parse().
+   *
+   * @param {number} index
+   * @param {"before" | "after"} side
+   * @returns {Cursor}
    */
   cursor(index, side = "after") {
     const cursor = this.#replica.doc.cursorAt(index, side);
     return { ...cursor, toJSON: () => formatCursor(cursor) };
   }
 
-  /** The index of a stable cursor; null if its character is not here. */
+  /**
+   * The index of a stable cursor; null if its character is not here.
+   * @param {Cursor | string} cursor
+   */
   position(cursor) {
     try {
-      return this.#replica.doc.indexOfCursor(parseCursor(cursor[0] === '"' ? JSON.parse(cursor) : cursor) || cursor);
+      const parsed = typeof cursor === "string" ? parseCursor(cursor.replaceAll('"', "")) : cursor;
+      return parsed ? this.#replica.doc.indexOfCursor(parsed) : null;
     } catch {
       return null;
     }
   }
 
-  /** Resolves to the recovery copies: [{ key, epoch, text, delta, at, reason }]. */
+  /**
+   * Resolves to the recovery copies.
+   * @returns {Promise<(Copy & { key: number })[]>}
+   */
   async copies() {
     return (await this.#savedCopies()).filter((copy) => !this.#replication.isErased(copy));
   }
@@ -168,20 +297,30 @@ export class WeftDocument extends Emitter {
     return inTime(this.#options.store.copies(this.name));
   }
 
+  /** @param {number} key */
   async forgetCopy(key) {
     await this.#loaded;
     await inTime(this.#options.store.forgetCopy(this.name, key));
-    this.refused = (await this.copies()).filter(({ reason }) => reason === "refused");
+    this.#replication.refusedCopies = (await this.copies()).filter(({ reason }) => reason === "refused");
   }
 
-  // Deletes some copies. By default, this is for a user who may no longer read the document: copies of their own
-  // refused edits are kept.
+  /**
+   * Deletes some copies. By default, this is for a user who may no longer read the document: copies of their own
+   * refused edits are kept.
+   *
+   * @internal
+   * @param {(copy: Copy) => boolean} matches
+   */
   async forgetCopies(matches = ({ reason }) => reason !== "refused") {
     for (const copy of await this.#savedCopies().catch(() => []))
       if (matches(copy)) await this.forgetCopy(copy.key).catch(() => {});
   }
 
-  /** Sends an HTTP request as this user to the current or last node. `what`: a path below the document, or `/v1/…`. */
+  /**
+   * Sends an HTTP request as this user to the current or last node.
+   * @param {string} what a path below the document, or `/v1/…`
+   * @param {Omit<RequestInit, "headers"> & { headers?: Record<string, string> }} options
+   */
   async http(what = "", options = {}) {
     return (await import("./http.js")).requestAs(this, this.#session, what, options);
   }
@@ -202,7 +341,10 @@ export class WeftDocument extends Emitter {
 
   // ----------------------------------------------------------------------------------------------------- rich text
 
-  /** Loads what `rich`, `data` and `comments` need. The option `rich` makes this part of `ready`. */
+  /**
+   * Loads what `rich`, `data` and `comments` need. Until then, reading them throws. The option `rich` makes this part
+   * of `ready`.
+   */
   loadRich() {
     return (this.#loadingRich ??= Promise.all([import("./rich.js"), this.#loaded])
       .then(async ([{ createRich }]) => {
@@ -243,24 +385,32 @@ export class WeftDocument extends Emitter {
 
   // ------------------------------------------------------------------------------------------------------- editing
 
-  /** Makes all edits in `call` one change event and one undo step. The event carries `source`. */
+  /**
+   * Makes all edits in `call` one change event and one undo step. The event carries `source`.
+   * @template T
+   * @param {() => T} call
+   * @param {unknown} source
+   * @returns {T}
+   */
   transact(call, source = null) {
     if (this.#transaction !== null) return call();
     this.#replica; // throws if the document cannot be edited
     return hold(() => {
-      this.#transaction = { changes: null, source };
+      const transaction = (this.#transaction = { changes: null, source });
       try {
         return call();
       } finally {
-        this.#endStep();
+        this.#endStep(transaction);
         this.#transaction = null;
       }
     });
   }
 
   /**
-   * Applies an edit that was made in another copy of the document. make(agent) returns its delta, or null. before: the
-   * text that listeners last saw, if it is not the current one.
+   * Applies an edit that was made in another copy of the document.
+   * @internal
+   * @param {(agent: bigint) => Uint8Array | null} make returns the edit's delta
+   * @param {string | null} before the text that listeners last saw, if it is not the current one
    */
   editElsewhere(make, before = null) {
     this.#writable;
@@ -281,6 +431,8 @@ export class WeftDocument extends Emitter {
   /**
    * Resolves when all edits so far have reached a level: "kept" on this device, "received" by a node, "durable" on its
    * disk, "replicated" to as many nodes as connect() asked for.
+   *
+   * @param {{ level?: Level }} [options]
    */
   async flush({ level = "durable" } = {}) {
     await this.#loaded;
@@ -308,20 +460,20 @@ export class WeftDocument extends Emitter {
   }
 
   connect() {
-    if (!this.#away || this.destroyed) return;
+    if (!this.#offline || this.destroyed) return;
     hold(() => {
-      this.#away = false;
+      this.#offline = false;
       this.#session.start();
-      if (this.#replication.room !== null) this.#session.add(this.#replication.room, this.token);
+      if (this.#replication.room) this.#session.add(this.#replication.room, this.token);
       this.statusChanged();
     });
   }
 
   disconnect() {
-    if (this.#away || this.destroyed) return;
+    if (this.#offline || this.destroyed) return;
     hold(() => {
-      this.#away = true;
-      if (this.#replication.room !== null) this.#session.remove(this.#replication.room);
+      this.#offline = true;
+      if (this.#replication.room) this.#session.remove(this.#replication.room);
       this.#options.left(this);
       this.statusChanged();
     });
@@ -340,10 +492,10 @@ export class WeftDocument extends Emitter {
     this.emit("flush");
     if (this.destroyed) return;
     hold(() => {
-      if (this.#transaction !== null) this.#endStep();
+      if (this.#transaction !== null) this.#endStep(this.#transaction);
       this.#replication.flush();
       this.destroyed = true;
-      if (this.#replication.room !== null) this.#session.remove(this.#replication.room);
+      if (this.#replication.room) this.#session.remove(this.#replication.room);
       this.#options.left(this);
       this.presence.close();
       this.#files?.close();
@@ -354,10 +506,13 @@ export class WeftDocument extends Emitter {
     this.#options.closed(this);
   }
 
-  /** Stores everything at once: the page may be about to close. */
-  hurry() {
+  /**
+   * Stores everything at once: the page may be about to close.
+   * @internal
+   */
+  saveNow() {
     this.emit("flush");
-    if (!this.destroyed) this.#replication.hurry();
+    if (!this.destroyed) this.#replication.saveNow();
   }
 
   get #session() {
@@ -376,8 +531,7 @@ export class WeftDocument extends Emitter {
   // The current replica. Throws if there is none.
   get #replica() {
     if (this.destroyed) throw new WeftError({ reason: "destroyed", detail: "the document was destroyed" });
-    if (this.#replication.replica === null)
-      throw new WeftError({ reason: "not_ready", detail: "await doc.ready first" });
+    if (!this.#replication.replica) throw new WeftError({ reason: "not_ready", detail: "await doc.ready first" });
     return this.#replication.replica;
   }
 
@@ -388,6 +542,7 @@ export class WeftDocument extends Emitter {
     return replica;
   }
 
+  /** @param {(doc: Document) => Change} call */
   #edit(call) {
     const { doc } = this.#writable;
     hold(() => {
@@ -397,7 +552,11 @@ export class WeftDocument extends Emitter {
     });
   }
 
-  // Like #edit(), but `call` returns the core's patches, and may write only notes.
+  /**
+   * Like #edit(), but `call` returns the core's patches, and may write only notes.
+   * @param {() => Patch[] | null} call
+   * @param {"comment"} [kind]
+   */
   #editRich(call, kind) {
     const replica = kind === "comment" && this.access === kind ? this.#replica : this.#writable;
     const { doc } = replica;
@@ -424,13 +583,18 @@ export class WeftDocument extends Emitter {
   }
 
   // Reports the transaction's changes so far, as one event and one undo step.
-  #endStep() {
-    const { changes, source } = this.#transaction;
-    this.#transaction.changes = null;
+  #endStep(transaction) {
+    const { changes, source } = transaction;
+    transaction.changes = null;
     if (changes !== null) this.#edited(changes, "local", source);
   }
 
-  // The user edited the text, or undid an edit.
+  /**
+   * The user edited the text, or undid an edit.
+   * @param {Change[]} changes
+   * @param {ChangeEvent["origin"]} origin
+   * @param {unknown} source
+   */
   #edited(changes, origin = "local", source = null) {
     this.#changed(changes, origin, source);
     if (origin === "local" && this.undo.ignoring) this.#replica.skipUndo();
@@ -441,10 +605,11 @@ export class WeftDocument extends Emitter {
     this.#replication.edited(changes);
   }
 
+  /** @param {"undo" | "redo"} name */
   #undo(name) {
     const replica = this.#replica;
     if (!mayWrite(this.#replication.right)) return false;
-    if (this.#transaction !== null) this.#endStep();
+    if (this.#transaction !== null) this.#endStep(this.#transaction);
     const { length } = replica.doc;
     const step = replica.undo[name]();
     if (step === null) return false;
@@ -454,7 +619,11 @@ export class WeftDocument extends Emitter {
 
   // -------------------------------------------------------------------------------------------------------- events
 
-  // Listeners usually read the text, which a destroyed document no longer has.
+  /**
+   * Listeners usually read the text, which a destroyed document no longer has.
+   * @internal
+   * @param {string} event
+   */
   shouldNotify(event) {
     return !this.destroyed || event === "error";
   }
@@ -466,6 +635,11 @@ export class WeftDocument extends Emitter {
     return changes;
   }
 
+  /**
+   * @param {Change[]} changes
+   * @param {ChangeEvent["origin"]} origin
+   * @param {unknown} source
+   */
   #changed(changes, origin, source = null) {
     if (changes.length > 0) this.emit("change", { changes, origin, source });
   }
@@ -487,11 +661,18 @@ export class WeftDocument extends Emitter {
     this.#files?.refuse(new WeftError(error));
   }
 
-  // The session calls these two.
+  /**
+   * The session calls these two.
+   * @internal
+   */
   statusChanged() {
     if (this.status !== this.#status) this.emit("status", (this.#status = this.status));
   }
 
+  /**
+   * @internal
+   * @param {ErrorDetails} error
+   */
   sessionFailed(error) {
     if (this.destroyed) return;
     this.emit("error", new WeftError(error));

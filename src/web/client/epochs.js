@@ -2,14 +2,22 @@
 // A document's epochs. Each is 24 bytes, and a later epoch is greater. null means that no node has reported the epoch
 // yet; edits made in that state belong to whichever epoch the document turns out to have.
 
+/** @type {Uint8Array} */
 export const FIRST_EPOCH = new Uint8Array(24);
 
+/**
+ * @param {Uint8Array} a
+ * @param {Uint8Array} b
+ */
 export function compareEpochs(a, b) {
   for (let i = 0; i < FIRST_EPOCH.length; i++) if (a[i] !== b[i]) return a[i] - b[i];
   return 0;
 }
 
-/** The greatest epoch among the rows; null if none has one. */
+/**
+ * The greatest epoch among the rows; null if none has one.
+ * @param {{ epoch: Uint8Array | null }[]} rows
+ */
 export function latestEpoch(rows) {
   return (
     rows
@@ -20,13 +28,21 @@ export function latestEpoch(rows) {
   );
 }
 
+/**
+ * @param {Uint8Array | null} a
+ * @param {Uint8Array | null} b
+ */
 export function sameEpoch(a, b) {
   return a === null || b === null || compareEpochs(a, b) === 0;
 }
 
 const ERASURE_MARK = 0xff6572617365n; // the byte ff, then "erase"
 
-/** Whether an epoch says that everything of an older one was erased (src/node/basics/erasure.h). */
+/**
+ * Whether an epoch says that everything of an older one was erased (src/node/basics/erasure.h).
+ * @param {Uint8Array | null} epoch
+ * @param {Uint8Array | null} older
+ */
 export function erases(epoch, older) {
   if (epoch === null || older === null) return false;
   const view = ({ buffer, byteOffset }) => new DataView(buffer, byteOffset);
@@ -40,10 +56,16 @@ export function erases(epoch, older) {
 /**
  * Selects the rows, or messages from tabs, that belong to a replica of a document (replica.js). Rows without a cluster
  * match by URL. A replica without a cluster adopts the one that was last seen at its URLs.
+ *
+ * @template {{ cluster?: string, at?: string }} T
+ * @param {T[]} rows
+ * @param {{ clusters: string[] }} replica
+ * @param {string[]} urls
  */
 export function rowsOf(rows, replica, urls) {
+  /** @type {(row: T) => boolean} */
   const isHere = ({ at }) => at === undefined || urls.includes(at);
   const last = rows.filter((row) => row.cluster && isHere(row)).at(-1);
-  if (replica.clusters.length === 0 && last) replica.clusters = [last.cluster];
+  if (replica.clusters.length === 0 && last?.cluster) replica.clusters = [last.cluster];
   return rows.filter((row) => (row.cluster ? replica.clusters.includes(row.cluster) : isHere(row)));
 }

@@ -10,12 +10,17 @@
 import { check } from "../core/core.js";
 import { erases } from "./epochs.js";
 
+/** @import { Core } from "../core/core.js" */
+/** @import { ErrorDetails, WeftError } from "./document.js" */
+/** @import { Replication } from "./replication.js" */
+/** @import { Pending, Row, Storage, WeftDocument } from "./types.js" */
+
 export const FILE_BYTES_MAX = 10 << 20;
 const UNSENT = [{ agent: 0n, end: 1n, edits: 1 }];
 const RETRY_MS = 1000; // doubles
 const RETRY_MAX_MS = 30000;
 const IMAGES = {
-  "image/png": /^\x89PNG\r\n\x1a\n/,
+  "image/png": /^\x89PNG\r\n\cZ\n/,
   "image/jpeg": /^\xff\xd8\xff/,
   "image/gif": /^GIF8[79]a/,
   "image/webp": /^RIFF.{4}WEBP/s,
@@ -23,7 +28,10 @@ const IMAGES = {
 
 const hex = (bytes) => [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 
-/** The media type of an image, by its first bytes, as a node judges it; null if it is not PNG, JPEG, GIF or WebP. */
+/**
+ * The media type of an image, by its first bytes, as a node judges it; null if it is not PNG, JPEG, GIF or WebP.
+ * @param {Blob} blob
+ */
 export async function imageType(blob) {
   const start = String.fromCharCode(...new Uint8Array(await blob.slice(0, 12).arrayBuffer()));
   return Object.keys(IMAGES).find((type) => IMAGES[type].test(start)) ?? null;
@@ -42,26 +50,39 @@ export class Files {
   #unsaved = new Set(); // hashes that the storage lacks
   #unreplicated = new Set(); // hashes that are on fewer disks than connect() asked for
   #urls = new Map(); // hash -> promise of an object URL
+  /** @type {{ level: string, resolve(value?: unknown): void, reject(error: Error): void }[]} */
   #waiters = []; // calls of flush()
   #sending = false;
-  #retry = { ms: RETRY_MS, timer: null };
+  #retry = { ms: RETRY_MS, timer: 0 };
 
   /**
-   * @param host { store, rows, replicas, replication, loadFullCore(), inTime(promise), error(details) }. rows: those in
-   * the storage, if any. error() creates a WeftError.
+   * @param {WeftDocument} document
+   * @param {object} host
+   * @param {Storage} host.store
+   * @param {Row[]} [host.rows] those in the storage, if any
+   * @param {number} host.replicas
+   * @param {Replication} host.replication
+   * @param {() => Promise<Core>} host.loadFullCore
+   * @param {typeof import("./persistence.js").inTime} host.inTime
+   * @param {(details: ErrorDetails) => WeftError} host.error
    */
   constructor(document, host) {
     this.#document = document;
     this.#host = host;
     for (const row of host.rows ?? []) this.#rows.set(row.hash, row);
-    for (const event of ["status", "access", "epoch", "synced"]) document.on(event, () => this.#update());
+    for (const event of /** @type {const} */ (["status", "access", "epoch", "synced"]))
+      document.on(event, () => this.#update());
     queueMicrotask(() => this.#update());
   }
 
+  /**
+   * @param {Blob | Uint8Array} given
+   * @returns {Promise<string>}
+   */
   async add(given) {
     if (!["write", "manage"].includes(this.#document.access))
       throw this.#host.error({ reason: "forbidden", detail: "read-only" });
-    const bytes = new Uint8Array(await new Blob([given]).arrayBuffer());
+    const bytes = new Uint8Array(await new Blob([given instanceof Uint8Array ? given.slice() : given]).arrayBuffer());
     if (bytes.length > FILE_BYTES_MAX) throw this.#host.error({ reason: "too_large", detail: "the limit is 10 MB" });
     const core = await this.#host.loadFullCore();
     check(
@@ -78,6 +99,10 @@ export class Files {
     return hash;
   }
 
+  /**
+   * @param {string} hash
+   * @returns {Promise<Blob>}
+   */
   async get(hash) {
     const local =
       this.#rows.get(hash) ?? // another tab may have added it
@@ -95,6 +120,10 @@ export class Files {
     return blob;
   }
 
+  /**
+   * @param {string} hash
+   * @returns {Promise<string>}
+   */
   url(hash) {
     if (!this.#urls.has(hash)) {
       this.#urls.set(
@@ -106,7 +135,10 @@ export class Files {
     return this.#urls.get(hash);
   }
 
-  /** Adds the files that no node has to a summary of pending edits. */
+  /**
+   * Adds the files that no node has to a summary of pending edits.
+   * @param {Pending} pending
+   */
   count(pending) {
     for (const { hash, at } of this.#unsent) {
       pending.count++;
@@ -122,7 +154,7 @@ export class Files {
   async flush(level) {
     if (level === "kept") {
       await Promise.all(this.#unsent.filter(({ hash }) => this.#unsaved.has(hash)).map((row) => this.#save(row)));
-      if (!this.count({ kept: true }).kept) throw this.#host.error({ reason: "not_saved" });
+      if (this.#unsent.some(({ hash }) => this.#unsaved.has(hash))) throw this.#host.error({ reason: "not_saved" });
       return;
     }
     await new Promise((resolve, reject) => {

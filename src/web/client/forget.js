@@ -3,16 +3,19 @@
 import { inTime } from "./persistence.js";
 import { countUnsent, IndexedDBStore } from "./store_indexeddb.js";
 
+/** @import { WeftDocument } from "./types.js" */
+
 const TABS_MS = 500; // time for other tabs to close their documents
 
 /**
  * Resolves to the number of edits that no node has. If there are any, nothing is deleted, unless `anyway`.
  *
  * @param {object} options
- * @param {() => object[]} options.open the user's open documents
- * @param {((name: string) => object) | null} options.connect opens another one; null if no node is known
+ * @param {() => WeftDocument[]} options.open the user's open documents
+ * @param {((name: string) => WeftDocument) | null} options.connect opens another one; null if no node is known
  * @param {string} options.database
- * @param {() => void} options.tell tells other tabs to close the user's documents
+ * @param {() => void} options.notify tells other tabs to close the user's documents
+ * @param {boolean} options.anyway
  */
 export async function forgetUser({ open, connect, database, notify, anyway }) {
   const store = new IndexedDBStore({ database });

@@ -10,7 +10,10 @@ const REDIRECTS_AT_ONCE = 2; // later ones wait, because the shards' maps may di
 const REDIRECTS_MAX = 5;
 const RETRY_MS = 500;
 
-/** The slot of a document: zlib's CRC-32 of its name, modulo 1,024. */
+/**
+ * The slot of a document: zlib's CRC-32 of its name, modulo 1,024.
+ * @param {string} name
+ */
 export function slotOf(name) {
   let crc = ~0;
   for (const byte of new TextEncoder().encode(name)) {
@@ -60,7 +63,14 @@ async function fetchAtShard(base, path, options) {
   throw new TypeError(`weft: too many redirects for ${path}`);
 }
 
-/** Implements doc.http(). In a list of tokens, the last one is the document's, and the first one the user's. */
+/**
+ * Implements doc.http(). In a list of tokens, the last one is the document's, and the first one the user's.
+ * @param {import("./types.js").WeftDocument} document
+ * @param {import("./session.js").Session} session
+ * @param {string} what
+ * @param {Omit<RequestInit, "headers"> & { headers?: Record<string, string> }} options
+ * @returns {Promise<Response>}
+ */
 export async function requestAs({ name, token }, { address, credentials }, what, options) {
   const path = what.startsWith("/") ? what : `/v1/docs/${encodeURIComponent(name)}${what && `/${what}`}`;
   const given = await credentials.textsOf(token);

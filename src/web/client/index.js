@@ -6,7 +6,7 @@
 //     await doc.ready;
 //     doc.text.insert(0, "Hello");
 //
-// docs/guides/client.md is the reference, index.d.ts has the types.
+// docs/guides/client.md is the reference. The npm package's types are generated from the comments in these files.
 import { Core } from "../core/core.js";
 import { core, fullCore, RICH_BY_DEFAULT } from "./core_files.js";
 import { WeftDocument } from "./document.js";
@@ -18,6 +18,9 @@ import { MemoryStore } from "./store_memory.js";
 export { WeftError } from "./document.js";
 export { IndexedDBStore } from "./store_indexeddb.js";
 export { MemoryStore } from "./store_memory.js";
+export * from "./types.js";
+
+/** @import { Options } from "./types.js" */
 
 const DOCUMENTS_MAX = 64; // on one socket: the default of a node's max_rooms_per_client
 const TOKENS_MAX = 12; // on one socket. A node accepts 16, and a function may return several
@@ -26,6 +29,7 @@ let random = globalThis.crypto; // node 18 has it elsewhere
 const cores = new Map(); // name or URL of a module -> promise of its one Core
 const connections = new Set(); // see sessionFor()
 const closedTokens = new Map(); // user and name -> the token of a document that was closed with unsent edits
+/** @type {BroadcastChannel | null} */
 let tabsOfAll = null; // a channel that announces which user signed out
 
 // Returns a random positive number below 2^63, unique in practice.
@@ -35,7 +39,7 @@ function drawAgent() {
 }
 
 // Each user has a separate database.
-const databaseOf = ({ database = "weft", user }) => (user ? `${database} ${user}` : database);
+const databaseOf = (/** @type {Options} */ { database = "weft", user }) => (user ? `${database} ${user}` : database);
 
 // Imports a module that only Node.js has. The name is a variable, so that bundlers for browsers don't try to resolve
 // it.
@@ -155,12 +159,12 @@ function onSignOut() {
   };
 }
 
-const hurrySessions = () => connections.forEach(({ session }) => session.hurry());
-const hurryDocuments = () => connections.forEach(({ documents }) => documents.forEach((document) => document.hurry()));
-globalThis.addEventListener?.("online", hurrySessions);
-globalThis.addEventListener?.("pagehide", hurryDocuments);
+const retrySessions = () => connections.forEach(({ session }) => session.retryNow());
+const saveDocuments = () => connections.forEach(({ documents }) => documents.forEach((document) => document.saveNow()));
+globalThis.addEventListener?.("online", retrySessions);
+globalThis.addEventListener?.("pagehide", saveDocuments);
 globalThis.document?.addEventListener("visibilitychange", () =>
-  globalThis.document.visibilityState === "hidden" ? hurryDocuments() : hurrySessions(),
+  globalThis.document.visibilityState === "hidden" ? saveDocuments() : retrySessions(),
 );
 
 /**
@@ -168,7 +172,7 @@ globalThis.document?.addEventListener("visibilitychange", () =>
  *
  * @param {string | string[]} url of a node, or of several, which are tried in turn: http, https, ws or wss
  * @param {string} name of the document
- * @param {object} [options] see index.d.ts
+ * @param {Options} [options]
  * @returns {WeftDocument}
  */
 export function connect(url, name, options = {}) {
@@ -225,7 +229,8 @@ export function connect(url, name, options = {}) {
   connection.documents.add(document);
   if (sendsClosed) {
     const search = () => document.offline || searchStorage(connection, url, options, store).catch(() => {});
-    for (const event of ["loading", "search"]) document.on(event, search);
+    document.on("loading", search);
+    document.on("search", search);
   }
   if (user) onSignOut();
   if (options.connect !== false) session.start();

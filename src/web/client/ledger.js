@@ -3,24 +3,35 @@
 import { beyond } from "./versions.js";
 import { DURABLE, RECEIVED } from "./wire.js";
 
+/** @import { Vector } from "./versions.js" */
+
+/**
+ * A batch of `edits` edits by an agent. They end just before the seq `end`, and the first was made at `at`, in ms.
+ * @typedef {{ agent: bigint, end: bigint, at: number, edits: number }} Edits
+ */
+
 const APART_MAX = 256; // entries that are tracked separately; further edits share one entry
 const NOWHERE = -1;
 
 export class Ledger {
-  // level: the goal for each edit; 1 is durable, n >= 2 is on n disks.
+  level;
+  /** @type {(Edits & { id: number, level: number })[]} */
+  entries = []; // oldest first; the id is that of an entry's first edit
+  ids = 0;
+  reached = 0; // the level that all edits have reached
+  /** @type {Vector} */
+  #acked = new Map(); // how far a node has each agent's edits on disk
+
+  /** @param {number} level the goal for each edit; 1 is durable, n >= 2 is on n disks */
   constructor(level) {
     this.level = level;
-    this.entries = []; // { id, agent, end, at, edits, level }, oldest first; id and at are of its first edit
-    this.ids = 0;
-    this.reached = 0; // the level that all edits have reached
-    this.acked = new Map(); // agent -> the seq up to which a node has its edits on disk
   }
 
-  /** Records a batch of `edits` edits by an agent, which end just before the seq `end`. */
+  /** @param {Edits} edits */
   add({ agent, end, at, edits }) {
-    if (this.entries.length >= APART_MAX) this.join();
+    if (this.entries.length >= APART_MAX) this.#join();
     const last = this.entries.at(-1);
-    if (this.entries.length >= APART_MAX && last.agent === agent && last.level === NOWHERE) {
+    if (this.entries.length >= APART_MAX && last?.agent === agent && last.level === NOWHERE) {
       last.end = end;
       last.edits += edits;
       this.ids++;
@@ -28,7 +39,7 @@ export class Ledger {
   }
 
   // Merges adjacent entries at the same level. If a node is down for days, every edit waits for its disk.
-  join() {
+  #join() {
     const joined = [];
     for (const entry of this.entries) {
       const last = joined.at(-1);
@@ -40,41 +51,59 @@ export class Ledger {
     this.entries = joined;
   }
 
-  /** Records that an agent's atoms below `seq` reached a level. Returns whether more of them are now durable. */
+  /**
+   * Records that an agent's atoms below `seq` reached a level. Returns whether more of them are now durable.
+   * @param {number} level
+   * @param {bigint} agent
+   * @param {bigint} seq
+   */
   reach(level, agent, seq) {
-    const news = level >= DURABLE && seq > (this.acked.get(agent) ?? 0n);
-    if (news) this.acked.set(agent, seq);
+    const news = level >= DURABLE && seq > (this.#acked.get(agent) ?? 0n);
+    if (news) this.#acked.set(agent, seq);
     for (const entry of this.entries)
       if (entry.agent === agent && entry.end <= seq && entry.level < level) entry.level = level;
-    this.drop();
+    this.#drop();
     return news;
   }
 
-  /** Records that a node has all of a version on disk. disks: how many disks are known to have it. */
+  /**
+   * Records that a node has all of a version on disk. disks: how many disks are known to have it.
+   * @param {Vector} version
+   */
   settle(version, disks = 0) {
     for (const entry of this.entries)
       if ((version.get(entry.agent) ?? 0n) >= entry.end) entry.level = Math.max(entry.level, DURABLE, disks);
     this.reached = Math.max(this.reached, disks);
-    this.drop();
+    this.#drop();
   }
 
-  /** Finds agents of earlier pages whose edits have not reached the goal. Returns a Map of agent to end seq. */
+  /**
+   * Finds agents of earlier pages whose edits have not reached the goal, and where those edits end.
+   * @param {bigint} own
+   */
   earlier(own) {
     return new Map(this.entries.filter(({ agent }) => agent !== own).map(({ agent, end }) => [agent, end]));
   }
 
-  /** Returns the part of `acked` that a version (also a Map) does not cover. */
+  /**
+   * Returns what nodes have acked beyond a version.
+   * @param {Vector} version
+   */
   beyond(version) {
-    return beyond(this.acked, version);
+    return beyond(this.#acked, version);
   }
 
-  drop() {
+  #drop() {
     const before = this.entries.length;
     this.entries = this.entries.filter((entry) => entry.level < this.level);
     if (before > 0 && this.entries.length === 0) this.reached = this.level;
   }
 
-  /** Whether all edits up to the one with this id have reached a level. */
+  /**
+   * Whether all edits up to the one with this id have reached a level.
+   * @param {number} level
+   * @param {number} id
+   */
   hasReached(level, id) {
     return this.entries.every((entry) => entry.id > id || entry.level >= level);
   }
@@ -86,11 +115,7 @@ export class Ledger {
       .map(({ agent, end, at, edits }) => ({ agent, end, at, edits }));
   }
 
-  /**
-   * Returns { count, oldestMs, received, durable, replicated }, as described for Pending in index.d.ts: edits that no
-   * node has on disk; when the oldest was made; how many of them a node has in memory; edits that are on disk, but on
-   * too few disks; and the number of disks known to have all edits (0 if unknown).
-   */
+  /** @returns {Omit<import("./types.js").Pending, "kept">} */
   summary() {
     const summary = {
       count: 0,

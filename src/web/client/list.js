@@ -1,8 +1,44 @@
 // SPDX-License-Identifier: MIT
 // weft-client/list: lists, searches and follows the documents of a cluster, with or without shards. Each shard knows
-// only its own documents, so this asks all of them and merges their answers. list.d.ts has the types.
+// only its own documents, so this asks all of them and merges their answers.
 import { isRedirect, parseSlots, shardUrl, SLOT_COUNT } from "./http.js";
 import { placesOf, wordsOf } from "./search_words.js";
+
+/** @typedef {string | (() => string | Promise<string>)} Token */
+
+/**
+ * A row of GET /v1/docs. See docs/reference/http-api.md for its other fields.
+ * @typedef {{ name: string, title?: string, changed_ms?: number, [field: string]: unknown }} Listed
+ */
+
+/**
+ * @typedef {object} ListOptions
+ * @property {Token} [token]
+ * @property {number} [limit] Default 100.
+ * @property {"changed"} [sort]
+ * @property {string} [search]
+ * @property {string} [prefix]
+ * @property {boolean} [trashed]
+ * @property {string} [after] In a list by name: the last name of the previous page.
+ */
+
+/**
+ * @typedef {object} List
+ * @property {Listed[]} documents
+ * @property {boolean} more
+ * @property {"unreachable" | "moving" | "indexing" | "failed" | "off" | "unfinished" | null} incomplete Why documents
+ *   may be missing; null if none are.
+ * @property {string[]} missing The shards that did not answer.
+ */
+
+/**
+ * @typedef {object} FollowOptions
+ * @property {Token} [token]
+ * @property {string} [prefix]
+ * @property {Record<string, string>} [since] From the last handled event. Without it, all documents come first.
+ * @property {AbortSignal} [signal]
+ * @property {(error: Error, shard: string | null) => void} [onError]
+ */
 
 const PAGE_MAX = 1000; // the most rows that a node returns at once
 const TRIES = 5; // while slots move between shards
@@ -21,7 +57,12 @@ const queryOf = (parameters) =>
     .map(([key, value]) => `${key}=${encodeURIComponent(value)}`)
     .join("&");
 
-/** Orders names as nodes do, by code point. */
+/**
+ * Orders names as nodes do, by code point.
+ * @internal
+ * @param {string} a
+ * @param {string} b
+ */
 export function compareNames(a, b) {
   let at = 0;
   while (at < a.length && a[at] === b[at]) at++;
@@ -39,37 +80,63 @@ function orderOf({ sort, search = "" }) {
   return (a, b) => rankOf(b) - rankOf(a) || (b.changed_ms ?? 0) - (a.changed_ms ?? 0) || compareNames(a.name, b.name);
 }
 
-/** Throws unless a response is a success. The error has its `status`, which is 307 for any redirect. */
+/**
+ * Throws unless a response is a success. The error has its `status`, which is 307 for any redirect.
+ * @internal
+ * @param {Response} response
+ */
 export function checked(response) {
   if (response.ok) return response;
   const status = isRedirect(response) ? 307 : response.status;
   throw Object.assign(new Error(`weft: ${response.url} answered ${status}`), { status });
 }
 
-/** Merges the lists of all shards. It remembers the shards, so that the next list needs one round trip. */
-export class Lister {
-  #shards = [{ url: null }];
+/**
+ * What one shard has answered.
+ * @type {(name: string) => { name: string, rows: Listed[], slots: number[], incomplete?: List["incomplete"],
+ *   error?: Error & { status?: number } }}
+ */
+const emptyPart = (name) => ({ name, rows: [], slots: [] });
 
-  // url: of a node. get(path, url) resolves to a checked() response from below a shard's URL, or for null from the
-  // node; it must not follow redirects.
+/**
+ * Merges the lists of all shards. It remembers the shards, so that the next list needs one round trip.
+ * @internal
+ */
+export class Lister {
+  url;
+  get;
+  /** @type {{ name: string, url: string | null }[]} */
+  #shards = [{ name: FIRST_SHARD, url: null }];
+
+  /**
+   * @param {object} host
+   * @param {string} host.url of a node
+   * @param {(path: string, url: string | null) => Promise<Response>} host.get resolves to a checked() response from
+   *   below a shard's URL, or for null from the node; it must not follow redirects
+   */
   constructor({ url, get }) {
-    Object.assign(this, { url, get });
+    this.url = url;
+    this.get = get;
   }
 
   /**
-   * Resolves to the first `limit` documents for which keep(row) is true. See listDocuments() in list.d.ts.
-   * pagesMax: the most requests to one shard. If a shard needs more, `incomplete` is "unfinished".
+   * Resolves to the first `limit` documents for which keep(row) is true. pagesMax: the most requests to one shard. If a
+   * shard needs more, `incomplete` is "unfinished".
+   *
+   * @param {Omit<ListOptions, "token" | "trashed"> & { trashed?: number, keep?(row: Listed): boolean, pagesMax?: number
+   *   }} options
+   * @returns {Promise<List>}
    */
   async list({ limit = 100, keep = () => true, pagesMax = Infinity, ...query }) {
     for (let tries = 1; ; tries++) {
       const shards = this.#shards;
       const parts = await Promise.all(
         shards.map(({ name, url }) =>
-          this.#read(url, query, { limit, keep, pagesMax }).catch((error) => ({ name, error, rows: [], slots: [] })),
+          this.#read(name, url, query, { limit, keep, pagesMax }).catch((error) => ({ ...emptyPart(name), error })),
         ),
       );
       const isWhole = new Set(parts.flatMap(({ slots }) => slots)).size === SLOT_COUNT;
-      const failed = isWhole ? [] : parts.filter(({ error }) => error && ![307, 409].includes(error.status));
+      const failed = isWhole ? [] : parts.filter(({ error }) => error && error.status !== 307 && error.status !== 409);
       if (!isWhole && (shards[0].url !== null || failed.length === 0)) await this.#loadShards();
       const hasChanged = String(shards.map(({ url }) => url)) !== String(this.#shards.map(({ url }) => url));
       if (isWhole || (failed.length > 0 && !hasChanged) || tries === TRIES) {
@@ -94,10 +161,10 @@ export class Lister {
 
   // Reads more than `limit` rows, because one shard may have all of the first documents. `slots` are those that all
   // pages covered. A page may be empty before the end.
-  async #read(url, { after = "", ...query }, { limit, keep, pagesMax }) {
-    const part = { rows: [], slots: parseSlots(`0-${SLOT_COUNT - 1}`) };
+  async #read(name, url, { after = "", ...query }, { limit, keep, pagesMax }) {
+    const part = { ...emptyPart(name), slots: parseSlots(`0-${SLOT_COUNT - 1}`) };
     for (let page = 0; after !== null && part.rows.length <= limit; page++) {
-      if (page === pagesMax) return { ...part, incomplete: "unfinished" };
+      if (page === pagesMax) return { ...part, incomplete: /** @type {const} */ ("unfinished") };
       const wanted = { ...query, after, limit: Math.min(limit + 1, PAGE_MAX) };
       const response = await this.get(`v1/docs?${queryOf(wanted)}`, url);
       const slots = response.headers.get("Weft-Slots");
@@ -125,12 +192,19 @@ function merge(parts, query, limit) {
 // Returns the get() of a Lister, which also takes a signal.
 const getterOf =
   (node, token) =>
-  async (path, url, signal = AbortSignal.timeout(REQUEST_MS)) => {
+  async (path, url, /** @type {AbortSignal | null} */ signal = AbortSignal.timeout(REQUEST_MS)) => {
     const text = typeof token === "function" ? await token() : token;
+    /** @type {Record<string, string>} */
     const headers = text ? { Authorization: `Bearer ${text}` } : {};
     return checked(await fetch((url ?? node).replace(/\/?$/, "/") + path, { headers, signal, redirect: "manual" }));
   };
 
+/**
+ * Resolves to the first `limit` documents of all shards. Rejects if no shard answers.
+ * @param {string} url of a node
+ * @param {ListOptions} [options]
+ * @returns {Promise<List>}
+ */
 export function listDocuments(url, { token, trashed, ...query } = {}) {
   return new Lister({ url, get: getterOf(url, token) }).list({
     ...query,
@@ -144,7 +218,7 @@ async function* eventsOf(response) {
   try {
     for (let rest = "", piece; !(piece = await reader.read()).done;) {
       const events = (rest + piece.value).split("\n\n");
-      rest = events.pop();
+      rest = events.pop() ?? "";
       for (const event of events) {
         const field = (name) => new RegExp(`^${name}: ([^\n]*)`, "m").exec(event)?.[1];
         yield { id: field("id"), data: JSON.parse(field("data") ?? "{}") };
@@ -155,6 +229,14 @@ async function* eventsOf(response) {
   }
 }
 
+/**
+ * Calls handle() with the names of documents that change, until `signal` aborts. If a request or handle() fails, it
+ * calls onError() and continues from the last handled event.
+ *
+ * @param {string} url of a node
+ * @param {(event: { documents: string[], reset: boolean, since: Record<string, string> }) => unknown} handle
+ * @param {FollowOptions} [options]
+ */
 export async function followChanges(url, handle, { token, prefix, since = {}, signal, onError = () => {} } = {}) {
   const get = getterOf(url, token);
   const ids = { ...since };
@@ -169,7 +251,7 @@ export async function followChanges(url, handle, { token, prefix, since = {}, si
       ids[name] = id;
     }
   };
-  const report = (error, shard = null) => signal?.aborted || onError(error, shard);
+  const report = (error, shard) => signal?.aborted || onError(error, shard);
   for (let shards = []; !signal?.aborted; await sleep(FOLLOW_MS)) {
     try {
       // a new shard may appear at any time
@@ -179,7 +261,7 @@ export async function followChanges(url, handle, { token, prefix, since = {}, si
           ? [{ name: FIRST_SHARD, url }]
           : listed.map((shard) => ({ ...shard, url: shardUrl(shard, url) }));
     } catch (error) {
-      report(error);
+      report(error, null);
     }
     for (const shard of shards.filter(({ name }) => !streams.has(name)))
       streams.set(

@@ -4,14 +4,21 @@
 const RANGES_MAX = 1000; // above this, neighbouring ranges are merged
 
 export class Merged {
-  // since: ms since 1970.
+  since;
+  /** @type {number[][]} */
+  ranges = []; // [from, to), in order; they may touch
+  deleted = 0; // UTF-16 units that others deleted
+
+  /** @param {number} since in ms since 1970 */
   constructor(since) {
     this.since = since;
-    this.ranges = []; // [from, to), in order; they may touch
-    this.deleted = 0; // UTF-16 units that others deleted
   }
 
-  /** Records changes to the text. theirs: whether others made them. */
+  /**
+   * Records changes to the text.
+   * @param {import("./types.js").Change[]} changes
+   * @param {boolean} theirs whether others made them
+   */
   note(changes, theirs) {
     for (const { index, deleted, text } of changes) {
       if (theirs) this.deleted += deleted;

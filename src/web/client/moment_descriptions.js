@@ -16,7 +16,7 @@ function groupsOf(rows, pauseMs) {
     const last = rows[index - 1];
     const isTheirs = ({ people: of }) => of.some((person) => people.has(person));
     // A newcomer belongs to the group if its people keep writing afterwards.
-    const goesOn = () => {
+    const continues = () => {
       for (let at = index; at < rows.length && near(row, rows[at]); at++) if (isTheirs(rows[at])) return true;
       return false;
     };
@@ -26,7 +26,7 @@ function groupsOf(rows, pauseMs) {
       last.offline === row.offline &&
       row.removed < MUCH_WORDS &&
       near(last, row) &&
-      goesOn();
+      continues();
     if (!joins) people = new Set();
     for (const person of row.people) people.add(person);
     groups.push(index === 0 ? 0 : groups.at(-1) + (joins ? 0 : 1));
@@ -36,15 +36,20 @@ function groupsOf(rows, pauseMs) {
 
 /**
  * @param {import("./moments.js").Moments} moments
- * @param {object} told who: the agents' names; labels: [{ label, version }]; timeOf(moment): a Date or null; pauseMs:
- *   see index.d.ts
+ * @param {object} options
+ * @param {Map<bigint, string>} options.who the agents' names
+ * @param {{ label: string, version: Uint8Array }[]} options.labels
+ * @param {(moment: { second: number }) => Date | null} options.timeOf
+ * @param {number} options.pauseMs see moments() in history.js
+ * @returns {import("./types.js").Moment[]}
  */
 export function describeMoments(moments, { who, labels, timeOf, pauseMs }) {
   const { all, words } = moments;
   if (all.length === 0) return [];
   const named = new Map(labels.map((label) => [moments.near(readVersion(label.version)), label]));
   const counts = words.count(all.map((_, index) => index));
-  const peopleOf = ({ news }) => [...new Set([...news.keys()].map((agent) => who.get(agent)))].filter(Boolean);
+  const peopleOf = ({ news }) =>
+    [...new Set([...news.keys()].map((agent) => who.get(agent)))].filter((name) => name !== undefined);
   const rows = all.map((moment, index) => ({
     time: timeOf(moment),
     people: peopleOf(moment),
@@ -62,7 +67,7 @@ export function describeMoments(moments, { who, labels, timeOf, pauseMs }) {
   const sums = words.count(groups);
   return sums.map((sum, group) => {
     const parts = rows.filter((_, index) => groups[index] === group);
-    const last = parts.at(-1);
+    const last = parts[parts.length - 1];
     return {
       ...sum,
       time: last.time,

@@ -6,6 +6,8 @@
 import { CUT, LATER, MUCH, pauseOf, phrasesOf, WORD } from "./phrases.js";
 import { WordLives } from "./word_lives.js";
 
+/** @import { Phrase } from "./phrases.js" */
+
 const MOMENTS = 200; // the maximum, not counting pauses and large deletions
 const LATEST = 20; // a moment is at most 1/LATEST of what was written since
 const PHRASES = 64; // roughly per moment: enough places to split at
@@ -86,10 +88,12 @@ function endsBetween(phrase, next, since, { share, part }, arrivalOf) {
 function split(phrases, part, ends, arrivalOf) {
   const pauses = phrases.slice(1).map(({ second, atoms }, index) => pauseOf(second - phrases[index].second, atoms));
   const long = longPause(pauses);
+  /** @type {Phrase[][]} */
   const moments = [];
   const weightOf = (phrase) => phrase.atoms * arrivalOf(phrase).weight;
   const weight = phrases.reduce((sum, phrase) => sum + weightOf(phrase), 0);
   let left = weight;
+  /** @type {{ second: number, written: number, deleted: number, weight: number, of: Phrase[] }} */
   let since = { second: -1, written: 0, deleted: 0, weight: 0, of: [] };
   for (const [index, phrase] of phrases.entries()) {
     const next = phrases[index + 1];
@@ -108,8 +112,8 @@ function split(phrases, part, ends, arrivalOf) {
     )
       continue;
     const last = moments.at(-1);
-    const isRest = since.written < LEAST_ATOMS && last?.at(-1).second === phrase.second;
-    if (isRest && !ends.has(last.at(-1)) && last[0].late === phrase.late) last.push(...since.of);
+    const isRest = since.written < LEAST_ATOMS && last?.at(-1)?.second === phrase.second;
+    if (last && isRest && !ends.has(last.at(-1)) && last[0].late === phrase.late) last.push(...since.of);
     else moments.push(since.of);
     since = { second: phrase.second, written: 0, deleted: 0, weight: 0, of: [] };
   }
@@ -117,6 +121,15 @@ function split(phrases, part, ends, arrivalOf) {
 }
 
 export class Moments {
+  now;
+  /**
+   * Oldest first, ending with the present. Each has its time, whether it was sent late, and who wrote how much.
+   * @type {{ second: number, late: boolean, formatting: boolean, news: Map<bigint, bigint> }[]}
+   */
+  all;
+  /** How many words were added and removed. */
+  words;
+
   /**
    * @param {Uint8Array} log from doc_runs in the complete core
    * @param {Record<string, [next: number, second: number][]>} times for all agents, as a node reports them
@@ -139,14 +152,12 @@ export class Moments {
     );
     const moments = split(phrases, share, ends, arrivalOf);
     this.now = now;
-    /** Oldest first, ending with the present. Each has its time, whether it was sent late, and who wrote how much. */
     this.all = moments.map((of) => ({
-      second: of.at(-1).second,
+      second: of[of.length - 1].second,
       late: of[0].late === true,
       formatting: of.every(({ atoms, formats }) => atoms === formats),
       news: new Map(of.map(({ agent, next }) => [agent, BigInt(next)])),
     }));
-    /** How many words were added and removed. */
     this.words = new WordLives(log, authors, moments);
   }
 

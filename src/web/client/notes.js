@@ -4,16 +4,42 @@
 import { canonicalJson } from "../core/json.js";
 import { REFERENCES, RichDocument } from "../core/rich.js";
 
+/** @import { Cursor, Document, Patch } from "../core/core.js" */
+/** @import { Values } from "../core/rich.js" */
+/** @import { Change, WeftDocument } from "./types.js" */
+
+/**
+ * What the rich parts need from their document.
+ * @typedef {object} RichHost
+ * @property {() => Document} doc returns the core's document
+ * @property {(call: () => Patch[] | null, kind?: "comment") => void} edit makes `call` an edit
+ * @property {(delta: Uint8Array) => void} addInitial adds initial content
+ */
+
+/**
+ * What has changed in a document. Ranges are in the current text.
+ * @typedef {object} Changes
+ * @property {boolean} all whether everything has to be read again
+ * @property {boolean} root
+ * @property {Set<string>} boxes
+ * @property {{ from: number, to: number }[]} ranges
+ */
+/** @typedef {{ id: string, ends?: undefined, values: Values } | { ends: [Cursor, Cursor], values: Values }} Note */
+
 const RANGES_MAX = 64; // changed ranges that a watcher keeps apart; beyond that, the closest two become one
 const VALUES_BYTES_MAX = 15000; // of one note, which leaves room for the rest of WEFT_RICH_NOTE_BYTES_MAX
 const VALUE_OVERHEAD_BYTES = 24;
 const encoder = new TextEncoder();
 
+/** @type {(all: boolean) => Changes} */
+const makeChanges = (all) => ({ all, root: false, boxes: new Set(), ranges: [] });
+
 // Collects what has changed since take() was last called.
 class Watcher {
-  #changes = { all: true };
+  /** @type {Changes | null} */
+  #changes = makeChanges(true);
 
-  /** Returns { all, root, boxes, ranges }, or null if nothing changed. Ranges are { from, to } in the current text. */
+  /** Returns null if nothing has changed. */
   take() {
     const changes = this.#changes;
     this.#changes = null;
@@ -21,27 +47,29 @@ class Watcher {
   }
 
   reset() {
-    this.#changes = { all: true };
+    this.#changes = makeChanges(true);
   }
 
-  // edits: changes of the text, in order. notes: the result of RichDocument.changes() after them.
+  /**
+   * @param {Change[]} edits in order
+   * @param {ReturnType<RichDocument["changes"]>} notes what changed with them
+   */
   add(edits, notes) {
-    const changes = (this.#changes ??= { all: false, root: false, boxes: new Set(), ranges: [] });
+    const changes = (this.#changes ??= makeChanges(false));
     if (changes.all) return;
     for (const { index, deleted, text } of edits) {
       const move = (at) => (at <= index ? at : Math.max(index, at - deleted) + text.length);
       for (const range of changes.ranges) Object.assign(range, { from: move(range.from), to: move(range.to) });
-      this.#addRange(index, index + text.length);
+      this.#addRange(changes, index, index + text.length);
     }
     for (const { kind, id, from, to } of notes) {
       if (kind === "root") changes.root = true;
       else if (kind === "box") changes.boxes.add(id);
-      else if (kind !== "comment") this.#addRange(from, to);
+      else if (kind !== "comment") this.#addRange(changes, from, to);
     }
   }
 
-  #addRange(from, to) {
-    const { ranges } = this.#changes;
+  #addRange({ ranges }, from, to) {
     let first = 0;
     while (first < ranges.length && ranges[first].to < from) first++;
     let end = first;
@@ -76,15 +104,19 @@ function groupsOf(values, refuse) {
 export class Notes {
   #document;
   #host;
-  #core = null; // a RichDocument for the document's current replica
+  /** @type {RichDocument | null} */
+  #core = null; // for the document's current replica
   #reported; // the one that the last events were about
+  /** @type {Set<Watcher>} */
   #watchers = new Set();
+  /** @type {Map<string, boolean>} */
   #isBox = new Map(); // by id, for certified()
-  #pending = null; // during edit(): { notes, values }, which the core gets after all edits of the text
+  /** @type {{ notes: Note[], values: Map<string, Values> } | null} */
+  #pending = null; // during edit(): what the core gets after all edits of the text
 
   /**
-   * @param document the WeftDocument
-   * @param host see createRich() in rich.js
+   * @param {WeftDocument} document
+   * @param {RichHost} host
    */
   constructor(document, host) {
     this.#document = document;
@@ -92,7 +124,6 @@ export class Notes {
     this.#reported = this.core;
   }
 
-  /** The RichDocument. */
   get core() {
     const doc = this.#host.doc();
     if (this.#core?.doc !== doc) {
@@ -110,15 +141,25 @@ export class Notes {
     return this.core.doc.length;
   }
 
+  /** @type {RichDocument["read"]} */
   read = (from, to) => this.core.read(from, to);
+  /** @type {RichDocument["idAt"]} */
   idAt = (index) => this.core.idAt(index);
+  /** @type {RichDocument["indexOf"]} */
   indexOf = (id) => this.core.indexOf(id);
+  /** @type {RichDocument["marks"]} */
   marks = (from, to) => this.core.marks(from, to);
+  /** @type {RichDocument["lines"]} */
   lines = (from, to) => this.core.lines(from, to);
   structure = () => this.core.structure();
+  /** @type {RichDocument["axis"]} */
   axis = (table, shape) => (this.#isNew(table) ? [] : this.core.axis(table, shape));
 
-  /** During edit(), this is the only method that sees the pending notes. */
+  /**
+   * During edit(), this is the only method that sees the pending notes.
+   * @param {string} id
+   * @returns {Values}
+   */
   values(id) {
     const stored = this.#isNew(id) ? Object.create(null) : this.core.values(id);
     return Object.assign(stored, this.#pending?.values.get(id));
@@ -129,6 +170,9 @@ export class Notes {
   /**
    * Makes the edits and notes of `call` one transaction. If a note is refused, the others are still written, and then
    * its error is thrown.
+   *
+   * @param {() => void} call
+   * @param {unknown} source
    */
   edit(call, source = null) {
     this.#document.transact(() => {
@@ -142,28 +186,50 @@ export class Notes {
     }, source);
   }
 
+  /** @type {(index: number, text: string) => void} */
   insert = (index, text) => this.#document.text.insert(index, text);
+  /** @type {(index: number, length: number) => void} */
   delete = (index, length) => this.#document.text.delete(index, length);
 
-  /** Creates a box. The id that it returns is valid only until the end of edit(). */
+  /**
+   * Creates a box. The id that it returns is valid only until the end of edit().
+   * @param {Values} values
+   */
   create(values) {
-    const id = `new ${this.#pending.notes.length}`;
+    const id = `new ${this.#editing.notes.length}`;
     this.#add({ id, values });
     return id;
   }
 
+  /**
+   * @param {string} id
+   * @param {Values} values
+   */
   set(id, values) {
     if (Object.keys(values).length > 0) this.#add({ id, values });
   }
 
-  /** Sets or, without a value, removes a mark. A side is that of doc.cursor(). */
+  /**
+   * Sets or, without a value, removes a mark.
+   * @param {string} key
+   * @param {unknown} value
+   * @param {number} from
+   * @param {Cursor["side"]} fromSide
+   * @param {number} to
+   * @param {Cursor["side"]} toSide
+   */
   mark(key, value, from, fromSide, to, toSide) {
     const { doc } = this.core;
-    const ends = [doc.cursorAt(from, fromSide), doc.cursorAt(to, toSide)];
-    this.#pending.notes.push({ ends, values: { [key]: value } });
+    this.#editing.notes.push({
+      ends: [doc.cursorAt(from, fromSide), doc.cursorAt(to, toSide)],
+      values: { [key]: value },
+    });
   }
 
-  /** Calls `call`, and returns the operations that it made, as JSON for revert(). */
+  /**
+   * Calls `call`, and returns the operations that it made, as JSON for revert().
+   * @param {() => void} call
+   */
   track(call) {
     const nextSeq = () => Number(this.core.doc.nextSeq(this.#agent));
     const before = this.#agent;
@@ -175,12 +241,17 @@ export class Notes {
   /**
    * Attaches a JSON value to the comment that this agent writes next. The value is in a box without lines, so someone
    * who may only comment can neither write it nor change it.
+   *
+   * @param {unknown} value
    */
   certify(value) {
     this.edit(() => this.create({ $certified: value }));
   }
 
-  /** Returns the value that certify() attached to a comment, or undefined. None survives a renewal. */
+  /**
+   * Returns the value that certify() attached to a comment, or undefined. None survives a renewal.
+   * @param {string} comment its id
+   */
   certified(comment) {
     const [agent, next] = comment.split(".");
     const seq = BigInt(next) - 1n;
@@ -199,14 +270,20 @@ export class Notes {
 
   /**
    * Undoes the operations from track(), on any replica. Returns whether that changed the text.
-   * witness: the id of a later note by the same agent. No id survives a renewal, and nobody can forge another's.
+   * @param {{ agent: string, first: number, end: number }} step
+   * @param {string} witness the id of a later note by the same agent. No id survives a renewal, and nobody can forge
+   *   another's.
    */
   revert(step, witness) {
     const [agent, seq] = witness.split(".");
     const { first, end } = step ?? {};
-    if (step?.agent !== agent || ![first, end].every(Number.isInteger) || !(first >= 0 && first < end && end <= seq))
+    if (
+      step?.agent !== agent ||
+      ![first, end].every(Number.isInteger) ||
+      !(first >= 0 && first < end && end <= Number(seq))
+    )
       return false;
-    const all = new Uint8Array(BigUint64Array.of(`0x${agent}`, BigInt(first), BigInt(end)).buffer);
+    const all = new Uint8Array(BigUint64Array.of(BigInt(`0x${agent}`), BigInt(first), BigInt(end)).buffer);
     const { length } = this;
     this.#document.undo.ignore(() =>
       this.#host.edit(() => {
@@ -223,12 +300,17 @@ export class Notes {
     return BigInt(`0x${this.#document.agent}`);
   }
 
+  get #editing() {
+    if (this.#pending === null) throw new Error("weft: notes can be written only during edit()");
+    return this.#pending;
+  }
+
   #isNew(id) {
     return id.startsWith("new ");
   }
 
   #add(note) {
-    const { notes, values } = this.#pending;
+    const { notes, values } = this.#editing;
     notes.push(note);
     values.set(note.id, Object.assign(values.get(note.id) ?? Object.create(null), note.values));
   }
@@ -262,7 +344,7 @@ export class Notes {
 
   // ------------------------------------------------------------------------------------------------------- changes
 
-  /** Returns { take(), close() }; see Watcher.take(). The document's "rich" event says when to call it. */
+  /** Collects changes until close(). The document's "rich" event says when to call take(). */
   watch() {
     const watcher = new Watcher();
     this.#watchers.add(watcher);
@@ -274,7 +356,10 @@ export class Notes {
     for (const watcher of this.#watchers) watcher.reset();
   }
 
-  /** The document calls this right after any operations were applied. edits: the changes of the text, in order. */
+  /**
+   * The document calls this right after any operations were applied.
+   * @param {Change[]} edits the changes of the text, in order
+   */
   changed(edits) {
     const { core } = this;
     const replaced = core !== this.#reported;

@@ -12,6 +12,10 @@ import { readVersion, writeVersion } from "./versions.js";
 import { whoWrote } from "./who.js";
 import { hex } from "./wire.js";
 
+/** @import { Core, Document } from "../core/core.js" */
+/** @import { Label, Times } from "./history.js" */
+/** @import { At, WeftDocument } from "./types.js" */
+
 // Parses a node's version string. Returns null if it is not one, in which case it may be a label.
 function parseVersion(text) {
   const bytes = bytesOfHex(text.split("@")[0]);
@@ -27,7 +31,7 @@ function versionAt(second, log, times) {
   const came = new Map(
     Object.entries(times).map(([agent, steps]) => {
       const later = steps.findIndex((step) => step[1] > second);
-      return [BigInt(`0x${agent}`), steps.at(later < 0 ? -1 : later - 1)[0] * (later !== 0)];
+      return [BigInt(`0x${agent}`), later === 0 ? 0 : steps.at(later < 0 ? -1 : later - 1)[0]];
     }),
   );
   const version = new Map();
@@ -47,65 +51,77 @@ function versionAt(second, log, times) {
 }
 
 export class Past {
-  // document: the WeftDocument. loadCore() resolves to a Core for the complete module.
+  #document;
+  #loadCore;
+  /** @type {Core} */
+  #core; // set by open()
+  /** @type {{ doc: Document, epoch: Uint8Array, log?: Uint8Array, who?: Map<bigint, string> } | null} */
+  #copy = null; // the document in the complete core, and what has been read from it
+
+  /**
+   * @param {WeftDocument} document
+   * @param {() => Promise<Core>} loadCore loads the complete core
+   */
   constructor(document, loadCore) {
-    Object.assign(this, { document, loadCore });
-    this.core = null;
-    this.copy = null; // the document in the complete core
-    this.log = this.who = null; // cached for the copy on first use
+    this.#document = document;
+    this.#loadCore = loadCore;
   }
 
-  /** Preloads what the other methods need. Calling it is optional. */
+  /**  */
   async open() {
-    this.core ??= await this.loadCore();
+    this.#core ??= await this.#loadCore();
     this.#follow();
   }
 
-  /** The text at a version. */
+  /** @param {At} at */
   async textAt(at) {
     const version = await this.#find(at);
-    return textAt(this.copy, version);
+    return textAt(this.#current.doc, version);
   }
 
-  /** ProseMirror's JSON at a version. */
+  /** @param {At} at */
   async jsonAt(at) {
     const version = await this.#find(at);
-    this.copy.withVersion("rich_json_at", version);
-    return JSON.parse(this.core.text(0));
+    this.#current.doc.withVersion("rich_json_at", version);
+    return JSON.parse(this.#core.text(0));
   }
 
-  /** Who wrote the text at a version: [{ agent, index, length }], agents as BigInt. */
-  async blame(at = this.document.version()) {
+  /** @param {At} at */
+  async blame(at = this.#document.version()) {
     const version = await this.#find(at);
-    return blameAt(this.copy, version).map(({ agent, index, length }) => ({ agent, index, length }));
+    return blameAt(this.#current.doc, version).map(({ agent, index, length }) => ({ agent, index, length }));
   }
 
-  /** Who wrote: a Map from agents, as BigInt, to names. */
+  /**  */
   async authors() {
     await this.open();
     return this.#authors();
   }
 
-  /** What differs between two versions: [{ kind: kept, inserted or deleted, text, agent, ... }]. */
-  async diff(before, after = this.document.version()) {
-    const versions = [await this.#find(before), await this.#find(after)];
-    return diff(this.copy, ...versions);
+  /**
+   * @param {At} before
+   * @param {At} after
+   */
+  async diff(before, after = this.#document.version()) {
+    const from = await this.#find(before);
+    const to = await this.#find(after);
+    return diff(this.#current.doc, from, to);
   }
 
-  /** Restores the text of a version. This counts as the user's own edit, and can be undone. */
+  /** @param {At} at */
   async restore(at) {
     const version = await this.#find(at);
-    this.document.editElsewhere((agent) => {
-      this.#follow();
-      this.copy.setAgent(agent);
-      const from = this.copy.nextSeq(agent);
-      restore(this.copy, version);
-      this.log = this.who = null;
-      return this.copy.nextSeq(agent) === from ? null : this.copy.deltaOwn(agent, from);
+    this.#document.editElsewhere((agent) => {
+      const doc = this.#follow();
+      doc.setAgent(agent);
+      const from = doc.nextSeq(agent);
+      restore(doc, version);
+      this.#copy = { doc, epoch: this.#current.epoch };
+      return doc.nextSeq(agent) === from ? null : doc.deltaOwn(agent, from);
     });
   }
 
-  /** The moments in which the text was written, newest last. See index.d.ts. */
+  /**  */
   async moments({ pauseMs = 0 } = {}) {
     const [times, labels] = await Promise.all([
       this.times().then(
@@ -116,7 +132,7 @@ export class Past {
       this.open(),
     ]);
     this.#follow();
-    const now = readVersion(this.copy.version());
+    const now = readVersion(this.#current.doc.version());
     const moments = new Moments(
       this.#runs(),
       times ?? {},
@@ -124,52 +140,61 @@ export class Past {
       labels.map(({ version }) => readVersion(version)),
     );
     // Edits without a time from a node are from this device, or have only just arrived.
-    const sent = this.document.pending.oldestMs || Date.now();
+    const sent = this.#document.pending.oldestMs || Date.now();
     const timeOf = ({ second }) =>
       times === null || second === 0 ? null : new Date(second === LATER ? sent : second * 1000);
     return describeMoments(moments, { who: this.#authors(), labels, timeOf, pauseMs });
   }
 
-  /** The labelled versions, as the node's HTTP API returns them: [{ label, version (text), ... }]. */
+  /** @returns {Promise<{ versions: Label[] }>} */
   versions() {
     return this.#request("versions");
   }
 
-  /** Labels a version, in the name of the current author. If the label exists, it moves to this version. */
-  async label(name, at = this.document.version()) {
-    await this.document.flush({ level: "durable" });
+  /**
+   * @param {string} name
+   * @param {At} at
+   */
+  async label(name, at = this.#document.version()) {
+    await this.#document.flush({ level: "durable" });
     const version =
       typeof at === "string" && parseVersion(at) !== null
         ? at
-        : `${hex(await this.#find(at))}@${hex(this.document.epoch)}`;
+        : `${hex(await this.#find(at))}@${hex(this.#document.epoch)}`;
     await this.#name(name, "POST", version);
   }
 
-  /** Removes a label. */
+  /** @param {string} name */
   unlabel(name) {
     return this.#name(name, "DELETE");
   }
 
-  /** When edits arrived, as the node's HTTP API reports it. */
+  /** @returns {Promise<{ times: Times }>} */
   times() {
     return this.#request("times");
   }
 
   close() {
-    this.copy?.destroy();
-    this.copy = this.log = this.who = null;
+    this.#copy?.doc.destroy();
+    this.#copy = null;
+  }
+
+  get #current() {
+    if (this.#copy === null) throw new Error("weft: the document was destroyed");
+    return this.#copy;
   }
 
   #runs() {
-    return (this.log ??= this.copy.bytes("doc_runs"));
+    return (this.#current.log ??= this.#current.doc.bytes("doc_runs"));
   }
 
   #authors() {
-    return (this.who ??= whoWrote(this.#runs(), new Map(people(this.copy).map(({ agent, name }) => [agent, name]))));
+    const copy = this.#current;
+    return (copy.who ??= whoWrote(this.#runs(), new Map(people(copy.doc).map(({ agent, name }) => [agent, name]))));
   }
 
   async #name(name, method, body) {
-    const author = encodeURIComponent(authorName(this.document.author ?? ""));
+    const author = encodeURIComponent(authorName(this.#document.author ?? ""));
     await this.#request("versions", `?label=${encodeURIComponent(name)}`, {
       method,
       body,
@@ -178,12 +203,16 @@ export class Past {
   }
 
   async #request(what, query = "", options = {}) {
-    const response = await this.document.http(what + query, options);
+    const response = await this.#document.http(what + query, options);
     if (!response.ok) throw new Error(`weft: ${response.url} answered ${response.status}`);
     return response.json();
   }
 
-  // Resolves a version, time or label to the bytes of a version. Also loads the core.
+  /**
+   * Resolves a version, time or label to the bytes of a version. Also loads the core.
+   * @param {At} at
+   * @returns {Promise<Uint8Array>}
+   */
   async #find(at) {
     await this.open();
     if (at instanceof Date) {
@@ -204,24 +233,22 @@ export class Past {
   async #labels() {
     try {
       const { versions } = await this.versions();
-      return versions.map(({ label, version }) => ({ label, version: parseVersion(version) }));
+      return versions.map(({ label, version }) => ({ label, version: bytesOfHex(version.split("@")[0]) }));
     } catch {
       await this.open();
       return labelsOf(this.#runs());
     }
   }
 
-  // Brings the copy up to date with the document.
+  // Brings the copy up to date with the document, and returns it.
   #follow() {
-    const { epoch } = this.document;
-    if (this.copy !== null && String(epoch) !== String(this.epoch)) this.close();
-    if (this.copy === null) {
-      this.copy = this.core.create({ name: this.document.name, epoch });
-      this.epoch = epoch;
-    }
-    const delta = this.document.deltaSince(this.copy.version());
-    if (delta.length === 0) return;
-    this.copy.apply(delta, { patches: false });
-    this.log = this.who = null;
+    const { name, epoch } = this.#document;
+    if (String(epoch) !== String(this.#copy?.epoch)) this.close();
+    const { doc } = (this.#copy ??= { doc: this.#core.create({ name, epoch }), epoch });
+    const delta = this.#document.deltaSince(doc.version());
+    if (delta.length === 0) return doc;
+    doc.apply(delta, { patches: false });
+    this.#copy = { doc, epoch };
+    return doc;
   }
 }

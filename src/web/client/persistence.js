@@ -14,7 +14,7 @@
 //     version()            the current version
 //     take(rows)           applies rows that another tab may have saved
 //     waiting(rows)        own edits, also those in rows, that no node is known to have: [{ agent, end, at, edits }]
-//     meta()               as described in store_memory.js
+//     meta()               the document's Meta
 //     copy(rows, lost, copies)  a recovery copy of one epoch's rows and the lost text; copies: the existing ones
 //     changed()            a write succeeded or failed
 //     failed(error)        the storage refused, or does not answer
@@ -23,6 +23,9 @@
 // A replica of a document is one epoch of it in one cluster: { epoch, clusters }, as in replica.js.
 import { hold } from "./emitter.js";
 import { sameEpoch } from "./epochs.js";
+
+/** @import { Replication } from "./replication.js" */
+/** @import { Row, Storage } from "./types.js" */
 
 const ROWS_MAX = 400; // above this many stored rows, they are merged into one
 const SINCE_BYTES_MAX = 4096; // above this version size, rows are stored unmerged: the delta is slow to compute
@@ -37,12 +40,19 @@ const RESPONSE_MS = 10000; // a storage that doesn't answer within this time has
 const RETRY_MS = 1000; // after a failure; doubles
 const RETRY_MAX_MS = 60000; // up to this
 
+/** @type {(row: Row, replica: { epoch: Uint8Array | null, clusters: string[] }) => boolean} */
 const isOf = ({ epoch, cluster }, replica) =>
   sameEpoch(epoch, replica.epoch) && (!cluster || replica.clusters.includes(cluster));
 
-/** Waits for a storage's answer, with a timeout: in a damaged browser profile, the answer may never come. */
+/**
+ * Waits for a storage's answer, with a timeout: in a damaged browser profile, the answer may never come.
+ * @template T
+ * @param {T} response
+ * @returns {Promise<Awaited<T>>}
+ */
 export function inTime(response, ms = RESPONSE_MS) {
-  let timer;
+  let timer = 0;
+  /** @type {Promise<never>} */
   const late = new Promise((_, fail) => (timer = setTimeout(fail, ms, new Error("the storage does not answer"))));
   timer.unref?.();
   return Promise.race([response, late]).finally(() => clearTimeout(timer));
@@ -52,28 +62,40 @@ export class Persistence {
   #store;
   #name;
   #document;
+  /** @type {Row[]} */
   #rows = []; // waiting to be saved
+  /** @type {Uint8Array | null} */
   #since = null; // a version that the storage has; null if the storage may be missing something
-  #lost = []; // replicas to turn into recovery copies: { epoch, clusters, copy, kept }
-  #writing = null; // a promise
-  #hurried = null; // a promise for the extra write that hurry() started
+  /** @type {{ epoch: Uint8Array | null, clusters: string[], copy: object, saved: boolean }[]} */
+  #lost = []; // replicas to turn into recovery copies
+  /** @type {Promise<void> | null} */
+  #writing = null;
+  /** @type {Promise<void> | null} */
+  #urgentWrite = null; // the extra write that saveNow() started
   #broken = false; // the last write failed, so the storage may be incomplete
   #reported = false; // the failure has been reported
-  #doubted = false; // another tab removed rows that future rows depend on
+  #stale = false; // another tab removed rows that future rows depend on
   #due = false; // a write is due now
   #written = -OWN_MS; // when own edits were last written
   #edited = 0; // when the latest own edit was made
-  #waits = 0; // when the oldest unsaved one was made
+  #firstEdited = 0; // when the oldest unsaved one was made
   #metaDue = false;
   #unsent = false; // the saved meta is known to say that there are unsent edits
+  /** @type {Record<string, number | undefined>} */
   #timers = {};
   #retryMs = RETRY_MS;
   #madeRoom = false; // since the last successful write
   #count = 0; // rows in the storage
-  #first = null; // the first stored row: { by, bytes, version }; by and bytes identify it
+  /** @type {{ by: bigint, bytes: number, version: Uint8Array } | null} */
+  #first = null; // the first stored row; by and bytes identify it
   #tailBytes = 0; // size of the other rows
   #closed = false;
 
+  /**
+   * @param {Storage} store
+   * @param {string} name
+   * @param {Replication} document the host, see above
+   */
   constructor(store, name, document) {
     this.#store = store;
     this.#name = name;
@@ -85,7 +107,7 @@ export class Persistence {
     return (
       !this.#broken &&
       this.#writing === null &&
-      this.#hurried === null &&
+      this.#urgentWrite === null &&
       this.#rows.every(({ own }) => own.length === 0)
     );
   }
@@ -104,15 +126,16 @@ export class Persistence {
     this.touch();
   }
 
+  /** @param {Row} row */
   add(row) {
     this.#rows.push(row);
     if (row.own.length === 0) {
-      this.#soon("others", OTHERS_MS);
+      this.#schedule("others", OTHERS_MS);
       return;
     }
     this.#edited = performance.now();
-    if (!this.#timers.own) this.#waits = this.#edited;
-    this.#soon("own", this.#ownMs);
+    if (!this.#timers.own) this.#firstEdited = this.#edited;
+    this.#schedule("own", this.#ownMs);
   }
 
   /** The added row depends on edits that have not arrived, so no version covers it. Store it unmerged. */
@@ -122,17 +145,17 @@ export class Persistence {
 
   /** The meta has changed; schedules a write. what: "acked" if the change is that a node acked edits. */
   touch(what = "meta") {
-    this.#soon(what, META_MS[what]);
+    this.#schedule(what, META_MS[what]);
   }
 
   /** Another tab removed the saved rows. Saves the whole document again, either now or with the next row. */
-  doubt(now) {
-    this.#doubted = true;
+  invalidate(now) {
+    this.#stale = true;
     if (now && !this.#broken) this.#start();
   }
 
   /** A replica has ended: turns its saved and unsaved rows into a recovery copy. copy: the content in memory. */
-  setAside({ epoch, clusters }, copy) {
+  archive({ epoch, clusters }, copy) {
     // If everything is saved, another tab may have made the copy already.
     const lost = { epoch, clusters, copy, saved: this.idle && this.#rows.length === 0 };
     this.#rows = this.#rows.filter((row) => !isOf(row, lost));
@@ -142,28 +165,28 @@ export class Persistence {
   }
 
   /** The page may close at any moment, so write now, without waiting for a write in progress. */
-  hurry() {
-    const goes = (row) => this.#lost.some((lost) => isOf(row, lost)); // even if it was saved
-    this.#hurryMeta();
-    if ((this.#rows.length === 0 && !this.#metaDue) || this.#broken || this.#rows.some(goes)) return;
+  saveNow() {
+    const isLost = (row) => this.#lost.some((lost) => isOf(row, lost)); // even if it was saved
+    this.#makeMetaDue();
+    if ((this.#rows.length === 0 && !this.#metaDue) || this.#broken || this.#rows.some(isLost)) return;
     const append = this.#append().catch((error) => this.refused(error));
-    const hurried = Promise.all([this.#hurried, append]).then(() => {
-      if (this.#hurried !== hurried) return;
-      this.#hurried = null;
+    const write = Promise.all([this.#urgentWrite, append]).then(() => {
+      if (this.#urgentWrite !== write) return;
+      this.#urgentWrite = null;
       this.#document.changed();
     });
-    this.#hurried = hurried;
+    this.#urgentWrite = write;
   }
 
   /** Settles when everything is saved, or saving has failed. */
   async settled() {
     if (this.#broken || this.#rows.length > 0 || this.#metaDue) this.#start();
-    while (this.#writing ?? this.#hurried) await (this.#writing ?? this.#hurried);
+    while (this.#writing ?? this.#urgentWrite) await (this.#writing ?? this.#urgentWrite);
   }
 
   /** Makes one last attempt to save, then stops. */
   async close() {
-    this.#hurryMeta();
+    this.#makeMetaDue();
     await this.settled();
     this.#closed = true;
     for (const timer of Object.values(this.#timers)) clearTimeout(timer);
@@ -172,7 +195,7 @@ export class Persistence {
   // --------------------------------------------------------------------------------------------------------- inside
 
   // Otherwise, edits that a node already has would show as unsent on the next visit.
-  #hurryMeta() {
+  #makeMetaDue() {
     this.#metaDue ||= Boolean(this.#timers.meta || this.#timers.acked);
   }
 
@@ -188,7 +211,7 @@ export class Persistence {
   #take() {
     const rows = this.#rows;
     this.#rows = [];
-    if (!(this.#since?.length <= SINCE_BYTES_MAX)) return rows;
+    if (this.#since === null || this.#since.length > SINCE_BYTES_MAX) return rows;
     const row = this.#document.row(this.#since);
     if (row.delta.length === 0) return rows; // the previous write included them
     this.#since = this.#document.version();
@@ -198,15 +221,15 @@ export class Persistence {
   // Time until own edits should be written.
   get #ownMs() {
     const wished = Math.max(this.#edited + BEHIND_EDIT_MS, this.#written + OWN_MS);
-    return Math.min(wished, this.#waits + OWN_MAX_MS) - performance.now();
+    return Math.min(wished, this.#firstEdited + OWN_MAX_MS) - performance.now();
   }
 
   // Starts the named timer, unless it is already running.
-  #soon(name, ms) {
+  #schedule(name, ms) {
     this.#timers[name] ??= setTimeout(() => {
-      this.#timers[name] = null;
+      this.#timers[name] = undefined;
       this.#metaDue ||= name !== "own" && name !== "others";
-      if (name === "own" && this.#ownMs > 1) this.#soon(name, this.#ownMs);
+      if (name === "own" && this.#ownMs > 1) this.#schedule(name, this.#ownMs);
       else if (!this.#timers.own && !this.#broken) this.#start(); // else it is written with the next own edits
     }, ms);
   }
@@ -226,7 +249,7 @@ export class Persistence {
       while (this.#due) {
         this.#due = false;
         while (this.#lost.length > 0) await this.#writeCopy(this.#lost[0]);
-        if (this.#broken || this.#doubted || this.#count > ROWS_MAX || this.#hasLongTail) await this.#rewrite();
+        if (this.#broken || this.#stale || this.#count > ROWS_MAX || this.#hasLongTail) await this.#rewrite();
         else if (this.#rows.length > 0 || this.#metaDue) await this.#append();
       }
       this.#retryMs = RETRY_MS;
@@ -268,39 +291,40 @@ export class Persistence {
     const meta = this.#metaDue && this.#lost.length === 0 ? this.#document.meta() : null;
     if (isEdited) this.#written = performance.now();
     if (meta !== null) this.#noted(meta);
-    const goesOn = await inTime(this.#store.append(this.#name, rows, meta));
-    if (goesOn === false && this.#count > 0) this.doubt(true); // the document was evicted to make room
+    const hadRows = await inTime(this.#store.append(this.#name, rows, meta));
+    if (hadRows === false && this.#count > 0) this.invalidate(true); // the document was evicted to make room
     for (const row of rows) this.#counted(row);
   }
 
   // Called when the meta is being written.
-  #noted({ unsent }) {
+  #noted({ unsent = false }) {
     this.#unsent = unsent;
     this.#metaDue = false;
     for (const name of Object.keys(META_MS)) {
       clearTimeout(this.#timers[name]);
-      this.#timers[name] = null;
+      this.#timers[name] = undefined;
     }
-    this.#soon("used", USED_MS);
-    this.#timers.used.unref?.();
+    this.#schedule("used", USED_MS);
+    this.#timers.used?.unref?.();
   }
 
   // Replaces the stored rows with one row, or with two if the first still holds most of the data. Rows that another tab
   // saved and this tab has not seen are applied first.
   async #rewrite() {
-    let made;
+    /** @type {Row[]} */
+    let made = [];
     await inTime(
       this.#store.replace(this.#name, ({ rows }) =>
         hold(() => {
           const ours = this.#document.ours(rows);
           const epoch = this.#document.epoch(ours);
           const mine = ours.filter((row) => sameEpoch(row.epoch, epoch));
-          const first = this.#broken || this.#doubted || this.#hasLongTail || !this.#isFirst(mine[0]) ? null : mine[0];
+          const first = this.#broken || this.#stale || this.#hasLongTail || !this.#isFirst(mine[0]) ? null : mine[0];
           this.#document.take(first === null ? mine : mine.slice(1));
           const own = this.#document.waiting(mine);
-          const row = this.#document.row(first && this.#first.version);
-          made = [first && { ...first, own: [] }, row].filter((each) => each !== null && each.delta.length > 0);
-          if (made.length > 0) made.at(-1).own = own;
+          const row = this.#document.row(first && this.#first?.version);
+          made = (first ? [{ ...first, own: [] }, row] : [row]).filter(({ delta }) => delta.length > 0);
+          if (made.length > 0) made[made.length - 1].own = own;
           this.#since = this.#document.version();
           if (first === null) this.#startsWith(row, this.#since);
           this.#rows = []; // the new row includes them
@@ -310,7 +334,7 @@ export class Persistence {
       ),
     );
     this.#broken = false;
-    this.#doubted = false;
+    this.#stale = false;
     this.#count = 0;
     this.#tailBytes = 0;
     for (const row of made) this.#counted(row);

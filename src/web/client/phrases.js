@@ -6,6 +6,11 @@
 //     log       "The tide" by Ada   " is out." by Ada   3 deleted by Ben   "far" by Ben
 //     phrases    The| tide|          is| out.|          ooofar|
 
+/**
+ * @typedef {{ agent: bigint, next: number, second: number, atoms: number, deleted: number, end: number,
+ *   began: { second: number, lamport: number }, slips: number, formats: number, late?: boolean }} Phrase
+ */
+
 /** Where a phrase ends: anywhere, after a word, or after a sentence (also a line, or a jump to another place). */
 export const CUT = 0;
 export const WORD = 1;
@@ -35,7 +40,19 @@ export const NOTES = 3;
  */
 export function* runsOf(log) {
   const data = new DataView(log.buffer, log.byteOffset, log.byteLength);
-  const run = { at: 0, size: 0 };
+  const run = {
+    agent: 0n,
+    seq: 0,
+    other: 0n,
+    from: 0,
+    to: 0,
+    kind: 0,
+    backward: false,
+    atoms: 0,
+    lamport: 0,
+    at: 0,
+    size: 0,
+  };
   // Seqs are below 2^32, as Lamport times are.
   const u32 = (index) => data.getUint32(index, true);
   for (let start = 0; start < log.length; start = run.at + run.size) {
@@ -67,6 +84,7 @@ const FULL_STOP = 3;
 const SPACE = 4;
 const LINE = 5;
 const ALONE = 6;
+/** @type {[kind: number, pattern: RegExp][]} */
 const KINDS = [
   [LINE, /[\n\r\u2028\u2029]/],
   [SPACE, /\s/],
@@ -75,9 +93,8 @@ const KINDS = [
   [LETTER, /\p{M}/u],
   [ALONE, /[\p{sc=Han}\p{sc=Hira}\p{sc=Kana}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmr}\p{sc=Mymr}]/u],
   [SIGN, /[\p{P}\p{S}]/u],
-  [LETTER, /[^]/],
 ];
-const lookUp = (point) => KINDS.find(([, fits]) => fits.test(String.fromCodePoint(point)))[0];
+const lookUp = (point) => KINDS.find(([, fits]) => fits.test(String.fromCodePoint(point)))?.[0] ?? LETTER;
 const ascii = Uint8Array.from({ length: 128 }, (_, point) => lookUp(point));
 const others = new Map();
 
@@ -90,18 +107,44 @@ function kindOf(point) {
 // Rates the gap between two consecutively typed characters as a place to end a phrase.
 function endBetween(last, next) {
   if (next === LINE) return last === LINE ? CUT : SENTENCE;
-  if (next === SPACE) return last === STOP ? SENTENCE : last === SPACE || last === LINE ? CUT : WORD;
+  if (next === SPACE && last === STOP) return SENTENCE;
+  if (next === SPACE) return last === SPACE || last === LINE ? CUT : WORD;
   if (last === FULL_STOP) return next === LETTER || next === ALONE ? SENTENCE : CUT;
   return next === ALONE ? WORD : CUT;
 }
 
 // One agent, and the state of the phrase that is being built for it.
 class Author {
-  // cuts: seqs at which a phrase must end.
+  id;
+  marks; // [next, second] for each arrival, as a node reports them
+  mark = 0;
+  cuts;
+  cut = 0;
+  /** @type {Phrase[]} */
+  phrases = [];
+  second = 0; // of the last phrase; the next cannot be earlier
+  begin = 0; // seqs of the current phrase
+  next = 0;
+  deleted = 0; // atoms that it deleted
+  silent = 0; // its atoms that change neither text nor formatting
+  formats = 0; // its atoms that change formatting
+  run = { seq: 0, lamport: 0, silent: false, formats: false }; // the run being read
+  began = { second: 0, lamport: 0 }; // of the phrase's first atom that changes the text
+  slips = { second: 0, count: 0, most: 0 }; // typos that were deleted right away; most: in any one second
+  /** @type {number[]} */
+  words = []; // seqs at which words start
+  inWord = false;
+  last = LINE; // the kind of character that was written last
+  place = { agent: ROOT, from: 0, to: 0 }; // the atoms last written or referred to
+
+  /**
+   * @param {bigint} id
+   * @param {[next: number, second: number][]} marks
+   * @param {number[]} cuts seqs at which a phrase must end
+   */
   constructor(id, marks, cuts) {
     this.id = id;
-    this.marks = marks; // [next, second] for each arrival, as a node reports them
-    this.mark = 0;
+    this.marks = marks;
     const pauses = marks
       .filter(
         ([next, second], index) =>
@@ -109,20 +152,6 @@ class Author {
       )
       .map(([next]) => next);
     this.cuts = [...pauses, ...cuts].sort((a, b) => a - b);
-    this.cut = 0;
-    this.phrases = [];
-    this.second = 0; // of the last phrase; the next cannot be earlier
-    this.next = this.begin = 0; // seqs of the current phrase
-    this.deleted = 0; // atoms that it deleted
-    this.silent = 0; // its atoms that change neither text nor formatting
-    this.formats = 0; // its atoms that change formatting
-    this.run = { seq: 0, lamport: 0, silent: false, formats: false }; // the run being read
-    this.began = { second: 0, lamport: 0 }; // of the phrase's first atom that changes the text
-    this.slips = { second: 0, count: 0, most: 0 }; // typos that were deleted right away; most: in any one second
-    this.words = []; // seqs at which words start
-    this.inWord = false;
-    this.last = LINE; // the kind of character that was written last
-    this.place = { agent: ROOT, from: 0, to: 0 }; // the atoms last written or referred to
   }
 
   secondOf(seq) {
@@ -138,8 +167,17 @@ class Author {
 }
 
 class Phrases {
+  times;
+  cuts;
+  least;
+  authors = new Map();
+  /** @type {Phrase[]} */
+  all = [];
+
   constructor(times, cuts, least) {
-    Object.assign(this, { times, cuts, least, authors: new Map(), all: [] });
+    this.times = times;
+    this.cuts = cuts;
+    this.least = least;
   }
 
   author(id) {
@@ -209,11 +247,11 @@ class Phrases {
       author.inWord = false;
     }
     author.place = { agent, from, to };
-    if (agent !== ROOT && agent !== author.id) this.standOn(author, this.author(agent), to);
+    if (agent !== ROOT && agent !== author.id) this.dependOn(author, this.author(agent), to);
   }
 
   // An edit that depends on another author's atom cannot be earlier than that atom.
-  standOn(author, other, seq) {
+  dependOn(author, other, seq) {
     if (seq >= other.begin) this.end(other, CUT);
     if (other.second <= author.second) return;
     let from = 0;
@@ -240,7 +278,7 @@ class Phrases {
     for (let index = from; index < to; at++) {
       let point = bytes[index++];
       if (point >= 0xc0) {
-        point &= point < 0xe0 ? 0x1f : point < 0xf0 ? 0x0f : 0x07;
+        point &= 0xff >> Math.clz32(~point << 24); // without the leading ones, which give the length
         while ((bytes[index] & 0xc0) === 0x80) point = (point << 6) | (bytes[index++] & 0x3f);
       }
       const next = kindOf(point);
@@ -270,9 +308,7 @@ class Phrases {
  * @param {Map<bigint, [next: number, second: number][]>} times when operations arrived
  * @param {Map<bigint, number[]>} cuts seqs of agents before which a phrase ends
  * @param {number} least the preferred minimum number of atoms in a phrase
- * @returns {{ all: { agent: bigint, next: number, second: number, atoms: number, deleted: number, end: number,
- *   began: { second: number, lamport: number }, slips: number, formats: number }[],
- *   authors: Map<bigint, { words: number[] }> }}
+ * @returns {{ all: Phrase[], authors: Map<bigint, { words: number[] }> }}
  */
 export function phrasesOf(log, times, cuts, least) {
   const phrases = new Phrases(times, cuts, least);

@@ -7,20 +7,29 @@
 
 import { Unwrapped } from "./emitter.js";
 
+/** @import { Cursor, Other, PresenceState, Selection, WeftDocument } from "./types.js" */
+
 const PUBLISH_MS = 80; // updates within this time are sent as one
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 const ROOT = { agent: 0n, seq: 0xffffffffffffffffn };
 
-/** A stable cursor as text. */
+/**
+ * A stable cursor as text.
+ * @param {Cursor} cursor
+ */
 export function formatCursor({ agent, seq, side }) {
   return `${agent.toString(16)}.${seq === ROOT.seq ? "" : seq}.${side === "before" ? "b" : "a"}`;
 }
 
 const isText = (value) => typeof value === "string";
 
-/** Parses a cursor; null if the string is not one. */
+/**
+ * Parses a cursor; null if the string is not one.
+ * @param {unknown} text
+ * @returns {Cursor | null}
+ */
 export function parseCursor(text) {
   const found = isText(text) && /^([0-9a-f]{1,16})\.(\d{0,15})\.([ab])$/.exec(text);
   if (!found) return null;
@@ -33,17 +42,40 @@ export function parseCursor(text) {
 }
 
 export class Presence extends Unwrapped {
-  // document: has cursor(index, side), position(cursor) and on(). send(bytes or null): to the node. changed(others).
-  constructor({ document, send, changed }) {
+  /**
+   * Our own state, as it is sent.
+   * @internal
+   * @type {Record<string, unknown> | null}
+   */
+  state = null;
+  /**
+   * Runs while a change of the state waits to be sent.
+   * @internal
+   * @type {number | null}
+   */
+  timer = null;
+  #host;
+  /** @type {Map<string, { name?: string, color?: string, cursor?: { anchor: Cursor, head: Cursor } }>} */
+  #states = new Map(); // of other people, by id
+  /** @type {Map<string, { anchor: Cursor, head: Cursor }>} */
+  #lastCursors = new Map(); // by id, the last one that could be resolved here
+
+  /**
+   * @internal
+   * @param {object} host
+   * @param {WeftDocument} host.document
+   * @param {(state: Uint8Array | null) => void} host.send sends our state to the node
+   * @param {() => void} host.changed called when `others` has changed
+   */
+  constructor(host) {
     super();
-    Object.assign(this, { document, send, changed });
-    this.state = null; // our own, with cursors as strings
-    this.there = new Map(); // number -> another person's state, with stable cursors
-    this.before = new Map(); // number -> the last cursor that could be resolved here
-    this.timer = null;
+    this.#host = host;
   }
 
-  /** Updates the given fields of our own state. null removes us from the list. */
+  /**
+   * Updates the given fields of our own state. null removes us from the list.
+   * @param {PresenceState | null} state
+   */
   set(state) {
     const before = JSON.stringify(this.state);
     if (state === null) this.state = null;
@@ -56,84 +88,110 @@ export class Presence extends Unwrapped {
     if (JSON.stringify(this.state) !== before) this.timer ??= setTimeout(() => this.publish(), PUBLISH_MS);
   }
 
-  /** The other people, in order of arrival: [{ id, name, color, cursor: { anchor, head } or null, ... }]. */
+  /**
+   * The other people, in order of arrival.
+   * @returns {Other[]}
+   */
   get others() {
-    return [...this.there].map(([id, state]) => ({ ...state, id, cursor: this.#place(id, state.cursor) }));
+    return [...this.#states].map(([id, state]) => ({ ...state, id, cursor: this.#place(id, state.cursor) }));
   }
 
-  /** Listens to "change", which fires with the list of others whenever someone joins, leaves or updates. */
+  /**
+   * Listens to "change", which fires with the list of others whenever someone joins, leaves or updates.
+   * @param {"change"} event
+   * @param {(others: Other[]) => void} listener
+   */
   on(event, listener) {
     if (event !== "change") throw new RangeError(`weft: presence has no event ${event}; use "change"`);
-    return this.document.on("presence", listener);
+    return this.#host.document.on("presence", listener);
   }
 
-  // After joining a room, we know nobody in it, and nobody knows us.
+  /**
+   * After joining a room, we know nobody in it, and nobody knows us.
+   * @internal
+   */
   begin() {
     this.clear();
     if (this.state !== null) this.publish();
   }
 
+  /** @internal */
   publish() {
-    clearTimeout(this.timer);
+    clearTimeout(this.timer ?? undefined);
     this.timer = null;
-    this.send(this.state === null ? null : encoder.encode(JSON.stringify(this.state)));
+    this.#host.send(this.state === null ? null : encoder.encode(JSON.stringify(this.state)));
   }
 
-  // Applies entries { who, state } from a node. all: the list is complete.
+  /**
+   * Applies what a node has sent.
+   * @internal
+   * @param {{ who: bigint, state: Uint8Array | null }[]} entries
+   * @param {bigint | null} own our own number
+   * @param {boolean} all whether the list is complete
+   */
   receive(entries, own, all) {
-    let changed = all && this.there.size > 0;
+    let changed = all && this.#states.size > 0;
     if (all) this.#forget();
     for (const { who, state } of entries) {
       const id = who.toString(16);
       if (who === own) continue;
       const read = state === null ? null : parseState(state);
       if (read === null) {
-        this.before.delete(id);
-        changed = this.there.delete(id) || changed;
+        this.#lastCursors.delete(id);
+        changed = this.#states.delete(id) || changed;
       } else {
-        this.there.set(id, read);
+        this.#states.set(id, read);
         changed = true;
       }
     }
-    if (changed) this.changed();
+    if (changed) this.#host.changed();
   }
 
-  // Without a connection, we don't know who is here.
+  /**
+   * Without a connection, we don't know who is here.
+   * @internal
+   */
   clear() {
-    if (this.there.size === 0) return;
+    if (this.#states.size === 0) return;
     this.#forget();
-    this.changed();
+    this.#host.changed();
   }
 
+  /** @internal */
   close() {
-    clearTimeout(this.timer);
+    clearTimeout(this.timer ?? undefined);
     this.#forget();
   }
 
   #forget() {
-    this.there.clear();
-    this.before.clear();
+    this.#states.clear();
+    this.#lastCursors.clear();
   }
 
   // Resolves someone's cursor. While they type, it refers to characters that arrive a moment later, because edits go to
   // disk first. Until then, use their previous position.
   #place(id, cursor) {
     const now = this.#positions(cursor);
-    if (now !== null) this.before.set(id, cursor);
-    return now ?? (cursor ? this.#positions(this.before.get(id)) : null);
+    if (now !== null) this.#lastCursors.set(id, cursor);
+    return now ?? (cursor ? this.#positions(this.#lastCursors.get(id)) : null);
   }
 
-  // A caret sticks to the character after it, so it moves along with typing and need not be sent again. The ends of a
-  // selection stick to the selected text.
+  /**
+   * A caret sticks to the character after it, so it moves along with typing and need not be sent again. The ends of a
+   * selection stick to the selected text.
+   *
+   * @param {Selection} selection
+   */
   #stable({ anchor, head = anchor }) {
-    const stable = (index, other) => formatCursor(this.document.cursor(index, index > other ? "after" : "before"));
+    const stable = (index, other) =>
+      formatCursor(this.#host.document.cursor(index, index > other ? "after" : "before"));
     return { anchor: stable(anchor, head), head: stable(head, anchor) };
   }
 
   #positions(cursor) {
     if (!cursor) return null;
-    const anchor = this.document.position(cursor.anchor);
-    const head = cursor.head === cursor.anchor ? anchor : this.document.position(cursor.head);
+    const anchor = this.#host.document.position(cursor.anchor);
+    const head = cursor.head === cursor.anchor ? anchor : this.#host.document.position(cursor.head);
     return anchor === null || head === null ? null : { anchor, head };
   }
 }

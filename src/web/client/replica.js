@@ -13,24 +13,56 @@ import { authorDelta } from "./author.js";
 import { Ledger } from "./ledger.js";
 import { unlessUnsupported } from "./recovery.js";
 
+/** @import { Core, Document, Patch, Steps, Undo } from "../core/core.js" */
+/** @import { Edits } from "./ledger.js" */
+/** @import { Row } from "./types.js" */
+/** @import { Vector } from "./versions.js" */
+
 const NOTHING_BYTES = 1; // of a version vector without agents
 
 export class Replica {
-  // epoch: null until a node reports it. clusters: ids of the document's cluster, its own first; empty until then.
-  constructor(core, epoch, clusters, { name, drawAgent, level }) {
-    Object.assign(this, { name, epoch, clusters, drawAgent });
-    this.signed = null; // the name that the agent gave as its author
-    this.takenSeq = 0n; // the storage, the tabs and the room have the agent's atoms below this seq
-    this.edits = 0; // the number of edits that they do not have yet
-    this.ledger = new Ledger(level);
-    this.tabEdits = []; // edits from other tabs that a node may lack: { agent, end, at, edits }
-    this.#take(core.create({ name, epoch }), drawAgent());
+  epoch;
+  clusters;
+  ledger;
+  /** @type {Document} */
+  doc;
+  /** @type {bigint} */
+  agent;
+  /** @type {Undo} */
+  undo;
+  /** @type {string | null} */
+  signed = null; // the name that the agent gave as its author
+  /** @type {Edits[]} */
+  tabEdits = []; // edits from other tabs that a node may lack
+  #options;
+  #takenSeq = 0n; // the storage, the tabs and the room have the agent's atoms below this seq
+  #edits = 0; // the number of edits that they do not have yet
+
+  /**
+   * @param {Core} core
+   * @param {Uint8Array | null} epoch null until a node reports it
+   * @param {string[]} clusters ids of the document's cluster, its own first; empty until then
+   * @param {{ name: string, drawAgent(): bigint, level: number }} options
+   */
+  constructor(core, epoch, clusters, options) {
+    this.epoch = epoch;
+    this.clusters = clusters;
+    this.#options = options;
+    this.ledger = new Ledger(options.level);
+    this.#take(core.create({ name: options.name, epoch }), options.drawAgent());
   }
 
-  // An agent enters the version vector with its first edit, not here.
-  #take(doc, agent, steps = undefined) {
+  /**
+   * An agent enters the version vector with its first edit, not here.
+   * @param {Document} doc
+   * @param {bigint} agent
+   * @param {Steps} [steps]
+   */
+  #take(doc, agent, steps) {
     doc.setAgent(agent);
-    Object.assign(this, { doc, agent, undo: doc.undo(agent, { steps }) });
+    this.doc = doc;
+    this.agent = agent;
+    this.undo = doc.undo(agent, { steps });
   }
 
   get empty() {
@@ -38,11 +70,14 @@ export class Replica {
   }
 
   /**
-   * Applies saved rows, see store_memory.js. Returns { first, skipped }: the version after the first row, or null if
-   * there are none, and whether any row could not be read.
+   * Applies saved rows. Returns the version after the first row, or null if there are none, and whether any row could
+   * not be read.
+   *
+   * @param {Row[]} rows
    */
   load(rows) {
     const seen = new Map(); // where each agent's edits end: two tabs may have saved the same ones
+    /** @type {Uint8Array | null} */
     let first = null;
     let skipped = false;
     for (const { delta, own } of rows) {
@@ -60,13 +95,17 @@ export class Replica {
     return { first, skipped };
   }
 
-  /** Moves all operations to a new document, in another epoch. */
+  /**
+   * Moves all operations to a new document, in another epoch.
+   * @param {Core} core
+   * @param {Uint8Array | null} epoch
+   */
   move(core, epoch) {
     const { doc, agent, undo } = this;
     const steps = undo.steps();
     const whole = doc.deltaSince();
     this.free();
-    const moved = core.create({ name: this.name, epoch });
+    const moved = core.create({ name: this.#options.name, epoch });
     if (whole.length > 0) moved.apply(whole, { patches: false });
     this.epoch = epoch;
     this.#take(moved, agent, steps);
@@ -74,8 +113,8 @@ export class Replica {
 
   /** Replaces the agent. Call takeEdits() first, or the old agent's last edits are lost. */
   changeAgent() {
-    this.takenSeq = 0n;
-    this.skipUndo(this.drawAgent());
+    this.#takenSeq = 0n;
+    this.skipUndo(this.#options.drawAgent());
   }
 
   /** Starts the next undo step here, so that it leaves out the edits since the last one. */
@@ -85,7 +124,10 @@ export class Replica {
     this.#take(this.doc, agent, steps);
   }
 
-  /** Records the author's name as the agent's first operation; null or "" records nothing. */
+  /**
+   * Records the author's name as the agent's first operation; null or "" records nothing.
+   * @param {string | null} name
+   */
   sign(name) {
     this.signed = name;
     const delta = name ? authorDelta(this.agent, name) : null;
@@ -94,26 +136,36 @@ export class Replica {
 
   /** Counts an edit that the agent has just made. */
   edited() {
-    this.edits++;
+    this.#edits++;
     this.ledger.add({ agent: this.agent, end: this.doc.nextSeq(this.agent), at: Date.now(), edits: 1 });
   }
 
-  /** Returns the edits since the last call as { delta, own }, see store_memory.js; null if there are none. */
+  /** Returns the edits since the last call, as in a saved row; null if there are none. */
   takeEdits() {
-    const { doc, agent, takenSeq, edits } = this;
+    const { doc, agent } = this;
+    const takenSeq = this.#takenSeq;
+    const edits = this.#edits;
     const end = doc.nextSeq(agent);
-    this.takenSeq = end;
+    this.#takenSeq = end;
     if (end <= takenSeq) return null;
-    this.edits = 0;
+    this.#edits = 0;
     return { delta: doc.deltaOwn(agent, takenSeq), own: [{ agent, end, at: Date.now(), edits }] };
   }
 
-  /** Turns the core's patches into changes. Without patches, the whole text of the old length was replaced. */
+  /**
+   * Turns the core's patches into changes. Without patches, the whole text of the old length was replaced.
+   * @param {Patch[] | null} patches
+   * @param {number} length
+   */
   changes(patches, length) {
     return patches ?? [{ index: 0, deleted: length, text: this.doc.text() }];
   }
 
-  /** Lists the edits that no node has, from this page, other tabs and saved rows. version: what a node has. */
+  /**
+   * Lists the edits that no node has, from this page, other tabs and saved rows.
+   * @param {Row[]} rows
+   * @param {Vector} version what a node has
+   */
   waiting(rows, version) {
     const there = new Map([...version, ...this.ledger.beyond(version)]);
     const waiting = this.ledger.waiting();

@@ -22,41 +22,104 @@ import { Tabs } from "./tabs.js";
 import { readVersion, writeVersion } from "./versions.js";
 import { DURABLE, MANAGE, mayWrite, NONE } from "./wire.js";
 
+/** @import { Core } from "../core/core.js" */
+/** @import { ErrorDetails } from "./document.js" */
+/** @import { createRich } from "./rich.js" */
+/** @import { Session } from "./session.js" */
+/** @import { Change, Copy, Meta, Row, Saved, Storage, Token, WeftDocument } from "./types.js" */
+/** @import { Vector } from "./versions.js" */
+
+/**
+ * What connect() gives a document: its options with their defaults, and what documents share.
+ * @typedef {object} Settings
+ * @property {string | null} author
+ * @property {Token | null} token
+ * @property {string} [user]
+ * @property {boolean} persist
+ * @property {boolean} rich
+ * @property {boolean} tabs
+ * @property {string} scope tabs talk to each other if this is the same
+ * @property {Storage} store
+ * @property {boolean} ownsStore whether to close the storage with the document
+ * @property {Promise<Core>} core
+ * @property {() => Promise<Core>} loadFullCore
+ * @property {() => bigint} drawAgent
+ * @property {(document: WeftDocument) => void} left called when it is destroyed or goes offline
+ * @property {(document: WeftDocument) => void} closed called when it is destroyed and saved
+ * @property {(shard: string) => Session} move moves it to the session of a shard
+ */
+
+/**
+ * How the document follows its replication.
+ * @typedef {object} Callbacks
+ * @property {(changes: Change[]) => void} changed others have edited
+ * @property {(error: ErrorDetails) => void} failed
+ * @property {(again?: boolean) => void} reached edits have made progress; again: a new replica began
+ * @property {(error: ErrorDetails) => void} refuse edits will never reach their level
+ * @property {() => ReturnType<typeof createRich> | null} rich
+ * @property {(url: string) => void} moved see room.js
+ */
+
+/**
+ * Why a replica has ended, as given to giveUp(). Nothing is known about the version in another cluster.
+ * @typedef {{ reason: string, version?: Vector, left?: Vector }} Ending
+ */
+
 const ABSENCE_MS = 30000; // after a longer one, the "merged" event says what others wrote meanwhile
 const LOADING_MS = 4000; // how long the storage may take
 const FILLING_LENGTH_MAX = 1 << 20; // a longer text is not compared as a whole
 
 export class Replication {
-  #document;
   session; // changes when the document moves to another shard
+  #document;
   #options;
+  #on;
+
+  // load() sets these four.
+  /** @type {Core} */
   #core;
+  /** @type {Replica} */
+  replica; // the current one, or one that has ended while the next is filled
+  /** @type {Persistence} */
+  persistence;
+  /** @type {Room} */
+  room;
 
-  replica = null; // the current one, or one that has ended while the next is filled; null until loaded
+  /** @type {(Replica & { given: Ending }) | null} */
   #next = null; // the replica that is being filled; `given` says why the current one ended
-
-  persistence = null;
-  room = null;
+  /** @type {ErrorDetails | null} */
   stuck = null; // the error that keeps edits from reaching the node
+  /** @type {Copy[]} */
+  refusedCopies = [];
+  /** @type {Tabs | null} */
   #tabs = null;
   scheduled = false; // flush() runs at the end of this turn
-  #strays = []; // saved rows of other clusters' documents, until a node says which cluster this is
+  /** @type {Row[]} */
+  #foreignRows = []; // saved rows of other clusters' documents, until a node says which cluster this is
 
-  #came = null; // changes by others that listeners do not know yet; null if nothing came
+  /** @type {Change[] | null} */
+  #incoming = null; // changes by others that listeners do not know yet; null if nothing came
   #filling = false; // the node sends the whole text to an empty document
   #comparing = false; // #gather() finds the changes by comparing texts
   #equal = false; // the node has the same operations
+  isSynced = false; // and all files, too
   #opened = Date.now();
+  /** @type {number | null} */
   #seen = null; // when a node was last connected, in ms; null if never
   #isJoined = false; // a node that redirects the document does not count as seen
+  /** @type {string | null} */
   #person = null; // whose copy this device has saved, by the nodes' id; null if unknown
+  /** @type {Merged | null} */
   #merged = null; // what others wrote during an absence, from JOINED to the first equal SYNC_POINT
 
-  // on: the document's callbacks. changed(changes): others edited. failed(error). For flush(): reached(again), edits
-  // made progress (again: a new replica began); refuse(error), edits will never reach their level. rich(): the
-  // result of createRich(), or null. moved(url): see room.js.
+  /**
+   * @param {WeftDocument} document
+   * @param {Session} session
+   * @param {Settings} options
+   * @param {Callbacks} on
+   */
   constructor(document, session, options, on) {
-    this.on = on;
+    this.#on = on;
     this.#document = document;
     this.session = session;
     this.#options = { ...options, name: document.name, level: session.replicas >= 2 ? session.replicas : DURABLE };
@@ -65,8 +128,9 @@ export class Replication {
   // For Persistence and the room.
   version = () => this.replica.doc.version();
   changed = () => this.#document.emit("pending", this.#document.pending);
-  failed = (error) => this.on.failed({ reason: "not_saved", detail: String(error) });
+  failed = (error) => this.#on.failed({ reason: "not_saved", detail: String(error) });
   gone = (replica) => this.#document.destroyed || this.#tabs?.over(replica);
+  /** @type {<T extends { cluster?: string, at?: string }>(rows: T[], replica?: { clusters: string[] }) => T[]} */
   ours = (rows, replica = this.replica) => rowsOf(rows, replica, this.session.urls);
   row = (since) => ({ ...this.#home, delta: this.replica.doc.deltaSince(since ?? undefined), own: [] });
   waiting = (rows) => this.replica.waiting(rows, readVersion(this.room.saved.version));
@@ -75,7 +139,7 @@ export class Replication {
   save = () => this.persistence.touch();
   later = holdLater;
   redirected = () => this.#document.statusChanged();
-  moved = (url) => this.on.moved(url);
+  moved = (url) => this.#on.moved(url);
   loading = (loading) => this.#document.emit("loading", loading);
   refused = () => this.#next === null && this.replica.ledger.summary().count > 0;
   presence = (entries, own, all) => this.#document.presence.receive(entries, own, all);
@@ -95,19 +159,23 @@ export class Replication {
       await this.#loadSaved(saved);
       return rows;
     } catch (error) {
-      this.on.failed({ reason: "not_loaded", detail: String(error), permanent: true });
+      this.#on.failed({ reason: "not_loaded", detail: String(error), permanent: true });
       throw error;
     }
   }
 
-  // Rows of the latest epoch are loaded; older ones become recovery copies. If the storage fails or does not answer,
-  // the document starts empty and merges the rows when the storage works again.
+  /**
+   * Rows of the latest epoch are loaded; older ones become recovery copies. If the storage fails or does not answer,
+   * the document starts empty and merges the rows when the storage works again.
+   *
+   * @param {Promise<Saved & { error?: unknown }>} saved
+   */
   async #loadSaved(saved) {
     const { meta: last, rows: all, error } = await saved;
     const replica = { clusters: [] };
     const rows = this.ours(all, replica);
     const { clusters } = replica;
-    this.#strays = all.filter((row) => !rows.includes(row));
+    this.#foreignRows = all.filter((row) => !rows.includes(row));
     const epoch = latestEpoch(rows);
     const now = rows.filter((row) => sameEpoch(row.epoch, epoch));
     const over = rows.filter((row) => !now.includes(row));
@@ -122,15 +190,15 @@ export class Replication {
     if (meta?.acked) for (const [agent, end] of readVersion(meta.acked)) ledger.reach(DURABLE, agent, end);
     this.room = new Room(name, this, { level: ledger.level, saved: meta });
     const copies = mayWrite(this.right) ? [] : await inTime(this.#options.store.copies(name)).catch(() => []);
-    this.#document.refused = copies.filter(({ reason }) => reason === REFUSED);
+    this.refusedCopies = copies.filter(({ reason }) => reason === REFUSED);
     this.persistence = new Persistence(this.#options.store, name, this);
     this.persistence.note(now, first);
-    if (skipped) this.persistence.doubt(false); // the next write replaces the rows that cannot be read
-    for (const { epoch } of over) this.persistence.setAside({ epoch, clusters }, { reason: "epoch" });
+    if (skipped) this.persistence.invalidate(false); // the next write replaces the rows that cannot be read
+    for (const { epoch } of over) this.persistence.archive({ epoch, clusters }, { reason: "epoch" });
     hold(() => {
       if (this.right !== MANAGE) this.#document.emit("access", this.#document.access);
       if (error) this.persistence.refused(error);
-      if (skipped) this.on.failed({ reason: "copy_skipped", detail: "another version of weft saved this copy" });
+      if (skipped) this.#on.failed({ reason: "copy_skipped", detail: "another version of weft saved this copy" });
       if (!this.#document.destroyed) this.#startSyncing();
     });
   }
@@ -177,9 +245,9 @@ export class Replication {
   #prepare(epoch, given, clusters) {
     const before = this.#next;
     this.#setSynced(false);
-    this.#next = this.#create(epoch, clusters);
-    this.#next.given = clusters ? given : (before?.given ?? given);
+    this.#next = Object.assign(this.#create(epoch, clusters), { given: clusters ? given : (before?.given ?? given) });
     before?.free();
+    return this.#next;
   }
 
   /** Whether a recovery copy has text that was erased. The epochs of another cluster say nothing about that. */
@@ -191,34 +259,27 @@ export class Replication {
 
   // Finds this page's edits that a renewed text lacks: { changes, late }. `changes` is null if they can't be reapplied.
   // `late` is the LateNotes, or null if no notes are missing. begun: a document with the initial text.
-  #lateInText(begun) {
+  #lateInText(begun, given) {
     const { doc, agent } = this.replica;
-    const { given } = this.#next;
-    const late = this.#lateNotes(begun, agent);
+    const known = given.left.get(agent) ?? given.version.get(agent) ?? 0n;
+    const rich = this.#on.rich();
+    const late = rich && doc.nextSeq(agent) > known ? new rich.LateNotes(doc, begun, agent, known) : null;
     const changes = changesUpon(begun.text(), doc, agent, given, late);
     return { changes, late: changes !== null && late?.prepare() ? late : null };
   }
 
-  #lateNotes(begun, agent) {
-    const { doc } = this.replica;
-    const { left, version } = this.#next.given;
-    const known = left.get(agent) ?? version.get(agent) ?? 0n;
-    return doc.nextSeq(agent) > known ? this.on.rich()?.lateNotes(doc, begun, agent, known) : null;
-  }
-
   // Swaps the replicas and keeps a recovery copy of the old one. A renewed document starts with the old text; edits
   // that came too late to be included are reapplied in the new replica.
-  #takeNext() {
-    this.hurry(); // the page may close before the copy is stored
+  #takeNext(next) {
+    this.saveNow(); // the page may close before the copy is stored
     const { replica } = this;
     const { doc, epoch } = replica;
-    const next = this.#next;
     const { reason } = next.given;
     const text = doc.text();
     const elsewhere = reason === "cluster";
     const erased = !elsewhere && erases(next.epoch, epoch);
     const copy = erased ? null : copyOfReplica(replica, next.given);
-    if (reason === REFUSED && copy !== null) this.#document.refused.push(copy);
+    if (reason === REFUSED && copy !== null) this.refusedCopies.push(copy);
     const { name } = this.#document;
     const begun = this.#core.create({ name, epoch: next.epoch });
     applyBeginning(begun, next.doc);
@@ -226,21 +287,21 @@ export class Replication {
     const isSame = sameEpoch(epoch, next.epoch);
     const deleted = reason === "epoch" && !isSame && isEmpty;
     const renewed = !(elsewhere || erased || reason === REFUSED || isEmpty || isSame);
-    const { changes = null, late = null } = renewed ? this.#lateInText(begun) : {};
+    const { changes = null, late = null } = renewed ? this.#lateInText(begun, next.given) : {};
     const reapplies = changes !== null && (late !== null || changes.length > 0);
     this.#next = null;
     this.#begin(next);
-    this.persistence.setAside(replica, copy ?? { reason });
+    this.persistence.archive(replica, copy ?? { reason });
     this.#forgetErased();
     this.persistence.touch();
-    if (elsewhere) this.persistence.doubt(true); // this device may have rows of the new cluster's document
+    if (elsewhere) this.persistence.invalidate(true); // this device may have rows of the new cluster's document
     const whole = next.doc.deltaSince();
     if (whole.length > 0) this.persistence.add({ ...this.#home, delta: whole, own: [] });
     if (reapplies) this.#document.editElsewhere((by) => makeChanges(changes, begun, next.doc, by, late), text);
-    else this.on.changed(difference(text, next.doc.text()));
+    else this.#on.changed(difference(text, next.doc.text()));
     begun.destroy();
-    if (changes === null) this.on.refuse({ reason });
-    this.on.reached(true);
+    if (changes === null) this.#on.refuse({ reason });
+    this.#on.reached(true);
     this.#document.emit("epoch", { reason, deleted, erased, recovery: changes === null ? copy : null });
     this.changed();
   }
@@ -304,10 +365,10 @@ export class Replication {
   }
 
   /** Stores everything at once: the page may be about to close. */
-  hurry() {
-    if (this.persistence === null) return;
+  saveNow() {
+    if (!this.persistence) return;
     this.flush();
-    this.persistence.hurry();
+    this.persistence.saveNow();
   }
 
   /** Frees everything once it is stored. loaded: the promise of load(). The room has left the session already. */
@@ -332,6 +393,7 @@ export class Replication {
     return { cluster, at: this.session.urls[0], epoch, by };
   }
 
+  /** @returns {Meta} */
   meta() {
     const { token, version, right } = this.room.saved;
     const { ledger } = this.replica;
@@ -385,12 +447,12 @@ export class Replication {
     try {
       return call();
     } finally {
-      const changes = this.#came && (before === null ? this.#came : difference(before, doc.text()));
-      this.#came = null;
+      const changes = this.#incoming && (before === null ? this.#incoming : difference(before, doc.text()));
+      this.#incoming = null;
       if (changes !== null) {
-        if (before !== null) this.on.rich()?.notes.reset(); // a comparison does not see that equal text has new ids
+        if (before !== null) this.#on.rich()?.notes.reset(); // a comparison does not see that equal text has new ids
         this.#merged?.note(changes, true);
-        this.on.changed(changes);
+        this.#on.changed(changes);
         this.#setSynced(false);
       }
     }
@@ -403,12 +465,18 @@ export class Replication {
     const { atoms, parked, patches } = doc.apply(delta, { patches: !this.#comparing });
     if (parked > 0) this.persistence?.saveUnmerged();
     if (atoms === 0) return parked > 0;
-    this.#came = (this.#came ?? []).concat(this.#comparing ? [] : this.replica.changes(patches, length));
+    this.#incoming = (this.#incoming ?? []).concat(this.#comparing ? [] : this.replica.changes(patches, length));
     return true;
   }
 
-  // Applies and stores edits by others. Those of other tabs are stored, too: later rows refer to them, and the tab may
-  // close before it stores them itself. own: those that no node has.
+  /**
+   * Applies and stores edits by others. Those of other tabs are stored, too: later rows refer to them, and the tab may
+   * close before it stores them itself. own: those that no node has.
+   *
+   * @param {Uint8Array} delta
+   * @param {Row["own"]} own
+   * @param {Replica | null} next
+   */
   #receive(delta, own = [], next = null) {
     if (next !== null) {
       next.doc.apply(delta, { patches: false });
@@ -429,11 +497,11 @@ export class Replication {
     if (epoch !== null && replica.epoch === null) this.adopt(epoch);
     if (kind === "acked") {
       if (ledger.reach(DURABLE, message.agent, message.end)) this.persistence.touch("acked");
-    } else if (kind === "over") this.persistence.doubt(ledger.waiting().length > 0);
-    else if (kind === "hello") this.#tabs.respond(message, replica.doc, ledger.waiting());
+    } else if (kind === "over") this.persistence.invalidate(ledger.waiting().length > 0);
+    else if (kind === "hello") this.#tabs?.respond(message, replica.doc, ledger.waiting());
     else {
       if (delta.length > 0 && this.#gather(() => this.#receive(delta, own))) this.room.widened();
-      if (kind === "here") this.#tabs.send(replica.doc.deltaSince(version), ledger.waiting()); // edited meanwhile
+      if (kind === "here") this.#tabs?.send(replica.doc.deltaSince(version), ledger.waiting()); // edited meanwhile
     }
   }
 
@@ -453,7 +521,7 @@ export class Replication {
     if (compareEpochs(epoch, FIRST_EPOCH) !== 0) this.replica.move(this.#core, epoch);
     this.replica.epoch = epoch;
     this.#forgetErased();
-    if (!this.syncTarget().empty) this.persistence.doubt(true);
+    if (!this.syncTarget().empty) this.persistence.invalidate(true);
   }
 
   remote(deltas) {
@@ -478,13 +546,13 @@ export class Replication {
       this.#tabs?.acked(of, seq);
     }
     if (level > DURABLE) this.persistence.touch(); // the meta has the number of disks
-    this.on.reached();
+    this.#on.reached();
     this.changed();
   }
 
   holds(version) {
     this.replica.ledger.settle(version);
-    this.on.reached();
+    this.#on.reached();
   }
 
   // A node sent HELLO. If the local text belongs to another cluster, the node must not get it: it stays visible until
@@ -496,12 +564,12 @@ export class Replication {
     this.#person = person ?? this.#person;
     if (clusters.length === 0) return false;
     const isIts = ({ clusters: ids }) => ids.length === 0 || ids.some((id) => clusters.includes(id));
-    const strays = this.#strays.splice(0);
-    const isSaved = strays.some(({ cluster }) => clusters.includes(cluster));
-    for (const { epoch, cluster, at } of strays)
+    const foreignRows = this.#foreignRows.splice(0);
+    const isSaved = foreignRows.some(({ cluster = "" }) => clusters.includes(cluster));
+    for (const { epoch, cluster = "", at = "" } of foreignRows)
       // rows with another URL belong to another document
       if (this.session.urls.includes(at) && !clusters.includes(cluster))
-        this.persistence.setAside({ epoch, clusters: [cluster] }, { reason: "cluster" });
+        this.persistence.archive({ epoch, clusters: [cluster] }, { reason: "cluster" });
     if (this.#next?.given.reason === "cluster" && isIts(this.replica)) {
       // back at a node of the earlier cluster
       this.#next.free();
@@ -516,7 +584,7 @@ export class Replication {
     }
     replica.clusters = clusters;
     if (before === clusters[0] || replica !== this.replica) return false;
-    if (isSaved || !replica.empty) this.persistence.doubt(true); // write the rows again, with the cluster's id
+    if (isSaved || !replica.empty) this.persistence.invalidate(true); // write the rows again, with the cluster's id
     this.#tabs?.hello(this.version());
     return false;
   }
@@ -544,7 +612,7 @@ export class Replication {
   synced(equal) {
     if (this.#next !== null) {
       if (!equal) return;
-      this.#takeNext();
+      this.#takeNext(this.#next);
     }
     this.#filling = false;
     this.#seen = Date.now();
@@ -564,8 +632,8 @@ export class Replication {
     this.#equal = equal;
     const document = this.#document;
     const synced = equal && document.pending.count === 0;
-    if (document.synced === synced) return;
-    document.synced = synced;
+    if (this.isSynced === synced) return;
+    this.isSynced = synced;
     document.emit("synced", synced);
   }
 
@@ -578,8 +646,7 @@ export class Replication {
     if (right === NONE && !this.replica.empty) {
       this.#next?.free();
       this.#next = null;
-      this.#prepare(null, { reason: REFUSED, version: readVersion(this.room.saved.version) });
-      this.#takeNext();
+      this.#takeNext(this.#prepare(null, { reason: REFUSED, version: readVersion(this.room.saved.version) }));
     }
     if (right === NONE) this.#document.forgetCopies();
     this.persistence.touch();
@@ -587,8 +654,8 @@ export class Replication {
   }
 
   error(error, stuck) {
-    this.on.failed(error);
+    this.#on.failed(error);
     this.stuck = stuck ? error : this.stuck;
-    if (stuck) this.on.refuse(error);
+    if (stuck) this.#on.refuse(error);
   }
 }

@@ -1,13 +1,23 @@
 // SPDX-License-Identifier: MIT
 // Implements doc.rich, doc.data and doc.comments. It is loaded on demand, like the complete core that it needs.
-// docs/guides/rich-text.md is the reference, and index.d.ts has the types.
+// docs/guides/rich-text.md is the reference.
 import { canonicalJson } from "../core/json.js";
 import { RichDocument, ROOT } from "../core/rich.js";
 import { Unwrapped } from "./emitter.js";
 import { Notes } from "./notes.js";
 import { LateNotes } from "./rich_renewal.js";
 
-// Calls use(RichDocument) with an empty document that is thrown away afterwards.
+/** @import { Core } from "../core/core.js" */
+/** @import { RichHost } from "./notes.js" */
+/** @import { Copy, Json, RichNode, Thread, WeftDocument } from "./types.js" */
+
+/**
+ * Calls `use` with an empty document that is thrown away afterwards.
+ * @template T
+ * @param {Core} core
+ * @param {{ name: string, epoch: Uint8Array }} options
+ * @param {(scratch: RichDocument) => T} use
+ */
 function withScratch(core, options, use) {
   const doc = core.create(options);
   try {
@@ -17,15 +27,26 @@ function withScratch(core, options, use) {
   }
 }
 
-class Rich extends Unwrapped {
+export class Rich extends Unwrapped {
+  /**
+   * For bindings.
+   * @internal
+   */
+  notes;
   #document;
   #host;
 
+  /**
+   * @internal
+   * @param {WeftDocument} document
+   * @param {RichHost} host
+   * @param {Notes} notes
+   */
   constructor(document, host, notes) {
     super();
     this.#document = document;
     this.#host = host;
-    this.notes = notes; // for bindings
+    this.notes = notes;
   }
 
   /** Whether the document has formatting or structure. Data and comments don't count. */
@@ -33,12 +54,19 @@ class Rich extends Unwrapped {
     return this.notes.core.isRich();
   }
 
-  /** The document as ProseMirror's JSON. */
+  /**
+   * The document as ProseMirror's JSON.
+   * @returns {RichNode}
+   */
   toJSON() {
     return JSON.parse(this.notes.core.json());
   }
 
-  /** The same for a recovery copy. */
+  /**
+   * The same for a recovery copy.
+   * @param {Copy} copy
+   * @returns {RichNode}
+   */
   jsonOf({ epoch, delta }) {
     return withScratch(this.notes.core.core, { name: this.#document.name, epoch }, (copy) => {
       copy.doc.apply(delta, { patches: false });
@@ -46,12 +74,18 @@ class Rich extends Unwrapped {
     });
   }
 
-  /** Makes the document equal to ProseMirror's JSON. What does not change keeps its authors and comments. */
+  /**
+   * Makes the document equal to ProseMirror's JSON. What does not change keeps its authors and comments.
+   * @param {RichNode} json
+   */
   replace(json) {
     this.#host.edit(() => this.notes.core.replace(JSON.stringify(json)));
   }
 
-  /** Gives a document without text its first content. Replicas that use the same JSON don't double it. */
+  /**
+   * Gives a document without text its first content. Replicas that use the same JSON don't double it.
+   * @param {RichNode} json
+   */
   initialize(json) {
     if (this.notes.length > 0) return;
     const { name, epoch } = this.#document;
@@ -64,19 +98,32 @@ class Rich extends Unwrapped {
   }
 }
 
-class Data extends Unwrapped {
+/** Small values, such as a title. If two people set the same key at once, one of them wins. */
+export class Data extends Unwrapped {
   #notes;
 
+  /**
+   * @internal
+   * @param {Notes} notes
+   */
   constructor(notes) {
     super();
     this.#notes = notes;
   }
 
+  /**
+   * @param {string} key
+   * @returns {Json | undefined}
+   */
   get(key) {
-    return this.#notes.values(ROOT)[key];
+    return this.#values[key];
   }
 
-  /** `undefined` removes the key. */
+  /**
+   * `undefined` removes the key. A key with its value may have about 15,000 bytes.
+   * @param {string} key
+   * @param {Json | undefined} value
+   */
   set(key, value) {
     if (typeof key !== "string" || key === "" || key.startsWith("$"))
       throw new TypeError('weft: a key is a string that does not start with "$"');
@@ -84,16 +131,27 @@ class Data extends Unwrapped {
     if (text(value) !== text(this.get(key))) this.#notes.edit(() => this.#notes.set(ROOT, { [key]: value }));
   }
 
+  /** @returns {Record<string, Json>} */
   toJSON() {
-    return Object.fromEntries(Object.entries(this.#notes.values(ROOT)).filter(([key]) => !key.startsWith("$")));
+    return Object.fromEntries(Object.entries(this.#values).filter(([key]) => !key.startsWith("$")));
+  }
+
+  get #values() {
+    return /** @type {Record<string, Json>} */ (this.#notes.values(ROOT)); // the core has parsed them from JSON
   }
 }
 
-class Comments extends Unwrapped {
+export class Comments extends Unwrapped {
   #document;
   #host;
   #notes;
 
+  /**
+   * @internal
+   * @param {WeftDocument} document
+   * @param {RichHost} host
+   * @param {Notes} notes
+   */
   constructor(document, host, notes) {
     super();
     this.#document = document;
@@ -101,37 +159,58 @@ class Comments extends Unwrapped {
     this.#notes = notes;
   }
 
-  /** The threads, oldest first: [{ id, body, author, from, to, resolved, replies: [{ id, body, author }] }]. */
+  /**
+   * The threads, oldest first.
+   * @returns {Thread[]}
+   */
   list() {
+    /** @type {Thread[]} */
     const threads = [];
     for (const { id, thread, from, to, resolved, body, author, data } of this.#notes.core.comments()) {
       const comment = { id, ...contentOf(body, data), author };
       if (thread === null) threads.push({ ...comment, from, to, resolved, replies: [] });
-      else threads.at(-1).replies.push(comment);
+      else threads.at(-1)?.replies.push(comment);
     }
     return threads;
   }
 
-  /** Starts a thread about a range of the text. Returns its id. `data` is any small JSON value, for list(). */
+  /**
+   * Starts a thread about a range of the text. Returns its id. `data` is any small JSON value, such as the time.
+   * @param {{ from: number, to: number, body: string, data?: unknown }} comment
+   * @returns {string}
+   */
   add({ from, to, body, data }) {
     if (!(from >= 0 && from < to && to <= this.#notes.length))
       throw new RangeError(`weft: ${from} to ${to} is empty or outside the text`);
     return this.#write((core) => core.addComment(from, to, contentOf(body, data)));
   }
 
-  /** Returns the id of the reply. */
+  /**
+   * Returns the id of the reply.
+   * @param {string} id
+   * @param {string} body
+   * @param {unknown} [data]
+   * @returns {string}
+   */
   reply(id, body, data) {
     return this.#write((core) => core.addReply(this.#find(id).thread ?? id, contentOf(body, data)));
   }
 
+  /**
+   * Only a comment's author can edit or remove it.
+   * @param {string} id
+   * @param {string} body
+   */
   edit(id, body) {
     this.#set(id, { body: checked(body) }, (comment) => comment?.body === body);
   }
 
+  /** @param {string} id */
   resolve(id, resolved = true) {
     this.#set(this.#find(id).thread ?? id, { resolved: Boolean(resolved) }, () => true);
   }
 
+  /** @param {string} id */
   remove(id) {
     this.#set(id, { removed: true }, (comment) => comment === undefined);
   }
@@ -153,15 +232,16 @@ class Comments extends Unwrapped {
     if (!worked(this.#lookUp(id))) throw new Error("weft: only the author of a comment can edit or remove it");
   }
 
+  // Returns the id that `call` returns, if it writes a comment.
   #write(call) {
-    let result;
+    let id = "";
     this.#document.undo.ignore(() =>
       this.#host.edit(() => {
-        result = call(this.#notes.core);
+        id = call(this.#notes.core);
         return [];
       }, "comment"),
     );
-    return result;
+    return id;
   }
 }
 
@@ -173,10 +253,10 @@ function checked(body) {
 }
 
 /**
- * Creates the rich parts of a WeftDocument.
- *
- * @param host doc(): the core's document. edit(call, kind): makes `call` an edit; it returns the core's patches.
- * addInitial(delta): adds initial content.
+ * Creates the rich parts of a document.
+ * @internal
+ * @param {WeftDocument} document
+ * @param {RichHost} host
  */
 export function createRich(document, host) {
   const notes = new Notes(document, host);
@@ -185,6 +265,6 @@ export function createRich(document, host) {
     rich: new Rich(document, host, notes),
     data: new Data(notes),
     comments: new Comments(document, host, notes),
-    lateNotes: (...args) => new LateNotes(...args),
+    LateNotes,
   };
 }

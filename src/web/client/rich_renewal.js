@@ -4,6 +4,9 @@
 import { canonicalJson } from "../core/json.js";
 import { RichDocument, ROOT } from "../core/rich.js";
 
+/** @import { Document } from "../core/core.js" */
+/** @import { Values } from "../core/rich.js" */
+
 const COMPARISONS_MAX = 100; // each reads the whole document
 
 // Gives each comment a key that is the same before and after a renewal.
@@ -29,12 +32,14 @@ export class LateNotes {
   #isLate;
   #formatted; // whether any late notes are not comments
   #comparisons = 0;
-  #wanted = null; // see prepare()
+  /** @type {{ json: string | null, isRich: boolean, data: Values, comments: ReturnType<RichDocument["comments"]> }} */
+  #wanted; // set by prepare()
 
   /**
-   * @param old the core's document that has ended
-   * @param begun one with the initial content of the renewed document
-   * @param known the seq from which the agent's operations may be missing
+   * @param {Document} old the one that has ended
+   * @param {Document} begun has the initial content of the renewed document
+   * @param {bigint} agent
+   * @param {bigint} known the seq from which the agent's operations may be missing
    */
   constructor(old, begun, agent, known) {
     this.#old = new RichDocument(old);

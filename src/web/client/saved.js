@@ -13,10 +13,8 @@ export const STEADY_MS = 700;
  * needs seconds to be sure of it. What counts as long depends on the connection and on the nodes' disks.
  */
 export class Patience {
-  constructor() {
-    this.usual = 0;
-    this.since = 0;
-  }
+  usual = 0;
+  since = 0;
 
   /** oldestMs: when the oldest edit in flight was made; 0 if there is none. Call whenever it may have changed. */
   note(oldestMs, now = Date.now()) {
@@ -38,11 +36,13 @@ export const isCutOff = () => !navigator.onLine && !/^(localhost|127\..*|\[::1\]
  * "saved": a node has everything on disk. "saving": edits are on their way. "connecting". "offline": edits stay on this
  * device until a node can be reached. "unsaved": edits will be lost when the page closes.
  *
- * @param {object} state status, pending and persisted of a document; cutOff: isCutOff(); patienceMs: Patience.ms
+ * @param {Pick<import("./types.js").WeftDocument, "status" | "pending" | "persisted"> & { cutOff: boolean, patienceMs:
+ *   number }} state cutOff: isCutOff(), patienceMs: Patience.ms
  */
 export function savedWord({ status, pending: { count, oldestMs }, persisted, cutOff, patienceMs }, now = Date.now()) {
   const connected = status === "connected" && !cutOff;
-  if (count === 0) return connected ? "saved" : status === "connecting" ? status : "offline";
+  if (count === 0 && connected) return "saved";
+  if (count === 0) return status === "connecting" ? status : "offline";
   if (connected && now - oldestMs < patienceMs) return "saving";
   return persisted === false ? "unsaved" : "offline";
 }

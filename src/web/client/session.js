@@ -13,6 +13,10 @@ import { hold } from "./emitter.js";
 import { decodeMessage, encodeMessage, inflateMessage, PROTOCOL, VERSION } from "./wire.js";
 import { MalformedError } from "./msgpack.js";
 
+/** @import { ErrorDetails } from "./document.js" */
+/** @import { Room } from "./room.js" */
+/** @import { Status, Token } from "./types.js" */
+
 const PROGRAM = "weft-client/0.1";
 const BACKOFF_MS = 200; // before the next try; doubles, and is jittered by half
 const BACKOFF_MAX_MS = 10000; // up to this
@@ -32,7 +36,11 @@ const FRAME_BYTES_MIN = 32768 + 64; // the frame size that a node must accept fo
 let refs = 0; // unique across sessions, because a room may move from one to another
 const nextRef = () => ++refs;
 
-/** Turns an http or ws URL into a WebSocket URL. Throws a TypeError if that is not possible. */
+/**
+ * Turns an http or ws URL into a WebSocket URL. Throws a TypeError if that is not possible.
+ * @param {string} url
+ * @param {string} [base]
+ */
 export function socketUrl(url, base) {
   const bare = /^[^/]*:\d/.test(url); // HOST:PORT, which would be read as a path on this page's host
   const parsed = new URL(bare ? "none:" : url, base);
@@ -53,31 +61,73 @@ function orderOf(urls) {
 }
 
 export class Session {
-  // urls: WebSocket URLs. WebSocket: the class. tokens(): the `token` of each document. replicas: n >= 2 asks for
-  // replicated:n. changed(status): connecting, connected, reconnecting, disconnected. failed(error): if the error is
-  // permanent, the session has ended. firstName(): of a document, by which a proxy may choose the shard. shard: a
-  // WebSocket URL to try first. previous: the session that was redirected there.
-  constructor({ urls, WebSocket, tokens = () => [], replicas = 0, changed, failed, firstName, shard, previous }) {
-    Object.assign(this, { urls, WebSocket, replicas, changed, failed, firstName });
+  urls;
+  replicas;
+  credentials;
+  #host;
+  #fresh = false; // the node has refused the last tokens, and these are new
+  /** @type {Map<Room, Token | null | undefined>} */
+  #rooms = new Map(); // each with the `token` of its document
+  /** @type {Map<number, Room>} */
+  #numbers = new Map(); // the rooms on this connection, by number
+  /** @type {Status} */
+  status = "disconnected";
+  /** @type {ErrorDetails | null} */
+  ended = null; // the error that it ended with
+  #order; // in which to try `urls`, as indexes
+  url; // the index of the current one
+  tries = 0; // since the last good connection
+  /** @type {Map<number | undefined, string>} */
+  #left = new Map(); // ref of an unanswered JOIN -> name of the document that was closed meanwhile
+  /** @type {object | null} */
+  #attempt = null; // identifies the latest call of connect()
+  /** @type {WebSocket | null} */
+  socket = null;
+  /** @type {(() => void)[] | null} */
+  #queued = null; // events that wait while a message is being decompressed
+  ready = false;
+  /** @type {Record<string, number>} */
+  #timers = {};
+  #pingedAt = 0; // when a PING was sent
+  #lastSeen = 0; // when something last arrived, but no earlier than the last PING
+  #edited = 0; // when the first edit since then was sent
+  #connections = 0;
+  /** @type {Uint8Array | null} */
+  secret;
+  /** @type {number} */
+  greetings;
+
+  // From the last HELLO of a node.
+  /** @type {string[]} */
+  clusters = [];
+  /** @type {string | null} */
+  #person = null;
+  /** @type {string | null | undefined} */
+  personName; // the name under which the node records this user's edits
+  /** @type {Record<string, number>} */
+  #limits = {};
+  #pingMs = 0;
+
+  /**
+   * @param {object} host
+   * @param {string[]} host.urls WebSocket URLs
+   * @param {typeof WebSocket} host.WebSocket
+   * @param {() => (Token | null | undefined)[]} [host.tokens] returns the `token` of each document
+   * @param {number} [host.replicas] n >= 2 asks for replicated:n
+   * @param {(status: Status) => void} host.changed
+   * @param {(error: ErrorDetails) => void} host.failed if the error is permanent, the session has ended
+   * @param {() => string | undefined} [host.firstName] of a document, by which a proxy may choose the shard
+   * @param {string | null} [host.shard] a WebSocket URL to try first
+   * @param {Session} [host.previous] the session that was redirected there
+   */
+  constructor({ urls, tokens = () => [], replicas = 0, shard, previous, ...host }) {
+    this.urls = urls;
+    this.replicas = replicas;
+    this.#host = host;
     this.credentials = new Credentials(tokens);
-    this.fresh = false; // the node has refused the last tokens, and these are new
-    this.rooms = new Map(); // each with the `token` of its document
-    this.numbers = new Map(); // the rooms on this connection, by number
-    this.status = "disconnected";
-    this.ended = null; // the error that it ended with
-    this.order = orderOf(urls);
-    if (shard) this.order.unshift(urls.push(shard) - 1);
-    this.url = this.order[0];
-    this.tries = 0; // since the last good connection
-    this.left = new Map(); // ref of an unanswered JOIN -> name of the document that was closed meanwhile
-    this.socket = null;
-    this.queued = null; // events that wait while a message is being decompressed
-    this.ready = false;
-    this.timers = {};
-    this.pingedAt = 0; // when a PING was sent
-    this.lastSeen = 0; // when something last arrived, but no earlier than the last PING
-    this.edited = 0; // when the first edit since then was sent
-    this.connections = 0;
+    this.#order = orderOf(urls);
+    if (shard) this.#order.unshift(urls.push(shard) - 1);
+    this.url = this.#order[0];
     // Others see one person for all connections with the same secret. Node 18 has no crypto: a new person each time.
     this.secret = previous?.secret ?? globalThis.crypto?.getRandomValues(new Uint8Array(16)) ?? null;
     this.greetings = previous?.greetings ?? 0; // HELLOs sent so far; of several connections, the latest counts
@@ -89,43 +139,48 @@ export class Session {
     return this.urls[this.url];
   }
 
-  /** Adds a room, and opens it as soon as a node is connected and `token` has been resolved. */
+  /**
+   * Adds a room, and opens it as soon as a node is connected and `token` has been resolved.
+   * @param {Room} room
+   * @param {Token | null | undefined} token
+   */
   add(room, token) {
-    this.rooms.set(room, token);
+    this.#rooms.set(room, token);
     if (!this.ready) return;
-    if (this.credentials.has(token)) this.open(room);
-    else this.set("renew", 0, () => this.renew());
+    if (this.credentials.has(token)) this.#open(room);
+    else this.#set("renew", 0, () => this.#renew());
   }
 
+  /** @param {Room} room */
   remove(room) {
-    this.rooms.delete(room);
-    for (const [number, each] of this.numbers) if (each === room) this.numbers.delete(number);
-    if (room.state === "joining") this.left.set(room.ref, room.name);
+    this.#rooms.delete(room);
+    for (const [number, each] of this.#numbers) if (each === room) this.#numbers.delete(number);
+    if (room.state === "joining") this.#left.set(room.ref, room.name);
     room.leave();
   }
 
   start() {
     if (this.status !== "disconnected") return;
     this.tries = 0;
-    this.fresh = false;
+    this.#fresh = false;
     this.ended = null;
     this.#setStatus("connecting");
-    this.connect();
+    this.#connect();
   }
 
   stop() {
-    this.drop();
-    this.clear("retry");
+    this.#drop();
+    this.#clear("retry");
     this.#setStatus("disconnected");
   }
 
   /** The device says that the network is back. */
-  hurry() {
-    if (this.ready) this.ping(); // the socket may belong to the previous network
+  retryNow() {
+    if (this.ready) this.#ping(); // the socket may belong to the previous network
     if (this.status === "disconnected" || this.socket !== null) return;
     this.tries = 0;
-    this.clear("retry");
-    this.connect();
+    this.#clear("retry");
+    this.#connect();
   }
 
   // --------------------------------------------------------------------------------------------------------- inside
@@ -133,37 +188,37 @@ export class Session {
   #setStatus(status) {
     if (this.status === status) return;
     this.status = status;
-    this.changed(status);
+    this.#host.changed(status);
   }
 
-  set(name, ms, call) {
-    this.clear(name);
-    this.timers[name] = setTimeout(() => hold(call), ms);
+  #set(name, ms, call) {
+    this.#clear(name);
+    this.#timers[name] = setTimeout(() => hold(call), ms);
   }
 
-  clear(name) {
-    clearTimeout(this.timers[name]);
-    delete this.timers[name];
+  #clear(name) {
+    clearTimeout(this.#timers[name]);
+    delete this.#timers[name];
   }
 
-  async connect() {
-    const socketWanted = (this.attempt = {}); // another attempt, or stop(), supersedes this one
-    this.set("connect", TOKEN_MS, () => this.lose());
+  async #connect() {
+    const socketWanted = (this.#attempt = {}); // another attempt, or stop(), supersedes this one
+    this.#set("connect", TOKEN_MS, () => this.#lose());
     await null; // wait for other documents opened in this turn
     const failure = await this.credentials.renew(true);
     const { texts } = this.credentials;
-    if (this.attempt !== socketWanted) return; // stopped meanwhile
+    if (this.#attempt !== socketWanted) return; // stopped meanwhile
     if (failure !== null) this.#withoutToken(failure, texts.length === 0);
-    if (this.attempt !== socketWanted) return;
-    this.set("connect", CONNECT_MS, () => this.lose());
+    if (this.#attempt !== socketWanted) return;
+    this.#set("connect", CONNECT_MS, () => this.#lose());
     let socket;
     try {
       const url = new URL(this.address);
-      const name = this.firstName?.();
+      const name = this.#host.firstName?.();
       if (name) url.searchParams.set("doc", name.slice(0, NAME_LENGTH_MAX));
-      socket = new this.WebSocket(url.href, PROTOCOL);
+      socket = new this.#host.WebSocket(url.href, PROTOCOL);
     } catch (error) {
-      hold(() => this.end({ code: CODE.BAD_REQUEST, reason: "bad_url", detail: String(error) }));
+      hold(() => this.#end({ code: CODE.BAD_REQUEST, reason: "bad_url", detail: String(error) }));
       return;
     }
     socket.binaryType = "arraybuffer";
@@ -180,9 +235,9 @@ export class Session {
         credentials: texts,
       });
       const link = { send: (message) => this.send(message), ref: nextRef };
-      for (const [room, token] of this.rooms) if (this.credentials.has(token)) room.joinEarly(link);
+      for (const [room, token] of this.#rooms) if (this.credentials.has(token)) room.joinEarly(link);
     });
-    socket.onmessage = mine((event) => this.#inOrder(() => this.receive(event.data)));
+    socket.onmessage = mine((event) => this.#inOrder(() => this.#receive(event.data)));
     socket.onclose = mine((event) => this.#inOrder(() => this.#onClose(event.code, event.reason)));
     socket.onerror = () => {}; // a close follows
   }
@@ -190,87 +245,87 @@ export class Session {
   send(message) {
     if (this.socket?.readyState !== 1) return;
     this.socket.send(encodeMessage(message));
-    if (message.type !== "DELTA" || this.edited > this.lastSeen || this.pingedAt > this.lastSeen) return;
-    this.edited = Math.max(Date.now(), this.lastSeen + 1);
-    this.set("ping", EDIT_MS, () => this.listen());
+    if (message.type !== "DELTA" || this.#edited > this.#lastSeen || this.#pingedAt > this.#lastSeen) return;
+    this.#edited = Math.max(Date.now(), this.#lastSeen + 1);
+    this.#set("ping", EDIT_MS, () => this.#listen());
   }
 
   // Decompression is asynchronous, so whatever arrives meanwhile must wait.
   #inOrder(call) {
-    if (this.queued === null) call();
-    else this.queued.push(call);
+    if (this.#queued === null) call();
+    else this.#queued.push(call);
   }
 
   async #inflate(message) {
-    const queued = (this.queued = []);
-    const inflated = await inflateMessage(message, this.limits?.frame_bytes).catch(() => null);
-    if (this.queued !== queued) return; // the socket was closed
+    const queued = (this.#queued = []);
+    const inflated = await inflateMessage(message, this.#limits.frame_bytes).catch(() => null);
+    if (this.#queued !== queued) return; // the socket was closed
     const { socket } = this;
-    this.queued = null;
-    hold(() => (inflated === null ? this.lose() : this.handle(inflated)));
+    this.#queued = null;
+    hold(() => (inflated === null ? this.#lose() : this.handle(inflated)));
     for (const call of queued) if (this.socket === socket) hold(() => this.#inOrder(call));
   }
 
-  receive(data) {
-    const isResponse = this.ready && this.pingedAt > this.lastSeen;
-    this.lastSeen = Date.now();
-    if (isResponse) this.set("ping", this.pingMs, () => this.listen());
+  #receive(data) {
+    const isResponse = this.ready && this.#pingedAt > this.#lastSeen;
+    this.#lastSeen = Date.now();
+    if (isResponse) this.#set("ping", this.#pingMs, () => this.#listen());
     try {
       const message = data instanceof ArrayBuffer ? decodeMessage(new Uint8Array(data)) : null;
       if (message !== null) this.handle(message);
     } catch (error) {
       if (!(error instanceof MalformedError)) throw error;
-      this.lose();
+      this.#lose();
     }
   }
 
   handle(message) {
     if (message.type === "HELLO") this.#onHello(message);
     else if (message.type === "COMPRESSED_DELTA") this.#inflate(message);
-    else if (message.type === "MOVE") this.move(message.retryAfterMs);
-    else if (message.type === "JOINED") this.#ofRef(message, (room) => this.numbers.set(message.room, room));
+    else if (message.type === "MOVE") this.#move(message.retryAfterMs);
+    else if (message.type === "JOINED") this.#ofRef(message, (room) => this.#numbers.set(message.room, room));
     else if (message.type === "ERROR" && message.ref !== null) this.#ofRef(message, () => {});
     else if (message.type === "ERROR" && message.room === null) this.#onError(message);
-    else if (message.room === NO_ROOM) for (const room of this.rooms.keys()) room.orphans.delete(message.number);
-    else this.numbers.get(message.room)?.receive(message);
+    else if (message.room === NO_ROOM) for (const room of this.#rooms.keys()) room.orphans.delete(message.number);
+    else this.#numbers.get(message.room)?.receive(message);
   }
 
   #ofRef(message, found) {
-    for (const room of this.rooms.keys()) {
+    for (const room of this.#rooms.keys()) {
       if (room.ref !== message.ref) continue;
       found(room);
       room.receive(message);
       return;
     }
-    const name = this.left.get(message.ref);
-    this.left.delete(message.ref);
-    if (message.type === "JOINED" && name !== undefined && ![...this.rooms.keys()].some((room) => room.name === name))
+    const name = this.#left.get(message.ref);
+    this.#left.delete(message.ref);
+    if (message.type === "JOINED" && name !== undefined && ![...this.#rooms.keys()].some((room) => room.name === name))
       this.send({ type: "LEAVE", room: message.room });
   }
 
   #onHello({ version, heartbeatMs, limits, cluster, aliases, person, personName }) {
     this.clusters = cluster === null ? [] : [cluster, ...aliases];
-    this.person = person;
-    this.personName = personName; // the name under which the node records this user's edits
-    this.limits = Object.fromEntries(limits);
+    this.#person = person;
+    this.personName = personName;
+    this.#limits = Object.fromEntries(limits);
     if (version !== VERSION)
-      return this.end({ code: CODE.UPGRADE_REQUIRED, reason: "upgrade_required", detail: `protocol ${version}` });
-    if (!(this.limits.frame_bytes >= FRAME_BYTES_MIN))
-      return this.end({ code: CODE.TOO_LARGE, reason: "too_large", detail: "the node's frames are too small" });
-    this.clear("connect");
+      return this.#end({ code: CODE.UPGRADE_REQUIRED, reason: "upgrade_required", detail: `protocol ${version}` });
+    if (!(this.#limits.frame_bytes >= FRAME_BYTES_MIN))
+      return this.#end({ code: CODE.TOO_LARGE, reason: "too_large", detail: "the node's frames are too small" });
+    this.#clear("connect");
     this.ready = true;
-    this.fresh = false;
-    this.set("steady", STEADY_MS, () => (this.tries = 0));
-    this.connections++;
-    this.pingMs = heartbeatMs;
-    this.set("ping", this.pingMs, () => this.listen());
+    this.#fresh = false;
+    this.#set("steady", STEADY_MS, () => (this.tries = 0));
+    this.#connections++;
+    this.#pingMs = heartbeatMs;
+    this.#set("ping", this.#pingMs, () => this.#listen());
     this.#setStatus("connected");
     this.#openAll();
     return undefined;
   }
 
   // Tokens are renewed on the open socket, before they expire.
-  async renew() {
+  async #renew() {
     const mine = this.socket;
     const before = String(this.credentials.texts);
     const failure = await this.credentials.renew();
@@ -283,89 +338,89 @@ export class Session {
   // alone: there is no other token with which to connect.
   #withoutToken(error, alone) {
     hold(() => {
-      if (alone) this.wait();
-      this.failed({ reason: "no_token", detail: String(error), permanent: false });
+      if (alone) this.#wait();
+      this.#host.failed({ reason: "no_token", detail: String(error), permanent: false });
     });
   }
 
   // Opens the rooms that are not open yet and have a token.
   #openAll(waitMs = 0) {
     let { due } = this.credentials;
-    for (const [room, token] of this.rooms) {
+    for (const [room, token] of this.#rooms) {
       if (!this.credentials.has(token)) due = 0;
-      else if (room.link === null) this.open(room);
+      else if (room.link === null) this.#open(room);
     }
     const ms = Math.max(due - Date.now(), waitMs);
-    if (ms < Infinity) this.set("renew", Math.min(ms, TIMER_MS_MAX), () => this.renew());
+    if (ms < Infinity) this.#set("renew", Math.min(ms, TIMER_MS_MAX), () => this.#renew());
   }
 
-  open(room) {
+  #open(room) {
     const mine = this.socket;
-    const token = this.rooms.get(room);
+    const token = this.#rooms.get(room);
     room.open({
       send: (message) => this.socket === mine && this.send(message),
       ref: nextRef,
       shardUrl: (url) => (/^wss/.test(this.address) && !/^https/.test(url) ? null : socketUrl(url)),
-      move: () => this.socket === mine && this.move(0),
+      move: () => this.socket === mine && this.#move(0),
       clusters: this.clusters,
-      person: this.person,
+      person: this.#person,
       expired: () => {
         const isDue = this.credentials.isDue(token);
-        if (isDue) this.set("renew", RENEW_MS, () => this.renew());
+        if (isDue) this.#set("renew", RENEW_MS, () => this.#renew());
         return isDue;
       },
-      frameBytes: this.limits.frame_bytes,
-      versionBytes: this.limits.version_bytes ?? Infinity,
-      gatherBytes: this.limits.gather_bytes ?? this.limits.frame_bytes,
+      frameBytes: this.#limits.frame_bytes,
+      versionBytes: this.#limits.version_bytes ?? Infinity,
+      gatherBytes: this.#limits.gather_bytes ?? this.#limits.frame_bytes,
     });
   }
 
   // Checks whether the node is still there, which browsers take minutes to notice. Timers in a hidden page can be a
   // minute late, and the device may have slept, so only an unanswered PING counts.
-  listen() {
+  #listen() {
     const now = Date.now();
-    if (now < Math.max(this.pingedAt, this.lastSeen)) {
+    if (now < Math.max(this.#pingedAt, this.#lastSeen)) {
       // the clock was set back
-      this.ping();
+      this.#ping();
       return;
     }
-    if (this.pingedAt > this.lastSeen && now - this.pingedAt >= RESPONSE_MS) {
-      this.lose();
+    if (this.#pingedAt > this.#lastSeen && now - this.#pingedAt >= RESPONSE_MS) {
+      this.#lose();
       return;
     }
-    const quiet = this.edited > this.lastSeen || now - this.lastSeen >= this.pingMs;
-    if (this.pingedAt <= this.lastSeen && quiet) this.ping();
-    else this.set("ping", this.pingMs, () => this.listen());
+    const quiet = this.#edited > this.#lastSeen || now - this.#lastSeen >= this.#pingMs;
+    if (this.#pingedAt <= this.#lastSeen && quiet) this.#ping();
+    else this.#set("ping", this.#pingMs, () => this.#listen());
   }
 
-  ping() {
-    this.pingedAt = Date.now();
-    this.lastSeen = Math.min(this.lastSeen, this.pingedAt - 1);
+  #ping() {
+    this.#pingedAt = Date.now();
+    this.#lastSeen = Math.min(this.#lastSeen, this.#pingedAt - 1);
     this.send({ type: "PING", n: 0 });
-    this.set("ping", RESPONSE_MS, () => this.listen());
+    this.#set("ping", RESPONSE_MS, () => this.#listen());
   }
 
-  next() {
-    this.url = this.order[(this.order.indexOf(this.url) + 1) % this.order.length];
+  #next() {
+    this.url = this.#order[(this.#order.indexOf(this.url) + 1) % this.#order.length];
   }
 
   // The node is shutting down or cannot serve the request: try the next one. Back off once all have been tried.
-  move(retryAfterMs) {
+  #move(retryAfterMs) {
     const others = this.urls.length > 1 && this.tries < this.urls.length - 1;
     const backoff = this.#backoff();
-    this.next();
-    this.wait(others ? 0 : Math.max(retryAfterMs, backoff));
+    this.#next();
+    this.#wait(others ? 0 : Math.max(retryAfterMs, backoff));
   }
 
   #onClose(code, reason) {
-    if (code === TOO_BIG) return this.end({ code: CODE.TOO_LARGE, reason: "too_large", detail: "a message" });
-    if (code === CODE.UNAUTHORIZED && this.credentials.renewable && !(this.fresh && reason !== "expired")) {
+    if (code === TOO_BIG) return this.#end({ code: CODE.TOO_LARGE, reason: "too_large", detail: "a message" });
+    if (code === CODE.UNAUTHORIZED && this.credentials.renewable && !(this.#fresh && reason !== "expired")) {
       this.credentials.forget(); // get new ones: once, or for as long as they are expired
-      this.wait(this.fresh ? this.#backoff() : 0);
-      this.fresh = true;
-    } else if (CODE.isPermanent(code) && code !== CODE.HELLO_TIMEOUT) this.end({ code, reason, detail: "" });
-    else if (code === CODE.DRAINING) this.move(0);
-    else this.lose();
+      this.#wait(this.#fresh ? this.#backoff() : 0);
+      this.#fresh = true;
+    } else if (CODE.isPermanent(code) && code !== CODE.HELLO_TIMEOUT) this.#end({ code, reason, detail: "" });
+    else if (code === CODE.DRAINING) this.#move(0);
+    else this.#lose();
     return undefined;
   }
 
@@ -375,20 +430,20 @@ export class Session {
   }
 
   // The connection is dead: try the next node after a delay.
-  lose() {
+  #lose() {
     const url = this.address;
-    this.next();
-    this.wait();
-    if (this.connections === 0 && this.tries === REFUSED_MAX) this.refused(url);
+    this.#next();
+    this.#wait();
+    if (this.#connections === 0 && this.tries === REFUSED_MAX) this.#refused(url);
   }
 
   // Browsers don't say why a connection failed.
-  refused(url) {
+  #refused(url) {
     const page = globalThis.location?.origin;
     const refuses = /^http/.test(page)
       ? `pages of ${page} (its --allow-origin)`
       : "files as pages: serve them over http";
-    this.failed({
+    this.#host.failed({
       reason: "unreachable",
       permanent: false,
       detail: `${url} is not there${page ? `, or refuses ${refuses}` : ""}`,
@@ -400,31 +455,31 @@ export class Session {
     return whole / 2 + (Math.random() * whole) / 2;
   }
 
-  wait(ms = this.#backoff()) {
-    this.drop();
+  #wait(ms = this.#backoff()) {
+    this.#drop();
     this.#setStatus("reconnecting");
-    this.set("retry", ms, () => this.connect());
+    this.#set("retry", ms, () => this.#connect());
   }
 
   // Closes the socket.
-  drop() {
+  #drop() {
     const { socket } = this;
-    this.attempt = null;
+    this.#attempt = null;
     this.socket = null;
-    this.queued = null;
+    this.#queued = null;
     this.ready = false;
-    this.numbers.clear();
-    this.left.clear();
-    for (const name of ["ping", "steady", "connect", "renew"]) this.clear(name);
+    this.#numbers.clear();
+    this.#left.clear();
+    for (const name of ["ping", "steady", "connect", "renew"]) this.#clear(name);
     socket?.close();
-    for (const room of this.rooms.keys()) room.closed();
+    for (const room of this.#rooms.keys()) room.closed();
   }
 
-  end(error) {
-    this.drop();
-    this.clear("retry");
-    this.ended = { ...error, permanent: true };
+  #end(error) {
+    this.#drop();
+    this.#clear("retry");
+    const ended = (this.ended = { ...error, permanent: true });
     this.#setStatus("disconnected");
-    this.failed(this.ended);
+    this.#host.failed(ended);
   }
 }

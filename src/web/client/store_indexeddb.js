@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Storage in the browser. What it holds survives closing the tab, closing the browser, and power loss. Its methods are
-// those of store_memory.js.
+// those of Storage in types.js.
 //
 //     database weft      documents   name -> meta
 //                        rows        number, with an index by name: { name, ...row }
@@ -10,6 +10,8 @@
 // the rows that it depends on.
 import { Unwrapped } from "./emitter.js";
 import { readVersion } from "./versions.js";
+
+/** @import { Copy, Meta, Row, Saved } from "./types.js" */
 
 const VERSION = 1;
 const COPIES_MAX = 32; // per document; the oldest are deleted
@@ -30,7 +32,11 @@ function commit(transaction) {
   return committed(transaction);
 }
 
-// Settles when a transaction is on the disk, as far as the browser says.
+/**
+ * Settles when a transaction is on the disk, as far as the browser says.
+ * @param {IDBTransaction} transaction
+ * @returns {Promise<void>}
+ */
 function committed(transaction) {
   return new Promise((resolve, reject) => {
     transaction.oncomplete = () => resolve();
@@ -38,6 +44,10 @@ function committed(transaction) {
   });
 }
 
+/**
+ * @param {{ factory?: IDBFactory, database?: string }} options
+ * @returns {Promise<IDBDatabase>}
+ */
 async function openDatabase({ factory = globalThis.indexedDB, database = "weft" }) {
   const request = factory.open(database, VERSION);
   request.onupgradeneeded = () => {
@@ -54,7 +64,10 @@ const keysOf = (store, name) => done(store.index("name").getAllKeys(name));
 
 const rowOf = ({ name: _, ...row }) => row;
 
-/** Counts the edits in a saved document that no node is known to have. */
+/**
+ * Counts the edits in a saved document that no node is known to have.
+ * @param {Saved} saved
+ */
 export function countUnsent({ meta, rows }) {
   const there = new Map([meta?.version, meta?.acked].flatMap((version) => [...readVersion(version ?? NOTHING)]));
   return rows
@@ -62,40 +75,63 @@ export function countUnsent({ meta, rows }) {
     .reduce((sum, { agent, end, edits }) => sum + ((there.get(agent) ?? 0n) >= end ? 0 : edits), 0);
 }
 
+/** A Storage in the browser's IndexedDB. */
 export class IndexedDBStore extends Unwrapped {
-  /** Fails if the browser allows this page no storage. */
+  persistent = true;
+  #options;
+  /** @type {Promise<IDBDatabase> | null} */
+  #opened = null;
+  #closed = false;
+
+  /**
+   * Fails if the browser allows this page no storage.
+   * @param {{ factory?: IDBFactory, database?: string }} [options]
+   */
   static async open(options) {
     const store = new IndexedDBStore(options);
     await store.#open();
     return store;
   }
 
-  // The database is opened on first use, and reopened after a failure.
+  /**
+   * The database is opened on first use, and reopened after a failure.
+   * @param {{ factory?: IDBFactory, database?: string }} options
+   */
   constructor(options = {}) {
     super();
-    Object.assign(this, { options, persistent: true, opened: null, closed: false });
+    this.#options = options;
   }
 
   #open() {
-    this.opened ??= openDatabase(this.options).then((database) => {
+    this.#opened ??= openDatabase(this.#options).then((database) => {
       database.onversionchange = () => database.close(); // a newer page wants to change it, or it is cleared
-      if (this.closed) database.close();
+      if (this.#closed) database.close();
       return database;
     });
-    return this.opened;
+    return this.#opened;
   }
 
-  // Fails if the browser has closed the database, for example when the user clears site data, because everything must
-  // then be saved again. The next call reopens it.
+  /**
+   * Fails if the browser has closed the database, for example when the user clears site data, because everything must
+   * then be saved again. The next call reopens it.
+   *
+   * @internal
+   * @param {IDBTransactionMode} mode
+   * @param {...string} stores
+   */
   async begin(mode, ...stores) {
     try {
       return (await this.#open()).transaction(stores, mode, { durability: "strict" });
     } catch (error) {
-      if (!this.closed) this.opened = null;
+      if (!this.#closed) this.#opened = null;
       throw error;
     }
   }
 
+  /**
+   * @param {string} name
+   * @returns {Promise<Saved>}
+   */
   async load(name) {
     const transaction = await this.begin("readonly", "documents", "rows");
     const meta = done(transaction.objectStore("documents").get(name));
@@ -103,6 +139,11 @@ export class IndexedDBStore extends Unwrapped {
     return { meta: (await meta) ?? null, rows: rows.map(rowOf) };
   }
 
+  /**
+   * @param {string} name
+   * @param {Row[]} rows
+   * @param {Meta | null} meta
+   */
   async append(name, rows, meta = null) {
     const transaction = await this.begin("readwrite", "documents", "rows");
     const store = transaction.objectStore("rows");
@@ -113,7 +154,11 @@ export class IndexedDBStore extends Unwrapped {
     return first.result !== undefined;
   }
 
-  // One transaction, so another tab's rows either come before it and are seen, or come after it.
+  /**
+   * One transaction, so another tab's rows either come before it and are seen, or come after it.
+   * @param {string} name
+   * @param {(saved: Saved) => Saved & { copy?: Copy | null }} make
+   */
   async replace(name, make) {
     const transaction = await this.begin("readwrite", "documents", "rows", "copies");
     const settled = committed(transaction);
@@ -142,18 +187,27 @@ export class IndexedDBStore extends Unwrapped {
     return settled;
   }
 
+  /**
+   * @param {string} name
+   * @returns {Promise<(Copy & { key: number })[]>}
+   */
   async copies(name) {
     const store = (await this.begin("readonly", "copies")).objectStore("copies");
     const keys = await keysOf(store, name);
     return (await all(store, name)).map(({ name: _, ...copy }, index) => ({ key: keys[index], ...copy }));
   }
 
+  /**
+   * @param {string} name
+   * @param {number} key
+   */
   async forgetCopy(name, key) {
     const transaction = await this.begin("readwrite", "copies");
     transaction.objectStore("copies").delete(key);
     return commit(transaction);
   }
 
+  /** @returns {Promise<string[]>} */
   async names() {
     const transaction = await this.begin("readonly", "rows");
     const names = [];
@@ -161,7 +215,7 @@ export class IndexedDBStore extends Unwrapped {
       const request = transaction.objectStore("rows").index("name").openKeyCursor(null, "nextunique");
       request.onerror = () => reject(request.error);
       request.onsuccess = () => {
-        if (request.result === null) return resolve();
+        if (request.result === null) return resolve(null);
         names.push(request.result.key);
         return request.result.continue();
       };
@@ -169,6 +223,7 @@ export class IndexedDBStore extends Unwrapped {
     return names;
   }
 
+  /** @returns {Promise<string[]>} */
   async unsentNames() {
     return (await this.#metas()).filter(([, meta]) => meta.unsent !== false).map(([name]) => name);
   }
@@ -180,6 +235,7 @@ export class IndexedDBStore extends Unwrapped {
     return names.map((name, index) => [name, metas[index]]);
   }
 
+  /** @param {string} name */
   async remove(name) {
     const transaction = await this.begin("readwrite", "documents", "rows", "copies");
     const settled = committed(transaction);
@@ -189,6 +245,10 @@ export class IndexedDBStore extends Unwrapped {
     return settled;
   }
 
+  /**
+   * @param {string} open
+   * @param {number} bytes
+   */
   async makeRoom(open, bytes) {
     for (const [used, name] of (await this.#metas()).map(([name, meta]) => [meta.used, name]).sort()) {
       if (bytes <= 0 || used > Date.now() - UNUSED_MS) return;
@@ -207,13 +267,13 @@ export class IndexedDBStore extends Unwrapped {
   /** Deletes the database. */
   async delete() {
     this.close();
-    const { factory = globalThis.indexedDB, database } = this.options;
+    const { factory = globalThis.indexedDB, database = "weft" } = this.#options;
     await done(factory.deleteDatabase(database));
   }
 
   close() {
-    this.closed = true;
-    this.opened?.then(
+    this.#closed = true;
+    this.#opened?.then(
       (database) => database.close(),
       () => {},
     );

@@ -12,44 +12,54 @@
 // cluster its document belongs.
 
 export class Tabs {
-  // receive(message): gets other tabs' messages. self: this tab's id. of(): the document's { cluster, at, epoch }.
+  #self;
+  #of;
+  #alone = true;
+  #channel;
+
+  /**
+   * @param {string} scope
+   * @param {string} name of the document
+   * @param {string} self this tab's id
+   * @param {() => { cluster?: string, at: string, epoch: Uint8Array | null }} of identifies the document
+   * @param {(message: object) => void} receive gets other tabs' messages
+   */
   constructor(scope, name, self, of, receive, Channel = globalThis.BroadcastChannel) {
-    this.self = String(self);
-    this.of = of;
-    this.alone = true;
-    this.channel = new Channel(`weft ${scope} ${name}`);
-    this.channel.onmessage = ({ data }) => {
-      this.alone = false;
-      if (data.kind !== "here" || data.to === this.self) receive(data);
+    this.#self = String(self);
+    this.#of = of;
+    this.#channel = new Channel(`weft ${scope} ${name}`);
+    this.#channel.onmessage = ({ data }) => {
+      this.#alone = false;
+      if (data.kind !== "here" || data.to === this.#self) receive(data);
     };
-    this.channel.unref?.(); // does not keep a node process alive
+    this.#channel.unref?.(); // does not keep a node process alive
   }
 
-  post(message) {
-    this.channel.postMessage({ ...this.of(), ...message });
+  #post(message) {
+    this.#channel.postMessage({ ...this.#of(), ...message });
   }
 
   hello(version) {
-    this.post({ kind: "hello", from: this.self, version });
+    this.#post({ kind: "hello", from: this.#self, version });
   }
 
   respond({ from, version }, doc, own) {
-    this.post({ kind: "here", to: from, version: doc.version(), delta: doc.deltaSince(version), own });
+    this.#post({ kind: "here", to: from, version: doc.version(), delta: doc.deltaSince(version), own });
   }
 
   send(delta, own) {
-    if (!this.alone && delta.length > 0) this.post({ kind: "delta", delta, own });
+    if (!this.#alone && delta.length > 0) this.#post({ kind: "delta", delta, own });
   }
 
   acked(agent, end) {
-    if (!this.alone) this.post({ kind: "acked", agent, end });
+    if (!this.#alone) this.#post({ kind: "acked", agent, end });
   }
 
   over({ epoch, clusters: [cluster] }) {
-    this.post({ kind: "over", epoch, cluster });
+    this.#post({ kind: "over", epoch, cluster });
   }
 
   close() {
-    this.channel.close();
+    this.#channel.close();
   }
 }

@@ -4,6 +4,9 @@
 
 import { Unwrapped } from "./emitter.js";
 
+/** @import { Document } from "../core/core.js" */
+/** @import { Change, ChangeEvent } from "./types.js" */
+
 const LONE_SURROGATE = /[\ud800-\udfff]/u; // with the u flag, a whole pair does not match
 
 function checkText(text) {
@@ -23,49 +26,77 @@ function inRange(call, index, count) {
 }
 
 export class Text extends Unwrapped {
-  // doc(): returns the core's document, or throws. edit(call): call(doc) changes it and returns { index, deleted, text
-  // }. on(listener): listens for changes.
-  constructor({ doc, edit, on }) {
+  #host;
+  /** @type {string | null} */
+  #cached = null;
+
+  /**
+   * @internal
+   * @param {object} host
+   * @param {() => Document} host.doc returns the core's document, or throws
+   * @param {(call: (doc: Document) => Change) => void} host.edit makes `call` an edit
+   * @param {(listener: (event: ChangeEvent) => void) => () => void} host.on listens for changes
+   */
+  constructor(host) {
     super();
-    Object.assign(this, { docOf: doc, edit, listen: on });
-    this.cached = null;
+    this.#host = host;
   }
 
   get length() {
-    return this.docOf().length;
+    return this.#host.doc().length;
   }
 
   toString() {
-    this.cached ??= this.docOf().text();
-    return this.cached;
+    this.#cached ??= this.#host.doc().text();
+    return this.#cached;
   }
 
+  /**
+   * @param {number} index
+   * @param {string} text
+   */
   insert(index, text) {
     this.replace(index, 0, text);
   }
 
+  /**
+   * @param {number} index
+   * @param {number} length
+   */
   delete(index, length) {
     this.replace(index, length, "");
   }
 
-  /** Replaces `deleted` units at `index` with `text`. */
+  /**
+   * Replaces `deleted` units at `index` with `text`.
+   * @param {number} index
+   * @param {number} deleted
+   * @param {string} text
+   */
   replace(index, deleted, text) {
     checkText(text);
-    this.edit((doc) => {
+    this.#host.edit((doc) => {
       if (deleted !== 0) inRange(() => doc.delete(index, deleted), index, deleted);
       if (text.length > 0) inRange(() => doc.insert(index, text), index, 0);
       return { index, deleted, text };
     });
   }
 
-  /** Listens to "change": { changes: [{ index, deleted, text }], origin, source }. Apply the changes in order. */
+  /**
+   * Listens for changes. Returns a function that removes the listener.
+   * @param {"change"} event
+   * @param {(event: ChangeEvent) => void} listener
+   */
   on(event, listener) {
     if (event !== "change") throw new RangeError(`weft: text has no event ${event}; use "change"`);
-    return this.listen(listener);
+    return this.#host.on(listener);
   }
 
-  // Drops the cached text after a change.
+  /**
+   * Drops the cached text after a change.
+   * @internal
+   */
   forget() {
-    this.cached = null;
+    this.#cached = null;
   }
 }

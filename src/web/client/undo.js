@@ -10,27 +10,38 @@ export class UndoManager extends Unwrapped {
   #step;
   #notify;
   #ahead = 0;
+  #can = { undo: false, redo: false };
+  /** @internal */
+  ignoring = false;
 
-  // step("undo" or "redo"): does it, or returns false if it can't. changed(): canUndo or canRedo may have changed.
+  /**
+   * @internal
+   * @param {object} host
+   * @param {(name: "undo" | "redo") => boolean} host.step does it, or returns false if it can't
+   * @param {() => void} host.changed called when canUndo or canRedo may have changed
+   */
   constructor({ step, changed }) {
     super();
     this.#step = step;
     this.#notify = changed;
-    this.clear();
   }
 
   /** false is certain. true only means that there may be something to undo; trying will tell. */
-  canUndo = false;
-  canRedo = false;
-  ignoring = false;
+  get canUndo() {
+    return this.#can.undo;
+  }
+
+  get canRedo() {
+    return this.#can.redo;
+  }
 
   /** Returns whether anything was undone. */
   undo() {
-    return this.#do("undo", "canUndo", "canRedo");
+    return this.#do("undo", "redo");
   }
 
   redo() {
-    return this.#do("redo", "canRedo", "canUndo");
+    return this.#do("redo", "undo");
   }
 
   /** Makes the next edit start a new step, however soon it comes. */
@@ -38,7 +49,12 @@ export class UndoManager extends Unwrapped {
     this.#ahead += APART_MS;
   }
 
-  /** Undo skips the edits that `call` makes. */
+  /**
+   * Undo skips the edits that `call` makes.
+   * @template T
+   * @param {() => T} call
+   * @returns {T}
+   */
   ignore(call) {
     return hold(() => {
       const { ignoring } = this;
@@ -51,25 +67,34 @@ export class UndoManager extends Unwrapped {
     });
   }
 
-  // Milliseconds for grouping.
+  /**
+   * Milliseconds for grouping.
+   * @internal
+   */
   clock() {
     return Math.floor(performance.now()) + this.#ahead;
   }
 
-  // Called after a local edit.
+  /**
+   * Called after a local edit.
+   * @internal
+   */
   noted() {
     this.#set(true, false);
   }
 
-  // Called when the replica is replaced.
+  /**
+   * Called when the replica is replaced.
+   * @internal
+   */
   clear() {
     this.#set(false, false);
   }
 
-  #do(name, way, back) {
+  #do(name, opposite) {
     return hold(() => {
       const done = this.#step(name);
-      this[done ? back : way] = done;
+      this.#can[done ? opposite : name] = done;
       this.stop();
       this.#notify();
       return done;
@@ -78,8 +103,7 @@ export class UndoManager extends Unwrapped {
 
   #set(undo, redo) {
     if (this.canUndo === undo && this.canRedo === redo) return;
-    this.canUndo = undo;
-    this.canRedo = redo;
+    this.#can = { undo, redo };
     this.#notify();
   }
 }

@@ -2,9 +2,15 @@
 // Version vectors (docs/reference/delta-format.md) as maps from agent to its next seq, both BigInt.
 import { MalformedError } from "./msgpack.js";
 
+/** @typedef {Map<bigint, bigint>} Vector */
+
 const OVERLAP_ATOMS = 16n; // atoms that the node already has but gets again, so that it can detect a fork
 
-/** Decodes a version vector; zero bytes are the empty vector. Throws a MalformedError. */
+/**
+ * Decodes a version vector; zero bytes are the empty vector. Throws a MalformedError.
+ * @param {Uint8Array} bytes
+ * @returns {Vector}
+ */
 export function readVersion(bytes) {
   const version = new Map();
   const data = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -27,16 +33,26 @@ export function readVersion(bytes) {
   return version;
 }
 
-/** Whether a version includes another one. */
+/**
+ * Whether a version includes another one.
+ * @param {Vector} version
+ * @param {Vector} other
+ */
 export function covers(version, other) {
   return [...other].every(([agent, next]) => (version.get(agent) ?? 0n) >= next);
 }
 
-/** The entries of a version that are greater than those of `base`. */
+/**
+ * The entries of a version that are greater than those of `base`.
+ * @type {(version: Vector, base: Vector) => Vector}
+ */
 export const beyond = (version, base) =>
   new Map([...version].filter(([agent, next]) => next > (base.get(agent) ?? 0n)));
 
-/** The fields by which a JOIN names its base version: the number of atoms, and the 64-bit FNV-1a hash. */
+/**
+ * The fields by which a JOIN names its base version: the number of atoms, and the 64-bit FNV-1a hash.
+ * @param {Vector} base
+ */
 export function nameBase(base) {
   let baseAtoms = 0n;
   let baseHash = 0xcbf29ce484222325n;
@@ -45,25 +61,32 @@ export function nameBase(base) {
   return { baseAtoms, baseHash };
 }
 
-/** An agent's id in 8 bytes. */
+/**
+ * An agent's id in 8 bytes.
+ * @param {bigint} agent
+ */
 export function agentBytes(agent) {
   const bytes = new Uint8Array(8);
   new DataView(bytes.buffer).setBigUint64(0, agent, true);
   return bytes;
 }
 
-/** Encodes a version vector. */
+/**
+ * Encodes a version vector.
+ * @param {Vector} version
+ * @returns {Uint8Array}
+ */
 export function writeVersion(version) {
   const bytes = [];
   const varint = (value) => {
     for (; value >= 0x80n; value >>= 7n) bytes.push(Number(value & 0x7fn) | 0x80);
     bytes.push(Number(value));
   };
-  const agents = [...version.keys()].filter((agent) => version.get(agent) > 0n).sort((a, b) => (a < b ? -1 : 1));
-  varint(BigInt(agents.length));
-  for (const agent of agents) {
+  const entries = [...version].filter(([, next]) => next > 0n).sort(([a], [b]) => (a < b ? -1 : 1));
+  varint(BigInt(entries.length));
+  for (const [agent, next] of entries) {
     bytes.push(...agentBytes(agent));
-    varint(version.get(agent));
+    varint(next);
   }
   return Uint8Array.from(bytes);
 }
@@ -72,6 +95,11 @@ export function writeVersion(version) {
  * Returns the version from which to send edits to a node that has `version`. It starts a little before what the node
  * lacks, and always includes the last of our own edits, so that the node can check that they continue its history
  * (docs/reference/wire-protocol.md, Forks). nextSeq(agent): the agent's next seq in our document.
+ *
+ * @param {Vector} version
+ * @param {(agent: bigint) => bigint} nextSeq
+ * @param {bigint} own
+ * @returns {Vector}
  */
 export function overlapVersion(version, nextSeq, own) {
   const overlapped = new Map();

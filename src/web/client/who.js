@@ -8,7 +8,7 @@ const NOBODY = 1n << 63n; // agents from this id up wrote the initial text, for 
 
 /**
  * @param {Uint8Array} log of the complete core: doc_runs
- * @param {Map<bigint, string>} said the names of agents that gave one
+ * @param {Map<bigint, string>} authors the names of agents that gave one
  * @returns {Map<bigint, string>} in order of first edit, the same on all devices; omits the initial text's agents
  */
 export function whoWrote(log, authors) {

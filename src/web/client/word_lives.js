@@ -18,11 +18,23 @@ function firstFrom(list, value, get = (each) => each) {
 }
 
 class Author {
+  words; // the seqs at which they start
+  /** @type {number[]} */
+  nexts = []; // the author's next seq after each moment in which they edited,
+  /** @type {number[]} */
+  moments = []; // and the index of that moment
+  /** @type {{ seq: number, atoms: number, author: Author, from: number, to: number, backward: boolean }[]} */
+  deletes = [];
+  born; // for each word, the moment in which it was written,
+  gone; // the one in which it was deleted,
+  deaths; // and by how many people
+
+  /** @param {number[]} words */
   constructor(words) {
-    this.words = words; // the seqs at which they start
-    this.nexts = []; // the author's next seq after each moment in which they edited,
-    this.moments = []; // and the index of that moment
-    this.deletes = []; // { seq, atoms, author, from, to, backward }
+    this.words = words;
+    this.born = new Int32Array(words.length);
+    this.gone = new Int32Array(words.length).fill(NEVER);
+    this.deaths = new Uint16Array(words.length);
   }
 
   momentOf(seq) {
@@ -30,21 +42,24 @@ class Author {
   }
 
   begin() {
-    this.born = Int32Array.from(this.words, (seq) => this.momentOf(seq));
-    this.gone = new Int32Array(this.words.length).fill(NEVER);
-    this.deaths = new Uint16Array(this.words.length); // by how many people it was deleted
+    this.words.forEach((seq, index) => (this.born[index] = this.momentOf(seq)));
   }
 }
 
 export class WordLives {
+  size;
+  /** @type {Map<number, number>} */
+  lives = new Map(); // (birth, death), packed into one number -> how many words
+  /** @type {Map<bigint, Author>} */
+  authors;
+
   // authors: from phrasesOf(). moments: each is a list of phrases.
   constructor(log, authors, moments) {
     this.size = moments.length;
-    this.lives = new Map(); // (birth, death), packed into one number -> how many words
     this.authors = new Map([...authors].map(([agent, { words }]) => [agent, new Author(words)]));
     for (const [index, phrases] of moments.entries()) {
       for (const { agent, next } of phrases) {
-        const { nexts, moments: of } = this.authors.get(agent);
+        const { nexts, moments: of } = this.#author(agent);
         if (of.at(-1) === index) nexts[nexts.length - 1] = next;
         else {
           nexts.push(next);
@@ -74,6 +89,12 @@ export class WordLives {
     return counts;
   }
 
+  #author(agent) {
+    const author = this.authors.get(agent);
+    if (author === undefined) throw new Error("weft: the log refers to an agent that it lacks");
+    return author;
+  }
+
   #lived(born, gone) {
     if (gone <= born) return;
     const life = born * (this.size + 1) + Math.min(gone, this.size);
@@ -88,8 +109,8 @@ export class WordLives {
   }
 
   #delete({ agent, seq, atoms, other, from, to, backward }) {
-    const by = this.authors.get(agent);
-    const author = this.authors.get(other);
+    const by = this.#author(agent);
+    const author = this.#author(other);
     by.deletes.push({ seq, atoms, author, from, to, backward });
     this.#each(author, from, to, (index, word) => {
       const moment = by.momentOf(seq + (backward ? to - word : word - from));
@@ -100,8 +121,8 @@ export class WordLives {
 
   // An undelete refers to the atoms of deletes.
   #undelete({ agent, seq, other, from, to, backward }) {
-    const by = this.authors.get(agent);
-    const { deletes } = this.authors.get(other);
+    const by = this.#author(agent);
+    const { deletes } = this.#author(other);
     let at = Math.max(firstFrom(deletes, from + 1, (each) => each.seq) - 1, 0);
     for (; at < deletes.length && deletes[at].seq <= to; at++) {
       const one = deletes[at];

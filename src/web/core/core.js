@@ -12,6 +12,16 @@
 // A failed call throws a CoreError with the name of the status. A WebAssembly.RuntimeError means that an assert in the
 // core failed; after that, none of the Core's documents can be trusted.
 
+/**
+ * The module's functions take integers, and nearly all return a status or an address.
+ * @typedef {{ memory: WebAssembly.Memory, doc_next_seq(doc: number, agent: bigint): bigint }
+ *   & Record<string, (...args: (number | bigint | boolean)[]) => number>} Exports
+ */
+/** @typedef {{ index: number, deleted: number, text: string }} Patch */
+/** @typedef {{ agent: bigint, seq: bigint, side: "before" | "after" }} Cursor */
+/** @typedef {{ all: Uint8Array, done: number }} Steps */
+/** @typedef {BufferSource | WebAssembly.Module | Response} Source */
+
 const STATUS = [
   "OK",
   "NO_MEMORY",
@@ -29,21 +39,33 @@ const SIDES = ["before", "after"];
 const SCRATCH_SIZE = 4096; // bytes for arguments; longer ones are allocated for the call
 const FORGET_SIZE = 65536; // up to this size, an answer's memory is kept for the next one
 const LONE_SURROGATE = /[\ud800-\udfff]/u; // with the u flag, a whole pair does not match
+const DESTROYED = Object.create(null); // replaces what a destroyed object used, so that any further call throws
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 export class CoreError extends Error {
+  name = "CoreError";
+  status;
+
+  /**
+   * @param {number} status
+   * @param {string} what
+   */
   constructor(status, what) {
     super(`weft: ${what}: ${STATUS[status] ?? status}`);
-    this.name = "CoreError";
     this.status = STATUS[status] ?? status;
   }
 }
 
+/**
+ * @param {number} status
+ * @param {string} what
+ */
 export function check(status, what) {
   if (status !== 0) throw new CoreError(status, what);
 }
 
+/** @param {number} value */
 export function position(value) {
   if (value >>> 0 !== value) throw new CoreError(STATUS.indexOf("RANGE"), `${value} is no position`);
   return value;
@@ -56,26 +78,39 @@ function side(value) {
 }
 
 export class Core {
-  // From an instance of one of the modules, which import nothing.
+  /** @type {Exports} */
+  exports;
+  #answer; // the address of the last call's results
+  #scratch;
+  /** @type {{ buffer: ArrayBuffer, data: DataView, bytes: Uint8Array } | null} */
+  #views = null;
+
+  /**
+   * From an instance of one of the modules, which import nothing.
+   * @param {WebAssembly.Instance} instance
+   */
   constructor(instance) {
-    this.exports = { ...instance.exports }; // lookups in a plain object are faster
-    this.answer = this.exports.answer();
-    this.scratch = this.allocate(SCRATCH_SIZE);
-    this.memory = null;
+    this.exports = /** @type {Exports} */ ({ ...instance.exports }); // lookups in a plain object are faster
+    this.#answer = this.exports.answer();
+    this.#scratch = this.allocate(SCRATCH_SIZE);
   }
 
-  // From bytes, a WebAssembly.Module, or a Response or a promise of one.
+  /**
+   * From bytes, a WebAssembly.Module, or a Response or a promise of one.
+   * @param {Source | Promise<Source>} source
+   */
   static async load(source) {
     const given = await source;
-    if (given instanceof WebAssembly.Module) return new this(await WebAssembly.instantiate(given));
-    const loading =
-      typeof Response === "function" && given instanceof Response
-        ? WebAssembly.instantiateStreaming(given)
-        : WebAssembly.instantiate(given);
-    return new this((await loading).instance);
+    const loaded = await (typeof Response === "function" && given instanceof Response
+      ? WebAssembly.instantiateStreaming(given)
+      : WebAssembly.instantiate(given));
+    return new this("instance" in loaded ? loaded.instance : loaded); // a compiled module gives just the instance
   }
 
-  // The ids of the initial() text derive from name and epoch. epoch: 24 bytes, as on the wire.
+  /**
+   * The ids of the initial() text derive from name and epoch. epoch: 24 bytes, as on the wire.
+   * @param {{ name?: string, epoch?: Uint8Array | null }} [options]
+   */
   create({ name = "", epoch = null } = {}) {
     const status = this.with([encoder.encode(name), epoch ?? new Uint8Array()], (at, lengths) =>
       this.exports.doc_create(at[0], lengths[0], epoch === null ? 0 : at[1]),
@@ -90,6 +125,7 @@ export class Core {
 
   // ------------------------------------------------------------------------------------- into and out of the memory
 
+  /** @param {number} size */
   allocate(size) {
     const at = this.exports.resize(0, size);
     if (at === 0) check(STATUS.indexOf("NO_MEMORY"), "allocate");
@@ -99,63 +135,77 @@ export class Core {
   // Views of the memory, whose buffer is replaced whenever it grows.
   view() {
     const buffer = this.exports.memory.buffer;
-    if (this.memory?.buffer !== buffer)
-      this.memory = { buffer, data: new DataView(buffer), bytes: new Uint8Array(buffer) };
-    return this.memory;
+    if (this.#views?.buffer !== buffer)
+      this.#views = { buffer, data: new DataView(buffer), bytes: new Uint8Array(buffer) };
+    return this.#views;
   }
 
-  // Copies bytes into the module's memory for one call. Release them with lay().
-  lift(bytes) {
-    const at = bytes.length <= SCRATCH_SIZE ? this.scratch : this.allocate(bytes.length);
+  /**
+   * Copies bytes into the module's memory for one call. Release them with release().
+   * @param {Uint8Array} bytes
+   */
+  copyIn(bytes) {
+    const at = bytes.length <= SCRATCH_SIZE ? this.#scratch : this.allocate(bytes.length);
     this.view().bytes.set(bytes, at);
     return at;
   }
 
-  lay(at) {
-    if (at !== this.scratch) this.exports.resize(at, 0);
+  /** @param {number} at */
+  release(at) {
+    if (at !== this.#scratch) this.exports.resize(at, 0);
   }
 
-  // Copies byte strings into memory, one after the other, and calls `call` with their offsets and lengths.
+  /**
+   * Copies byte strings into memory, one after the other, and calls `call` with their offsets and lengths.
+   * @template T
+   * @param {Uint8Array[]} strings
+   * @param {(offsets: number[], lengths: number[]) => T} call
+   */
   with(strings, call) {
     const lengths = strings.map((bytes) => bytes.length);
     const size = lengths.reduce((sum, length) => sum + length, 0);
-    const at = size <= SCRATCH_SIZE ? this.scratch : this.allocate(size);
+    const at = size <= SCRATCH_SIZE ? this.#scratch : this.allocate(size);
     try {
       const { bytes } = this.view();
       let end = at;
       const offsets = strings.map((string) => (bytes.set(string, end), (end += string.length) - string.length));
       return call(offsets, lengths);
     } finally {
-      this.lay(at);
+      this.release(at);
     }
   }
 
-  // Calls `call` with a string as UTF-8. Rejects lone surrogates.
+  /**
+   * Calls `call` with a string as UTF-8. Rejects lone surrogates.
+   * @template T
+   * @param {string} text
+   * @param {(at: number, size: number) => T} call
+   */
   withText(text, call) {
     if (LONE_SURROGATE.test(text)) check(STATUS.indexOf("MALFORMED"), "text with half of a surrogate pair");
     if (text.length * 3 > SCRATCH_SIZE)
       return this.with([encoder.encode(text)], (at, lengths) => call(at[0], lengths[0]));
-    const room = this.view().bytes.subarray(this.scratch, this.scratch + SCRATCH_SIZE);
-    return call(this.scratch, encoder.encodeInto(text, room).written);
+    const room = this.view().bytes.subarray(this.#scratch, this.#scratch + SCRATCH_SIZE);
+    return call(this.#scratch, encoder.encodeInto(text, room).written);
   }
 
   handle() {
-    return this.view().data.getUint32(this.answer + 36, true);
+    return this.view().data.getUint32(this.#answer + 36, true);
   }
 
   number(index) {
-    return this.view().data.getBigUint64(this.answer + 40 + 8 * index, true);
+    return this.view().data.getBigUint64(this.#answer + 40 + 8 * index, true);
   }
 
   // A number that is known to fit 32 bits.
   count(index) {
-    return this.view().data.getUint32(this.answer + 40 + 8 * index, true);
+    return this.view().data.getUint32(this.#answer + 40 + 8 * index, true);
   }
 
   span(index) {
     const { data, bytes } = this.view();
-    const at = data.getUint32(this.answer + 8 * index, true);
-    return bytes.subarray(at, at + data.getUint32(this.answer + 8 * index + 4, true));
+    const at = data.getUint32(this.#answer + 8 * index, true);
+    return bytes.subarray(at, at + data.getUint32(this.#answer + 8 * index + 4, true));
   }
 
   // A part of the answer, copied.
@@ -171,13 +221,16 @@ export class Core {
     return text;
   }
 
-  // The changes to the text, in order; null if there was no memory for them, so reread the text.
+  /**
+   * The changes to the text, in order; null if there was no memory for them, so reread the text.
+   * @returns {Patch[] | null}
+   */
   patches() {
     const { data } = this.view();
     const patches = [];
-    if (data.getUint32(this.answer + 32, true) !== 0) return null;
-    const end = data.getUint32(this.answer + 28, true);
-    const start = data.getUint32(this.answer + 24, true);
+    if (data.getUint32(this.#answer + 32, true) !== 0) return null;
+    const end = data.getUint32(this.#answer + 28, true);
+    const start = data.getUint32(this.#answer + 24, true);
     for (let at = start; at < start + end;) {
       const size = data.getUint32(at + 8, true);
       patches.push({
@@ -200,21 +253,38 @@ export class Core {
 }
 
 export class Document {
+  core;
+  handle;
+  exports;
+
+  /**
+   * @param {Core} core
+   * @param {number} handle
+   */
   constructor(core, handle) {
-    Object.assign(this, { core, handle, exports: core.exports });
+    this.core = core;
+    this.handle = handle;
+    this.exports = core.exports;
   }
 
   destroy() {
     this.exports.doc_destroy(this.handle);
     this.handle = 0;
-    this.exports = null; // any further call throws
+    this.exports = DESTROYED;
   }
 
-  // Sets the agent for the edits that follow.
+  /**
+   * Sets the agent for the edits that follow.
+   * @param {bigint} agent
+   */
   setAgent(agent) {
     check(this.exports.doc_set_agent(this.handle, agent), "set agent");
   }
 
+  /**
+   * @param {number} index
+   * @param {string} text
+   */
   insert(index, text) {
     const unit = text.length === 1 ? text.charCodeAt(0) : 0xd800;
     if ((unit & 0xf800) !== 0xd800) check(this.exports.doc_insert_key(this.handle, position(index), unit), "insert");
@@ -228,6 +298,10 @@ export class Document {
     );
   }
 
+  /**
+   * @param {number} index
+   * @param {number} length
+   */
   delete(index, length) {
     check(this.exports.doc_delete(this.handle, position(index), position(length)), "delete");
   }
@@ -241,24 +315,34 @@ export class Document {
     return this.core.text(0);
   }
 
-  // A stable position: { agent, seq, side }. side: "after" the preceding character, or "before" the following one.
+  /**
+   * A stable position, "after" the preceding character or "before" the following one.
+   * @param {number} index
+   * @param {Cursor["side"]} at
+   * @returns {Cursor}
+   */
   cursorAt(index, at = "after") {
     check(this.exports.doc_cursor_at(this.handle, position(index), side(at)), "cursor");
     return { agent: this.core.number(0), seq: this.core.number(1), side: at };
   }
 
+  /** @param {Cursor} cursor */
   indexOfCursor(cursor) {
     check(this.exports.doc_cursor_index(this.handle, cursor.agent, cursor.seq, side(cursor.side)), "cursor");
     return Number(this.core.number(0));
   }
 
-  // Returns { atoms, duplicate, parked, missing, invalid, reason, patches }. strict: don't park operations with missing
-  // dependencies. patches: whether to compute them, which doubles the time.
+  /**
+   * Returns { atoms, duplicate, parked, missing, invalid, reason, patches }. strict: don't park operations with missing
+   * dependencies. patches: whether to compute them, which doubles the time.
+   *
+   * @param {Uint8Array} delta
+   */
   apply(delta, { strict = false, patches = true } = {}) {
     const { core } = this;
-    const at = core.lift(delta);
+    const at = core.copyIn(delta);
     const status = this.exports.doc_apply(this.handle, (strict ? 1 : 0) | (patches ? 2 : 0), at, delta.length);
-    core.lay(at);
+    core.release(at);
     check(status, "apply");
     return {
       atoms: core.count(0),
@@ -275,22 +359,34 @@ export class Document {
     return this.bytes("doc_version");
   }
 
+  /** @param {bigint} agent */
   nextSeq(agent) {
     return BigInt.asUintN(64, this.exports.doc_next_seq(this.handle, agent));
   }
 
-  // Everything that a version lacks; empty if it lacks nothing.
+  /**
+   * Everything that a version lacks; empty if it lacks nothing.
+   * @param {Uint8Array} version
+   */
   deltaSince(version = new Uint8Array()) {
     this.withVersion("doc_delta_since", version);
     return this.core.part(0);
   }
 
-  // An agent's atoms, starting at a seq.
+  /**
+   * An agent's atoms, starting at a seq.
+   * @param {bigint} agent
+   * @param {bigint} from
+   */
   deltaOwn(agent, from) {
     return this.bytes("doc_delta_own", agent, from);
   }
 
-  // Yields everything that a version lacks, in deltas of at most `size` bytes. `size` must be at least 32 KiB.
+  /**
+   * Yields everything that a version lacks, in deltas of at most `size` bytes. `size` must be at least 32 KiB.
+   * @param {Uint8Array} version
+   * @param {number} size
+   */
   *deltas(version, size) {
     check(
       this.core.with([version], (at, lengths) => this.exports.reader_create(this.handle, at[0], lengths[0])),
@@ -305,7 +401,7 @@ export class Document {
         yield delta;
       }
     } finally {
-      this.exports?.reader_destroy(reader);
+      if (this.handle !== 0) this.exports.reader_destroy(reader);
     }
   }
 
@@ -313,7 +409,11 @@ export class Document {
     return this.bytes("doc_digest");
   }
 
-  // Creates an Undo for an agent's future edits. It can take over the steps of another Undo, from any core.
+  /**
+   * Creates an Undo for an agent's future edits. It can take over the steps of another Undo, from any core.
+   * @param {bigint} agent
+   * @param {{ pause?: number, steps?: Steps }} [options]
+   */
   undo(agent, { pause = 0, steps = { all: new Uint8Array(), done: 0 } } = {}) {
     check(
       this.core.with([steps.all], (at, lengths) =>
@@ -326,18 +426,33 @@ export class Document {
 
   // ---------------------------------------------------------------------------------------------------------- inside
 
+  /**
+   * Calls an export, and returns the first part of its answer.
+   * @param {string} name
+   * @param {...bigint} rest
+   */
   bytes(name, ...rest) {
     check(this.exports[name](this.handle, ...rest), name);
     return this.core.part(0);
   }
 
+  /**
+   * @param {string} name
+   * @param {Uint8Array} version
+   */
   withVersion(name, version) {
-    const at = this.core.lift(version);
+    const at = this.core.copyIn(version);
     const status = this.exports[name](this.handle, at, version.length);
-    this.core.lay(at);
+    this.core.release(at);
     check(status, name);
   }
 
+  /**
+   * @template T
+   * @param {number} size of a record, without the bytes that follow it
+   * @param {(data: DataView, at: number, bytes: Uint8Array) => [record: T, following: number]} read
+   * @returns {T[]}
+   */
   records(size, read) {
     const bytes = this.core.part(0);
     const data = new DataView(bytes.buffer);
@@ -352,39 +467,50 @@ export class Document {
 }
 
 export class Undo {
+  #document;
+  #handle;
+
+  /**
+   * @param {Document} document
+   * @param {number} handle
+   */
   constructor(document, handle) {
-    Object.assign(this, { document, handle });
+    this.#document = document;
+    this.#handle = handle;
   }
 
   destroy() {
-    this.document.core.exports.undo_destroy(this.handle);
-    this.handle = 0;
-    this.document = null;
+    this.#document.core.exports.undo_destroy(this.#handle);
+    this.#document = DESTROYED;
   }
 
+  /** @returns {Steps} */
   steps() {
-    const { core, exports } = this.document;
-    exports.undo_steps(this.handle);
+    const { core, exports } = this.#document;
+    exports.undo_steps(this.#handle);
     return { all: core.span(0).slice(), done: core.count(0) };
   }
 
-  // Call after each of the agent's edits. Quick edits at the same place form one step. now: a clock time in ms.
+  /**
+   * Call after each of the agent's edits. Quick edits at the same place form one step. now: a clock time in ms.
+   * @param {number} now
+   */
   note(now) {
-    check(this.document.exports.undo_note(this.handle, this.document.handle, now), "undo");
+    check(this.#document.exports.undo_note(this.#handle, this.#document.handle, now), "undo");
   }
 
   // { delta, patches }, or null when there is nothing to undo.
   undo() {
-    return this.step(0);
+    return this.#step(0);
   }
 
   redo() {
-    return this.step(1);
+    return this.#step(1);
   }
 
-  step(redo) {
-    const { core, exports, handle } = this.document;
-    const status = exports.undo_step(this.handle, handle, redo);
+  #step(redo) {
+    const { core, exports, handle } = this.#document;
+    const status = exports.undo_step(this.#handle, handle, redo);
     if (STATUS[status] === "NOT_FOUND") return null;
     check(status, "undo");
     const delta = core.span(0).slice();

@@ -2,15 +2,26 @@
 // The history of a Document of weft_core_full.wasm. It is apart from core.js, so that pages can load it on first use.
 import { check } from "./core.js";
 
-const DIFF_KINDS = ["kept", "inserted", "deleted"];
+/** @import { Document } from "./core.js" */
+
+const DIFF_KINDS = /** @type {const} */ (["kept", "inserted", "deleted"]);
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
+/**
+ * @param {Document} doc
+ * @param {Uint8Array} version
+ */
 export function textAt(doc, version) {
   doc.withVersion("doc_text_at", version);
   return doc.core.text(0);
 }
 
-// What is in the text at one version, at the other, or at both: spans in document order.
+/**
+ * What is in the text at one version, at the other, or at both: spans in document order.
+ * @param {Document} doc
+ * @param {Uint8Array} before
+ * @param {Uint8Array} after
+ */
 export function diff(doc, before, after) {
   check(
     doc.core.with([before, after], (at, lengths) => doc.exports.doc_diff(doc.handle, at[0], lengths[0], lengths[1])),
@@ -33,13 +44,20 @@ export function diff(doc, before, after) {
   });
 }
 
-// Who wrote the text at a version.
+/**
+ * Who wrote the text at a version.
+ * @param {Document} doc
+ * @param {Uint8Array} version
+ */
 export function blameAt(doc, version) {
   doc.withVersion("doc_blame_at", version);
   return authors(doc);
 }
 
-// The names that the agents gave.
+/**
+ * The names that the agents gave.
+ * @param {Document} doc
+ */
 export function people(doc) {
   check(doc.exports.doc_people(doc.handle), "people");
   return doc.records(12, (data, at, bytes) => {
@@ -49,13 +67,20 @@ export function people(doc) {
   });
 }
 
-// Restores the text of a version, as an edit. Returns patches.
+/**
+ * Restores the text of a version, as an edit. Returns patches.
+ * @param {Document} doc
+ * @param {Uint8Array} version
+ */
 export function restore(doc, version) {
   doc.withVersion("doc_restore", version);
   return doc.core.patches();
 }
 
-// Reads the answer of a blame call.
+/**
+ * Reads the answer of a blame call.
+ * @param {Document} doc
+ */
 export function authors(doc) {
   return doc.records(28, (data, at) => [
     {

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: MIT
 // The core compares values as bytes, so all of its users write JSON in the same form.
 
-/** A value as JSON, without spaces and with sorted keys. */
+/**
+ * A value as JSON, without spaces and with sorted keys.
+ * @param {unknown} value
+ * @returns {string}
+ */
 export function canonicalJson(value) {
   const write = (each) => {
     if (typeof each !== "object" || each === null) return JSON.stringify(each);

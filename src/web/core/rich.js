@@ -7,6 +7,24 @@ import { check, position } from "./core.js";
 import { people } from "./history.js";
 import { canonicalJson } from "./json.js";
 
+/** @import { Core, Cursor, Document } from "./core.js" */
+
+/**
+ * The values of a line, box, embed or comment, or the marks of a stretch of text.
+ * @typedef {{ $type?: string, $parent?: string, $column?: string, [key: string]: unknown }} Values
+ */
+/**
+ * A line, or a box if it has children. `cell` has the values of a table's cell as they are shown.
+ * @typedef {{ id: string | null, after?: string | null, cell?: Values | null, children?: Block[] }} Block
+ */
+/**
+ * Adds notes. Each method returns the id of its note.
+ * @typedef {object} Writer
+ * @property {(values: Values) => string} create
+ * @property {(id: string, values: Values) => string} set
+ * @property {(from: Cursor, to: Cursor, values: Values) => string} mark
+ */
+
 export const ROOT = "root";
 export const REFERENCES = new Set(["$parent", "$column", "$from", "$to"]);
 
@@ -30,6 +48,10 @@ function formatId(agent, seq) {
   return `${lastAgent.text}.${seq}`;
 }
 
+/**
+ * @param {string} id
+ * @returns {[agent: bigint, seq: bigint]}
+ */
 function parseId(id) {
   if (id === ROOT) return [0n, ROOT_SEQ];
   const dot = id.indexOf(".");
@@ -55,9 +77,10 @@ function encodeValues(values) {
   putNumber(entries.length);
   for (const [key, value] of entries) {
     putString(key);
-    putNumber(value === undefined ? NONE : REFERENCES.has(key) ? REF : JSON_VALUE);
+    const type = REFERENCES.has(key) ? REF : JSON_VALUE;
+    putNumber(value === undefined ? NONE : type);
     if (value === undefined) continue;
-    if (!REFERENCES.has(key)) putString(value);
+    if (type === JSON_VALUE) putString(value);
     else for (const half of parseId(value)) data.setBigUint64((at += 8) - 8, half, true);
   }
   return bytes.subarray(0, at);
@@ -65,9 +88,18 @@ function encodeValues(values) {
 
 // Reads the first part of the core's answer in place. Don't call the core while using it.
 class Reader {
+  core;
+  data;
+  at;
+  end;
+
+  /** @param {Core} core */
   constructor(core) {
     const { byteOffset, length } = core.span(0);
-    Object.assign(this, { core, data: core.view().data, at: byteOffset, end: byteOffset + length });
+    this.core = core;
+    this.data = core.view().data;
+    this.at = byteOffset;
+    this.end = byteOffset + length;
   }
 
   number() {
@@ -84,7 +116,10 @@ class Reader {
     return this.core.string((this.at += size) - size, size);
   }
 
-  // A value of the wrong type for its key is left out.
+  /**
+   * A value of the wrong type for its key is left out.
+   * @returns {Values}
+   */
   values() {
     const values = Object.create(null);
     for (let count = this.number(); count > 0; count--) {
@@ -98,15 +133,26 @@ class Reader {
 }
 
 export class RichDocument {
-  /** doc: a Document of the complete core. */
+  doc;
+  core;
+
+  /** @param {Document} doc of the complete core */
   constructor(doc) {
-    Object.assign(this, { doc, core: doc.core });
+    this.doc = doc;
+    this.core = doc.core;
   }
 
   #call(name, ...rest) {
     check(this.doc.exports[name](this.doc.handle, ...rest), name);
   }
 
+  /**
+   * @template T
+   * @param {(reader: Reader) => T} read
+   * @param {string} name
+   * @param {...(number | bigint | boolean)} rest
+   * @returns {T[]}
+   */
   #list(read, name, ...rest) {
     this.#call(name, ...rest);
     const reader = new Reader(this.core);
@@ -130,27 +176,40 @@ export class RichDocument {
     return this.core.count(0) !== 0;
   }
 
+  /**
+   * @param {number} from
+   * @param {number} to
+   */
   read(from, to) {
     this.#call("doc_read", position(from), position(to - from));
     return this.core.text(0);
   }
 
+  /** @param {number} index */
   idAt(index) {
     this.#call("doc_id_at", position(index));
     return formatId(this.core.number(0), this.core.number(1));
   }
 
-  /** The index of an element, or the index that it would have if it were not deleted. */
+  /**
+   * The index of an element, or the index that it would have if it were not deleted.
+   * @param {string} id
+   */
   indexOf(id) {
     this.#call("doc_index_of", ...parseId(id));
     return this.core.count(0);
   }
 
+  /** @param {string} id */
   values(id) {
     return this.#list((reader) => reader.values(), "rich_get", ...parseId(id))[0];
   }
 
-  /** The stretches of equal marks that cover a range: [{ start, end, marks }]. */
+  /**
+   * The stretches of equal marks that cover a range.
+   * @param {number} from
+   * @param {number} to
+   */
   marks(from, to) {
     return this.#list(
       (reader) => {
@@ -164,8 +223,11 @@ export class RichDocument {
   }
 
   /**
-   * The lines that touch a range: [{ id, after, bare, start, end, path }]. A line without a "\n" has no id; `after` is
-   * the leaf before it, or null at the start of the text.
+   * The lines that touch a range. A line without a "\n" has no id; `after` is the leaf before it, or null at the start
+   * of the text.
+   *
+   * @param {number} from
+   * @param {number} to
    */
   lines(from, to) {
     return this.#list(
@@ -174,6 +236,7 @@ export class RichDocument {
         const id = orNull(reader.id());
         const start = reader.number();
         const end = start + reader.number();
+        /** @type {string[]} */
         const path = [];
         for (let depth = reader.number(); depth > 0; depth--) path.push(reader.id());
         return {
@@ -191,8 +254,9 @@ export class RichDocument {
     );
   }
 
-  /** The top-level blocks: lines { id, after } and boxes { id, cell, children }. `cell`: its values as shown. */
+  /** The top-level blocks. */
   structure() {
+    /** @type {Block[][]} */
     const open = [[]];
     const headless = [];
     this.#list((reader) => {
@@ -213,7 +277,11 @@ export class RichDocument {
     return open[0];
   }
 
-  /** The ids of a table's rows or columns in order, including deleted ones. shape: "row" or "column". */
+  /**
+   * The ids of a table's rows or columns in order, including deleted ones.
+   * @param {string} table
+   * @param {"row" | "column"} shape
+   */
   axis(table, shape) {
     return this.#list((reader) => reader.id(), "rich_axis", ...parseId(table), shape === "row");
   }
@@ -241,7 +309,7 @@ export class RichDocument {
         const [kind, length, textBytes] = [at + 32, at + 40, at + 44].map((field) => data.getUint32(field, true));
         return [kind === RUN_NOTES && { agent, seq, end: seq + BigInt(length) }, textBytes];
       })
-      .filter(Boolean);
+      .filter((run) => run !== false);
   }
 
   /** ProseMirror's JSON, as text. */
@@ -269,7 +337,7 @@ export class RichDocument {
         to,
         resolved,
         body: typeof body === "string" ? body : "",
-        author: $author,
+        author: typeof $author === "string" ? $author : null,
         data,
         bodyNote: reader.id(),
         resolvedNote: reader.id(),
@@ -280,15 +348,17 @@ export class RichDocument {
     for (const comment of comments) {
       // only comments that were carried over a renewal may name their own author
       const [agent] = parseId(comment.id);
-      const name = names.get(agent) ?? (agent >= RESERVED ? comment.author : null);
-      comment.author = typeof name === "string" ? name : null;
+      comment.author = names.get(agent) ?? (agent >= RESERVED ? comment.author : null);
     }
     return comments;
   }
 
   // --------------------------------------------------------------------------------------------------------- writing
 
-  /** Commits the notes that `call` gives to its argument. Cursors are those of Document.cursorAt(). */
+  /**
+   * Commits the notes that `call` gives to its argument.
+   * @param {(writer: Writer) => void} call
+   */
   write(call, { comments = false } = {}) {
     this.#call("rich_begin", comments);
     const writer = this.core.handle();
@@ -304,15 +374,27 @@ export class RichDocument {
     }
   }
 
+  /**
+   * @param {number} from
+   * @param {number} to
+   * @param {Values} values
+   */
   addComment(from, to, values) {
     return this.#callWithValues("rich_add_comment", this.doc.handle, values, position(from), position(to - from));
   }
 
+  /**
+   * @param {string} thread
+   * @param {Values} values
+   */
   addReply(thread, values) {
     return this.#callWithValues("rich_add_reply", this.doc.handle, values, ...parseId(thread));
   }
 
-  /** Makes the document equal to ProseMirror's JSON, given as text. Returns patches, like restore() in history.js. */
+  /**
+   * Makes the document equal to ProseMirror's JSON, given as text. Returns patches, like restore() in history.js.
+   * @param {string} json
+   */
   replace(json, { initial = false } = {}) {
     const { core, doc } = this;
     const status = core.withText(json, (at, size) => doc.exports.rich_replace(doc.handle, at, size, initial));

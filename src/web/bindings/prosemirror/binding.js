@@ -16,6 +16,15 @@ import { patch } from "./patch.js";
 import { indexAt, indexNear, positionAt } from "./positions.js";
 import { write, writeText } from "./write.js";
 
+/** @import { Node } from "prosemirror-model" */
+/** @import { EditorState, Transaction } from "prosemirror-state" */
+/** @import { EditorView } from "prosemirror-view" */
+/** @import { Cursor, Thread, WeftDocument } from "../../client/index.js" */
+/** @import { Notes } from "../../client/notes.js" */
+/** @import { WeftOptions } from "../prosemirror.js" */
+/** @import { Shadow } from "./fit.js" */
+/** @import { RecordedChange } from "./keys.js" */
+
 const COMPOSING_POLL_MS = 100;
 const ANDROID_IDLE_MS = 1000; // Android keyboards compose whenever they are open, so wait only until typing pauses
 
@@ -32,10 +41,15 @@ function rebase(steps, base, doc) {
   return result;
 }
 
-// The changes that the plugin's state has recorded and that were not written yet, oldest first.
+/**
+ * The changes that the plugin's state has recorded and that were not written yet, oldest first.
+ * @param {EditorState} state
+ * @returns {RecordedChange[]}
+ */
 function pendingChanges(state) {
   const changes = [];
-  for (let change = key.getState(state).change; change && !change.taken; change = change.previous) changes.push(change);
+  for (let change = key.getState(state)?.change; change && !change.taken; change = change.previous)
+    changes.push(change);
   return changes.reverse();
 }
 
@@ -43,19 +57,16 @@ function takeChanges(state) {
   return pendingChanges(state).map((change) => Object.assign(change, { taken: true, previous: null }));
 }
 
+function shapeOf(type) {
+  if (type.isTextblock) return type.whitespace === "pre" ? "pre" : "line";
+  return type.isLeaf ? "leaf" : (type.spec.tableRole?.replace("header_", "") ?? "box");
+}
+
 // Adds to ProseMirror's JSON what the core cannot know without a schema: the shape of each block.
 function withShapes(json, schema) {
   const type = schema.nodeType(json.type);
-  const role = type.spec.tableRole?.replace("header_", "");
   if (!type.isBlock) return json;
-  const shape = type.isTextblock
-    ? type.whitespace === "pre"
-      ? "pre"
-      : "line"
-    : type.isLeaf
-      ? "leaf"
-      : (role ?? "box");
-  return { ...json, shape, content: json.content?.map((child) => withShapes(child, schema)) };
+  return { ...json, shape: shapeOf(type), content: json.content?.map((child) => withShapes(child, schema)) };
 }
 
 // Calls read(), and explains it if the core refuses because notes repeat too many large values.
@@ -69,23 +80,46 @@ function withinLimits(subject, read) {
 }
 
 export class Binding {
+  view;
+  doc;
+  settings;
+  attached = true; // the view has the plugin
+  closed = false;
   showing = false; // a transaction of ours is being dispatched
-  #notes = null; // null until the document is loaded
+
+  // start() sets these four, once the document is loaded.
+  /** @type {Notes} */
+  #notes;
+  /** @type {ReturnType<Notes["watch"]>} */
   #watcher;
+  /** @type {Outline} */
   #outline;
+  /** @type {Fitter} */
   #fitter;
+
+  /** @type {Shadow | null} */
   #shadow = null; // null if the document cannot be read
   #overlay;
+  /** @type {{ of: Selection, cursors: Cursor[] } | null} */
   #selection = null; // stable cursors for a text selection, if the view is not behind
+  /** @type {(() => void)[]} */
   #stops = []; // functions that remove listeners
   #busy = false;
   #hidden = false;
   #wasReady = true; // at the last update; start() updates the view itself
   #typedAt = 0;
-  #timer = null;
+  /** @type {number | undefined} */
+  #timer;
 
+  /**
+   * @param {EditorView} view
+   * @param {WeftDocument} doc
+   * @param {Required<WeftOptions> & { android: boolean }} settings
+   */
   constructor(view, doc, settings) {
-    Object.assign(this, { view, doc, settings, attached: true, closed: false });
+    this.view = view;
+    this.doc = doc;
+    this.settings = settings;
     this.#overlay = new Overlay(this);
     if (doc.richLoaded) queueMicrotask(() => this.start());
     else
@@ -109,7 +143,7 @@ export class Binding {
       doc,
       view: { state },
     } = this;
-    if (this.#notes !== null || this.closed || doc.destroyed || !doc.richLoaded) return;
+    if (this.#notes || this.closed || doc.destroyed || !doc.richLoaded) return;
     this.#notes = doc.rich.notes;
     this.#watcher = this.#notes.watch();
     this.#outline = new Outline(this.#notes, state.schema.topNodeType.inlineContent);
@@ -144,7 +178,7 @@ export class Binding {
 
   /** Writes what the user has changed, and shows what has changed in the document. */
   update({ reveal = false } = {}) {
-    if (this.#busy || !this.attached || this.#notes === null || this.doc.destroyed) return;
+    if (this.#busy || !this.attached || !this.#notes || this.doc.destroyed) return;
     this.#busy = true;
     try {
       const changes = takeChanges(this.view.state);
@@ -155,7 +189,7 @@ export class Binding {
     } finally {
       this.#busy = false;
     }
-    if (key.getState(this.view.state).change?.taken === false) this.update(); // a listener has edited
+    if (key.getState(this.view.state)?.change?.taken === false) this.update(); // a listener has edited
   }
 
   /**
@@ -166,12 +200,15 @@ export class Binding {
     const { view } = this;
     if (!this.#busy && !this.showing && this.attached && !view.composing && view.dom && view.hasFocus()) {
       const page = view.dom.ownerDocument;
-      page.dispatchEvent(new page.defaultView.Event("selectionchange"));
+      if (page.defaultView) page.dispatchEvent(new page.defaultView.Event("selectionchange"));
     }
     this.update();
   }
 
-  /** Dispatches a transaction of ours. Plugins that answer it with repairs are refused, or every reader would write. */
+  /**
+   * Dispatches a transaction of ours. Plugins that answer it with repairs are refused, or every reader would write.
+   * @param {Transaction} tr
+   */
   dispatch(tr) {
     const { showing } = this;
     this.showing = true;
@@ -182,7 +219,10 @@ export class Binding {
     }
   }
 
-  /** Undoes or redoes one of the user's own steps, and moves the caret there. name: "undo" or "redo". */
+  /**
+   * Undoes or redoes one of the user's own steps, and moves the caret there.
+   * @param {"undo" | "redo"} name
+   */
   step(name) {
     this.#busy = true;
     try {
@@ -193,7 +233,10 @@ export class Binding {
     this.update({ reveal: true });
   }
 
-  /** The result of doc.comments.list(). If that fails, the error is reported and there are none. */
+  /**
+   * The result of doc.comments.list(). If that fails, the error is reported and there are none.
+   * @returns {Thread[]}
+   */
   threads() {
     return this.#guard(() => withinLimits("comments are", () => this.doc.comments.list())) ?? [];
   }
@@ -238,9 +281,15 @@ export class Binding {
     this.#hidden = this.#fitter.hidden;
   }
 
-  #write(changes) {
+  // The shadow, brought up to date. Throws if the document cannot be read.
+  #currentShadow() {
     this.#refresh();
-    const shadow = this.#shadow;
+    if (this.#shadow === null) throw new Error("weft: the document cannot be shown");
+    return this.#shadow;
+  }
+
+  #write(changes) {
+    const shadow = this.#currentShadow();
     const notes = this.#notes;
     const [{ before }] = changes;
     let steps = changes.flatMap((change) => change.steps);
@@ -293,16 +342,20 @@ export class Binding {
 
   /** Whether the view shows exactly what the document has. */
   get current() {
-    return this.ready && this.#shadow.node === this.view.state.doc;
+    return this.ready && this.#shadow?.node === this.view.state.doc;
   }
 
   // The mapping from an editor's document to the shadow's.
   #mappingFrom(doc) {
-    this.#refresh();
-    return patch(new Transform(doc), this.#shadow.node).mapping;
+    return patch(new Transform(doc), this.#currentShadow().node).mapping;
   }
 
-  /** The indexes in the text for a range of an editor's document: { from, to }. Null if no line is stored there. */
+  /**
+   * The indexes in the text for a range of an editor's document. Null if no line is stored there.
+   * @param {Node} doc
+   * @param {number} from
+   * @param {number} to
+   */
   toIndexes(doc, from, to) {
     const mapping = this.#mappingFrom(doc);
     const near = (pos, direction) => indexNear(this.#notes, this.#shadow, mapping.map(pos), direction);
@@ -311,7 +364,11 @@ export class Binding {
     return start === null ? null : { from: Math.min(start, end), to: Math.max(start, end) };
   }
 
-  /** Returns a function from an index of the text to a position in an editor's document, or to null if it is hidden. */
+  /**
+   * Returns a function from an index of the text to a position in an editor's document, or to null if it is hidden.
+   * @param {Node} doc
+   * @returns {(index: number) => number | null}
+   */
   positionsIn(doc) {
     const mapping = this.#mappingFrom(doc).invert();
     return (index) => {
@@ -329,7 +386,7 @@ export class Binding {
       const index = $pos.parent.isInline ? null : indexAt(this.#notes, this.#shadow, $pos);
       return index === null ? null : this.doc.cursor(index, $pos.pos < selection.to ? "before" : "after");
     });
-    if (!cursors.includes(null)) this.#selection = { of: selection, cursors };
+    if (cursors.every((cursor) => cursor !== null)) this.#selection = { of: selection, cursors };
   }
 
   // Steps say nothing about text that moved to another block, so the selection follows its characters instead.

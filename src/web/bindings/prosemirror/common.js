@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: MIT
 // What two sequences have in common, by the greedy algorithm of Myers, "An O(ND) Difference Algorithm" (1986).
 
-/** The number of identical elements at the start of two arrays. */
+/**
+ * The number of identical elements at the start of two arrays.
+ * @param {readonly unknown[]} a
+ * @param {readonly unknown[]} b
+ */
 export function sameHead(a, b) {
   const most = Math.min(a.length, b.length);
   let count = 0;
@@ -9,7 +13,12 @@ export function sameHead(a, b) {
   return count;
 }
 
-/** The same at their end, without the first `head` elements. */
+/**
+ * The same at their end, without the first `head` elements.
+ * @param {readonly unknown[]} a
+ * @param {readonly unknown[]} b
+ * @param {number} head
+ */
 export function sameTail(a, b, head) {
   let indexA = a.length - 1;
   let indexB = b.length - 1;
@@ -18,8 +27,15 @@ export function sameTail(a, b, head) {
 }
 
 /**
- * Returns the stretches in which two arrays differ, in order: [{ fromA, toA, fromB, toB }]. If that takes more than
- * `editsMax` insertions and deletions, everything between their common start and end is one stretch.
+ * Returns the stretches in which two arrays differ, in order. If that takes more than `editsMax` insertions and
+ * deletions, everything between their common start and end is one stretch.
+ *
+ * @template T
+ * @param {readonly T[]} a
+ * @param {readonly T[]} b
+ * @param {(a: T, b: T) => boolean} equal
+ * @param {number} editsMax
+ * @returns {{ fromA: number, toA: number, fromB: number, toB: number }[]}
  */
 export function differences(a, b, equal, editsMax) {
   let from = sameHead(a, b);
@@ -31,11 +47,12 @@ export function differences(a, b, equal, editsMax) {
   if (from === toA || from === toB) return whole;
   const rounds = []; // rounds[edits][i]: how far in `a` a path gets that has made i deletions in that many edits
   for (let edits = 0; edits <= editsMax; edits++) {
-    const last = rounds.at(-1);
+    const last = rounds[edits - 1];
     const round = new Int32Array(edits + 1);
     rounds.push(round);
     for (let i = 0; i <= edits; i++) {
-      let x = edits === 0 ? from : cameByInsertion(last, i) ? last[i] : last[i - 1] + 1;
+      let x = from;
+      if (edits > 0) x = cameByInsertion(last, i) ? last[i] : last[i - 1] + 1;
       let y = x + edits - 2 * i;
       while (x < toA && y < toB && equal(a[x], b[y])) [x, y] = [x + 1, y + 1];
       round[i] = x;

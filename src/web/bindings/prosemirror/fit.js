@@ -8,12 +8,23 @@
 //     unknown marks and attributes       are not shown
 //     attributes that cannot be drawn    have their defaults
 //
-// The result is a shadow of the editor's document: { node, source, children, parent }. `source` is a line or box of the
-// outline, or null for a filler. `children` is null for a textblock. Unchanged sources keep their shadows;
-// `within` is the type of parent in which a shadow can be used again as it is.
+// The result is a shadow of the editor's document. Unchanged sources keep their shadows.
 import { Fragment, Mark, MarkType } from "prosemirror-model";
 import { sameHead, sameTail } from "./common.js";
 import { EMBED, NO_VALUES } from "./outline.js";
+
+/** @import { Node, NodeType, Schema } from "prosemirror-model" */
+/** @import { RichNode } from "../../client/index.js" */
+/** @import { Source } from "./outline.js" */
+
+/**
+ * @typedef {object} Shadow
+ * @property {Node} node
+ * @property {Source | null} source null for a filler
+ * @property {Shadow[] | null} children null for a textblock
+ * @property {Shadow | null} parent
+ * @property {NodeType | null} within the type of parent in which it can be used again as it is
+ */
 
 const REFITTED_MAX = 64; // if more children of a box change, fitting all of them costs little more
 
@@ -36,7 +47,8 @@ export function attrsOf(type, values) {
   try {
     for (const [name, attr] of Object.entries(type.attrs)) {
       const stored = values !== null && Object.hasOwn(values, name);
-      const value = (attrs[name] = stored ? values[name] : attr.hasDefault ? attr.default : null); // null is not stored
+      const fallback = attr.hasDefault ? attr.default : null; // null is not stored
+      const value = (attrs[name] = stored ? values[name] : fallback);
       attr.validate?.(value);
       if (stored && value !== null)
         isUnusual ||= typeof value === "object" || typeof value !== typeof (attr.default ?? "");
@@ -47,7 +59,12 @@ export function attrsOf(type, values) {
   return isUnusual && !canDraw(type, attrs) ? attrsOf(type, NO_VALUES) : attrs;
 }
 
-/** The mark for a stored key and value; null if the schema has none. */
+/**
+ * The mark for a stored key and value; null if the schema has none.
+ * @param {Schema} schema
+ * @param {string} key
+ * @param {unknown} value
+ */
 export function markOf(schema, key, value) {
   const type = schema.marks[key] ?? schema.marks[key.slice(0, key.lastIndexOf("/"))];
   const attrs = type && attrsOf(type, value);
@@ -60,7 +77,8 @@ function marksOf(parent, stored) {
   if (typeof stored !== "object" || stored === null) return set;
   const marks = Object.keys(stored)
     .map((key) => markOf(parent.schema, key, stored[key]))
-    .filter((mark) => mark && parent.allowsMarkType(mark.type));
+    .filter((mark) => mark !== null)
+    .filter((mark) => parent.allowsMarkType(mark.type));
   const orderOf = ({ type, attrs }) => `${type.name} ${JSON.stringify(attrs)}`;
   for (const mark of marks.sort((a, b) => (orderOf(a) < orderOf(b) ? -1 : 1))) set = mark.addToSet(set);
   return set;
@@ -92,6 +110,12 @@ function inlineContent(type, pieces) {
   );
 }
 
+/**
+ * @param {Node} node
+ * @param {Source | null} source
+ * @param {Shadow[] | null} children
+ * @returns {Shadow}
+ */
 function makeShadow(node, source, children) {
   const shadow = { node, source, children, parent: null, within: null };
   for (const child of children ?? []) child.parent = shadow;
@@ -146,15 +170,17 @@ export class Fitter {
   #textblocks;
   #gridTypes; // by shape: the types that have this role in a table
 
+  /** @param {Schema} schema */
   constructor(schema) {
     const types = Object.values(schema.nodes);
     const { paragraph } = schema.nodes;
     this.#schema = schema;
     this.#textblocks = types
       .filter((type) => type.isTextblock && !type.hasRequiredAttrs())
-      .sort((a, b) => (b === paragraph) - (a === paragraph));
-    const withRole = (role) => [role, types.filter(({ spec }) => spec.tableRole === role)];
-    this.#gridTypes = new Map(["row", "cell"].map(withRole));
+      .sort((a, b) => Number(b === paragraph) - Number(a === paragraph));
+    this.#gridTypes = new Map(
+      ["row", "cell"].map((role) => [role, types.filter(({ spec }) => spec.tableRole === role)]),
+    );
   }
 
   /** Returns the shadow of the whole document. */
@@ -337,9 +363,14 @@ export function adopt(shadow, node) {
   return true;
 }
 
-// Converts a node of ProseMirror's JSON into a line or box like those of an outline.
+/**
+ * Converts a node of ProseMirror's JSON into a line or box like those of an outline.
+ * @param {Schema} schema
+ * @param {RichNode} json
+ */
 function sourceOf(schema, { type, attrs, marks, content = [] }) {
-  const marksIn = (all = []) => Object.fromEntries(all.map((mark, i) => [`${mark.type}/${i}`, mark.attrs ?? {}]));
+  const marksIn = (/** @type {RichNode["marks"]} */ all = []) =>
+    Object.fromEntries(all.map((mark, i) => [`${mark.type}/${i}`, mark.attrs ?? {}]));
   const values = { ...attrs, $type: type, $marks: marksIn(marks), ...(content.length === 0 && { $shape: "leaf" }) };
   const isLine =
     content.length === 0
@@ -357,6 +388,10 @@ function sourceOf(schema, { type, attrs, marks, content = [] }) {
   };
 }
 
-/** Returns a valid document for the JSON of doc.rich.toJSON() or of a node, which may not fit the schema. */
+/**
+ * Returns a valid document for the JSON of doc.rich.toJSON() or of a node, which may not fit the schema.
+ * @type {(schema: Schema, json: RichNode) => Node}
+ */
 export const fitJson = (schema, json) =>
-  new Fitter(schema).fit({ values: NO_VALUES, children: json.content.map((block) => sourceOf(schema, block)) }).node;
+  new Fitter(schema).fit({ values: NO_VALUES, children: (json.content ?? []).map((block) => sourceOf(schema, block)) })
+    .node;

@@ -55,7 +55,7 @@ export function writeMarks(notes, schema, spans, typed) {
       for (const change of changesOf(schema, marks, span.marks)) {
         let run = open.get(change.key);
         if (run?.reach !== start || (run.mark && change.mark ? !run.mark.eq(change.mark) : run.mark !== change.mark))
-          open.set(change.key, (run = runs[runs.push({ ...change, from: start }) - 1]));
+          open.set(change.key, (run = runs[runs.push({ ...change, from: start, to: end }) - 1]));
         run.to = run.reach = end;
       }
     }

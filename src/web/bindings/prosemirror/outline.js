@@ -1,25 +1,53 @@
 // SPDX-License-Identifier: MIT
 // A copy of a document's tree, kept up to date by reading only the lines that changed.
 //
-//     a line   { id, bare, path, values, pieces, length, previous, next, parent }   linked in the order of the text
-//     a box    { id, values, children, parent }                                     id is null for a hole in a table
-//
 // The core decides what the tree is (weft/rich.h). This file splices changed lines into its copy, which is exact as
 // long as they stay within one table cell, or outside all tables. For any other change it asks the core for the
 // structure again, which reads no text. `shadow`, `refused` and `fitted` are caches of fit.js; see invalidate().
 import { sameHead } from "./common.js";
+
+/** @import { Changes, Notes } from "../../client/notes.js" */
+/** @import { Block, Values } from "../../core/rich.js" */
+
+/**
+ * @typedef {object} Line
+ * @property {string | null} id of its "\n"; null if it has none
+ * @property {string | null} after for a line without an id, the leaf before it
+ * @property {boolean} bare
+ * @property {string[]} path the boxes around it, outermost first
+ * @property {Values} values
+ * @property {{ text: string, marks: Values, embed: Values | null }[]} pieces
+ * @property {number} length
+ * @property {Line | null} previous lines are linked in the order of the text
+ * @property {Line | null} next
+ * @property {Box | null} parent
+ * @property {undefined} [children]
+ */
+/**
+ * @typedef {object} Box
+ * @property {string | null} id null for a hole in a table
+ * @property {Values} values
+ * @property {Source[]} children
+ * @property {Box | null} parent
+ */
+/** @typedef {Line | Box} Source */
 
 export const EMBED = "\ufffc";
 export const NO_VALUES = Object.freeze(Object.create(null));
 
 const SPLICED_LINES_MAX = 64; // a splice takes time for each sibling, so regrouping is faster beyond this
 const UNCHECKED_MAX = 4096; // characters that are read before the core has confirmed that the tree is not too large
+/** @type {Set<unknown>} */
 const TABLE_SHAPES = new Set(["table", "row", "column", "cell"]);
 
 /** Identifies a line. Text without a "\n" of its own is known by the leaf before it, or by nothing. */
 export const keyOf = ({ id, after }) => id ?? `after ${after}`;
 
-/** Where the text of a line begins now. */
+/**
+ * Where the text of a line begins now.
+ * @param {Notes} notes
+ * @param {{ id: string | null, after?: string | null, offset?: number }} line
+ */
 export function startOf(notes, line) {
   const id = line.id ?? line.after;
   return id ? notes.indexOf(id) + 1 : (line.offset ?? 0);
@@ -108,23 +136,31 @@ function readContent(notes, found) {
 }
 
 export class Outline {
-  root = null;
+  /** @type {Box} */
+  root; // set by the first update()
   #notes;
   #flat;
+  /** @type {Pick<Line, "path" | "next">} */
   #head = { path: [], next: null }; // comes before the first line
   #lines = new Map(); // by key
   #boxes = new Map(); // id -> values, of the boxes on any path and of columns
   #fragile = new Set(); // tables whose grid depends on which cells are empty
 
-  /** flat: the whole text is one line, because the editor's top node holds text. */
+  /**
+   * @param {Notes} notes
+   * @param {boolean} flat whether the whole text is one line, because the editor's top node holds text
+   */
   constructor(notes, flat) {
     this.#notes = notes;
     this.#flat = flat;
   }
 
-  /** Catches up with the changes that a watcher of the notes has collected. */
+  /**
+   * Catches up with the changes that a watcher of the notes has collected.
+   * @param {Changes} changes
+   */
   update({ all, root, boxes, ranges }) {
-    if (all || this.#flat || this.root === null) return this.#readAll();
+    if (all || this.#flat || !this.root) return this.#readAll();
     if (root) {
       this.root.values = this.#notes.values("root");
       invalidate(this.root);
@@ -179,10 +215,12 @@ export class Outline {
   // Builds all boxes anew from the core's structure. The lines and their shadows stay.
   #regroup(structure = this.#notes.structure()) {
     const fragile = (this.#fragile = new Set());
+    /** @type {(block: Block, parent: string | null) => Source} */
     const build = ({ id, after, cell, children }, parent) => {
       if (!children) return this.#lines.get(keyOf({ id, after }));
       const values = id === null ? NO_VALUES : this.#valuesOf(id);
-      const axis = cell?.$column ? this.#valuesOf(cell.$column) : values.$shape === "row" ? values : null;
+      const row = values.$shape === "row" ? values : null;
+      const axis = cell?.$column ? this.#valuesOf(cell.$column) : row;
       if (axis && axis.$shown !== true) fragile.add(cell ? axis.$parent : parent);
       return makeBox(
         id,
@@ -227,7 +265,7 @@ export class Outline {
       }
       if (!(open = line.path.some((id) => moved.has(id)))) continue;
       const to = Math.min(startOf(this.#notes, line), this.#notes.length);
-      if (wasOpen) ranges.at(-1).to = to;
+      if (wasOpen) ranges[ranges.length - 1].to = to;
       else ranges.push({ from: Math.max(0, to - 1), to });
     }
     return ranges;

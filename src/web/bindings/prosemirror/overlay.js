@@ -5,12 +5,14 @@
 //     .weft-caret, .weft-selected    see caret.js; --weft-color is the person's color
 //     .weft-comment[data-comment]    the text of a thread that is not resolved
 import { Decoration, DecorationSet } from "prosemirror-view";
-import { Caret, styles } from "../caret.js";
+import { Caret, peopleOf, styles } from "../caret.js";
 import { key } from "./keys.js";
+
+/** @import { Selection } from "prosemirror-state" */
+/** @import { Binding } from "./binding.js" */
 
 const SETTLE_MS = 100; // the delay between a change of the text and placing the decorations again
 const OVERLAP_MAX = 64; // comments that are drawn on one character; drawing takes time for each pair of them
-const NAME_MAX = 40; // characters of a name that are shown
 
 const STYLES = {
   ...styles,
@@ -29,12 +31,18 @@ const cssOf = (rules) =>
 export class Overlay {
   #binding;
   #carets = new Map(); // by the person's id
-  #comments = []; // the decorations of comments, as of the last time that they were placed
+  /** @type {{ id: string, from: number, to: number }[]} */
+  #comments = []; // the ranges of comments, as of the last time that they were placed
+  /** @type {string | null} */
   #drawn = "[]"; // what the view shows, as JSON; null if steps have moved it since
-  #shared = null; // the selection that the others were last told about
+  /** @type {Selection | null} */
+  #shared = null; // the selection that was last sent to the others
+  /** @type {HTMLStyleElement | null} */
   #style = null;
-  #timer = null;
+  /** @type {number | undefined} */
+  #timer;
 
+  /** @param {Binding} binding */
   constructor(binding) {
     this.#binding = binding;
   }
@@ -59,16 +67,16 @@ export class Overlay {
       this.#drawn = null;
       this.#drawLater();
     }
-    if (!settings.cursors || !key.getState(state).touched || selection === this.#shared) return;
+    if (!settings.cursors || !key.getState(state)?.touched || selection === this.#shared) return;
     const range = this.#binding.toIndexes(state.doc, selection.from, selection.to);
-    const [anchor, head] = selection.anchor <= selection.head ? [range?.from, range?.to] : [range?.to, range?.from];
+    const [anchor, head] = selection.anchor <= selection.head ? ["from", "to"] : ["to", "from"];
     this.#shared = selection;
-    doc.presence.set({ cursor: range && { anchor, head } });
+    doc.presence.set({ cursor: range && { anchor: range[anchor], head: range[head] } });
   }
 
   #drawLater() {
     this.#timer ??= setTimeout(() => {
-      this.#timer = null;
+      this.#timer = undefined;
       this.draw(true);
     }, SETTLE_MS);
   }
@@ -85,17 +93,13 @@ export class Overlay {
       this.#comments = binding
         .threads()
         .filter(({ resolved }) => !resolved)
-        .map(({ id, from, to }) => ({ id, from: positionOf(from), to: positionOf(to) }));
-    const people = (settings.cursors ? doc.presence.others : [])
-      .filter(({ cursor }) => cursor)
-      .map(({ id, name = "", color = "gray", cursor: { anchor, head } }) => ({
-        id,
-        name: name.slice(0, NAME_MAX),
-        color,
-        anchor: positionOf(anchor),
-        head: positionOf(head),
-      }))
-      .filter(({ anchor, head }) => anchor !== null && head !== null);
+        .flatMap((thread) => {
+          const [from, to] = [thread.from, thread.to].map(positionOf);
+          return from === null || to === null ? [] : { id: thread.id, from, to };
+        });
+    const people = settings.cursors
+      ? peopleOf(doc, positionOf).map((each) => ({ ...each, color: each.color ?? "gray" }))
+      : [];
     const drawn = JSON.stringify([...this.#comments, ...people]);
     if (drawn === this.#drawn && !force) return;
     this.#drawn = drawn;
@@ -109,7 +113,7 @@ export class Overlay {
     let ends = [];
     for (const { id, from, to } of [...this.#comments].sort((a, b) => a.from - b.from)) {
       ends = ends.filter((end) => end > from);
-      if (from === null || !(from < to) || ends.length === OVERLAP_MAX) continue;
+      if (from >= to || ends.length === OVERLAP_MAX) continue;
       ends.push(to);
       decorations.push(Decoration.inline(from, to, { class: "weft-comment", "data-comment": id }));
     }
@@ -151,7 +155,7 @@ export class Overlay {
     const { root } = this.#binding.view;
     if (this.#style !== null || !root) return;
     this.#style = Object.assign(document.createElement("style"), { textContent: cssOf(STYLES) });
-    (root.head ?? root).prepend(this.#style);
+    ("head" in root ? root.head : root).prepend(this.#style);
   }
 
   close() {

@@ -13,6 +13,8 @@
 import { differences, forEachCommon } from "./common.js";
 import { EMBED, startOf } from "./outline.js";
 
+/** @typedef {{ key: string, tokens: { text: string }[] }} Word */
+
 export const LINE = "line";
 const CLOSED = "closed";
 const WORD_EDITS_MAX = 2000;
@@ -145,7 +147,7 @@ function finder(doc) {
   const stack = [{ node: doc, index: 0, pos: 0 }];
   return (wanted) => {
     for (;;) {
-      const top = stack.at(-1);
+      const top = stack[stack.length - 1];
       const child = top.node.maybeChild(top.index);
       if (child === null && stack.length === 1) return null;
       if (child === null) stack.pop();
@@ -237,14 +239,15 @@ function pairTokens(olds, news, kept) {
 const sameToken = (a, b) => a.text === b.text && (a.text !== EMBED || a.node.type === b.node.type);
 
 function wordsOf(tokens) {
+  /** @type {Word[]} */
   const words = [];
   let inWord = false;
   for (const token of tokens) {
     const isLetter = WORD_CHARACTER.test(token.text);
     const key = token.text === EMBED ? ` ${token.node.type.name}` : token.text;
-    if (isLetter && inWord) words.at(-1).key += key;
+    if (isLetter && inWord) words[words.length - 1].key += key;
     else words.push({ key: token.text === LINE ? ` ${LINE} ` : key, tokens: [] });
-    words.at(-1).tokens.push(token);
+    words[words.length - 1].tokens.push(token);
     inWord = isLetter;
   }
   return words;
@@ -252,11 +255,12 @@ function wordsOf(tokens) {
 
 // Splits words into lines: [{ key, words }].
 function linesOf(words) {
+  /** @type {{ key: string, words: Word[] }[]} */
   const lines = [];
   for (const word of words) {
     if (lines.length === 0 || word.tokens[0].text === LINE) lines.push({ key: "", words: [] });
-    lines.at(-1).key += word.key;
-    lines.at(-1).words.push(word);
+    lines[lines.length - 1].key += word.key;
+    lines[lines.length - 1].words.push(word);
   }
   return lines;
 }

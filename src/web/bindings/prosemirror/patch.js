@@ -5,6 +5,9 @@ import { Fragment, Slice } from "prosemirror-model";
 import { AddMarkStep, RemoveMarkStep, ReplaceAroundStep, ReplaceStep } from "prosemirror-transform";
 import { differences, forEachCommon, sameValue } from "./common.js";
 
+/** @import { Node } from "prosemirror-model" */
+/** @import { Transform } from "prosemirror-transform" */
+
 const EDITS_MAX = 200; // among the children of one node; more are shown as one replacement
 
 const sameNode = (a, b) => a === b || a.eq(b);
@@ -21,7 +24,12 @@ const attempt = (tr, step) => {
   }
 };
 
-/** Adds steps to `tr` that make its document equal to `doc`. */
+/**
+ * Adds steps to `tr` that make its document equal to `doc`.
+ * @template {Transform} T
+ * @param {T} tr
+ * @param {Node} doc
+ */
 export function patch(tr, doc) {
   const old = tr.doc;
   if (old === doc) return tr;
@@ -68,8 +76,8 @@ function patchNode(tr, old, node, pos) {
 function rewrap(tr, olds, news, pos) {
   const layersOf = (nodes) => {
     const layers = [Fragment.from(nodes)];
-    while (layers.at(-1).childCount === 1 && layers.at(-1).firstChild.isBlock)
-      layers.push(layers.at(-1).firstChild.content);
+    for (let [layer] = layers; layer.childCount === 1 && layer.child(0).isBlock;)
+      layers.push((layer = layer.child(0).content));
     return layers;
   };
   const before = layersOf(olds);
@@ -80,7 +88,7 @@ function rewrap(tr, olds, news, pos) {
     if (added < 0) return false;
     const wrappers = after
       .slice(0, added)
-      .reduceRight((content, layer) => Fragment.from(layer.firstChild.copy(content)), Fragment.empty);
+      .reduceRight((content, layer) => Fragment.from(layer.child(0).copy(content)), Fragment.empty);
     return attempt(tr, new ReplaceAroundStep(pos, end, pos + removed, end - removed, new Slice(wrappers, 0, 0), added));
   });
 }

@@ -33,9 +33,10 @@ export function indexNear(notes, root, pos, direction) {
     const { source, children, node } = shadow;
     const end = start + node.nodeSize;
     if (direction > 0 ? end <= pos : start >= pos) return null;
-    if (source && !source.children)
-      // the element of a leaf is its "\n"
-      return startOf(notes, source) + (direction < 0 ? source.length : node.inlineContent ? 0 : -1);
+    if (source && !source.children) {
+      const first = node.inlineContent ? 0 : -1; // the element of a leaf is its "\n"
+      return startOf(notes, source) + (direction < 0 ? source.length : first);
+    }
     let at = direction > 0 ? start + 1 : end - 1;
     for (const child of direction > 0 ? (children ?? []) : [...(children ?? [])].reverse()) {
       const found = search(child, direction > 0 ? at : at - child.node.nodeSize);

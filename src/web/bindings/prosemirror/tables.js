@@ -32,7 +32,7 @@ function writeAxis(notes, table, shape, ids, create) {
     const fits = (order) => typeof order === "number" && order > last;
     for (ahead = Math.max(ahead, index); ahead < ids.length && !fits(stored[ahead].$order);) ahead++;
     const between = ahead < ids.length ? (last + stored[ahead].$order) / 2 : last + 1;
-    last = fits($order) ? $order : fits(between) ? between : last + 1;
+    last = [$order, between].find(fits) ?? last + 1;
     const box = id ?? create(index, last);
     notes.set(box, {
       ...(id !== null && last !== $order && { $order: last }),

@@ -16,6 +16,11 @@ import { LINE, open, pair, withoutRuns } from "./pair.js";
 import { indexAt, shadowAt } from "./positions.js";
 import { hideTable, isGrid, writeTable } from "./tables.js";
 
+/** @import { Node } from "prosemirror-model" */
+/** @import { Mapping } from "prosemirror-transform" */
+/** @import { Notes } from "../../client/notes.js" */
+/** @import { Shadow } from "./fit.js" */
+
 const FILLER = "filler"; // stands for the id of a wrapper that is not stored
 const LONE_SURROGATE = /[\ud800-\udfff]/gu; // with the u flag, a whole pair does not match
 
@@ -35,7 +40,9 @@ export function writeText(notes, shadow, step) {
   const insidePair = ({ nodeAfter }) => /^[\udc00-\udfff]/.test(nodeAfter?.text ?? "");
   if (insidePair($from) || insidePair($to)) return false;
   const index = indexAt(notes, shadow, $from);
-  if (step.to > step.from) notes.delete(index, indexAt(notes, shadow, $to) - index);
+  const end = step.to > step.from ? indexAt(notes, shadow, $to) : index;
+  if (index === null || end === null) return false;
+  if (end > index) notes.delete(index, end - index);
   if (!node) return true;
   notes.insert(index, wellFormed(node.text));
   const isKey = node.text.length <= 2 && [...node.text].length === 1;
@@ -43,7 +50,13 @@ export function writeText(notes, shadow, step) {
   return true;
 }
 
-/** Writes the change from the document of `shadow` to `doc`. mapping: that of the steps between them. */
+/**
+ * Writes the change from the document of `shadow` to `doc`.
+ * @param {Notes} notes
+ * @param {Shadow} shadow
+ * @param {Node} doc
+ * @param {Mapping} mapping of the steps between them
+ */
 export function write(notes, shadow, doc, mapping) {
   const { root, deleted, boxes } = pair(notes, shadow, doc, mapping);
   const writer = new Writer(notes, shadow);
@@ -51,7 +64,7 @@ export function write(notes, shadow, doc, mapping) {
   const ranges = [];
   for (const { index, size } of deleted.sort((a, b) => b.index - a.index)) {
     const last = ranges.at(-1);
-    if (last?.index === index + size) Object.assign(last, { index, size: last.size + size });
+    if (last && last.index === index + size) Object.assign(last, { index, size: last.size + size });
     else ranges.push({ index, size });
   }
   for (const { index, size } of ranges) notes.delete(index, size);
@@ -68,6 +81,7 @@ export function write(notes, shadow, doc, mapping) {
 // The attributes to store. Defaults are stored too, because nodes have no schema, but null is not unless it has to be.
 // Attributes that this schema doesn't know stay as they are. shown: what the user saw, if it had the same type.
 function attrChanges(stored, node, shown) {
+  /** @type {Record<string, unknown>} */
   const values = {};
   for (const [name, value] of Object.entries(node.attrs)) {
     const fallback = node.type.attrs[name].default ?? null;
@@ -116,14 +130,20 @@ function edgeOf({ source, children }, direction, tables = false) {
 }
 
 class Writer {
+  notes;
   used = new Set(); // the boxes that have been given to a node
   inserted = 0; // the number of new tokens
   #shadow;
   #lines = []; // the items of the lines that were written
   #at = 0; // where the next line goes, unless it has a place of its own
   #passed = []; // the closed items and the written tables since #at was set
+  /** @type {Map<string, number> | null} */
   #counts = null; // how often each box is shown
 
+  /**
+   * @param {Notes} notes
+   * @param {Shadow} shadow
+   */
   constructor(notes, shadow) {
     this.notes = notes;
     this.#shadow = shadow;
@@ -254,7 +274,7 @@ class Writer {
       };
       count(this.#shadow.source);
     }
-    return this.#counts.get(id) > 1;
+    return (this.#counts.get(id) ?? 0) > 1;
   }
 
   // ----------------------------------------------------------------------------------------------------------- lines
@@ -340,7 +360,8 @@ class Writer {
     this.#writeTokens(tokens);
     const id = notes.idAt(tokens[0].index);
     const isPre = node.type.whitespace === "pre" || node.textContent.includes("\n");
-    const $shape = !node.isTextblock ? "leaf" : isPre ? "pre" : undefined;
+    const textShape = isPre ? "pre" : undefined;
+    const $shape = node.isTextblock ? textShape : "leaf";
     notes.set(id, changes(notes.values(id), node, tokens[0].partner?.item.node, { $shape, $parent }));
     item.written = { id, length: this.#at - tokens[0].index - 1 };
     this.#lines.push({ tokens, type: node.type, start: () => notes.indexOf(id) });
@@ -348,7 +369,7 @@ class Writer {
 
   /** Writes a top node that holds text. Its line has no "\n", so people who start it at once don't get two. */
   writeField({ node, tokens }) {
-    const start = startOf(this.notes, this.#shadow.source);
+    const start = startOf(this.notes, this.#shadow.source ?? { id: null });
     this.#moveTo(start);
     this.#writeTokens(tokens.slice(1));
     this.#lines.push({ tokens: tokens.slice(1), type: node.type, start: () => start });
@@ -365,7 +386,7 @@ class Writer {
         const last = spans.at(-1);
         index += size;
         if (node && partner?.item.node.type === type && Mark.sameSet(partner.node.marks, marks)) continue;
-        if (last?.to === from && last.marks === marks) last.to = index;
+        if (last && last.to === from && last.marks === marks) last.to = index;
         else spans.push({ from, to: index, marks });
       }
     }
