@@ -52,9 +52,13 @@ export class Credentials {
     return this.#wanted().some((token) => typeof token === "function");
   }
 
-  /** Whether a document's `token` is due for renewal. */
+  /** When a document's `token` is due for renewal. */
+  dueOf(token) {
+    return this.#known.get(token)?.due ?? Infinity;
+  }
+
   isDue(token) {
-    return (this.#known.get(token)?.due ?? Infinity) <= Date.now();
+    return this.dueOf(token) <= Date.now();
   }
 
   /** Whether a document's `token` has been resolved to a string, or is not set. */

@@ -65,6 +65,7 @@ export class Session {
   replicas;
   credentials;
   #host;
+  #sentTokens = ""; // the last ones sent on this socket
   #fresh = false; // the node has refused the last tokens, and these are new
   /** @type {Map<Room, Token | null | undefined>} */
   #rooms = new Map(); // each with the `token` of its document
@@ -234,6 +235,7 @@ export class Session {
         connection: ++this.greetings,
         credentials: texts,
       });
+      this.#sentTokens = String(texts);
       const link = { send: (message) => this.send(message), ref: nextRef };
       for (const [room, token] of this.#rooms) if (this.credentials.has(token)) room.joinEarly(link);
     });
@@ -327,12 +329,18 @@ export class Session {
   // Tokens are renewed on the open socket, before they expire.
   async #renew() {
     const mine = this.socket;
-    const before = String(this.credentials.texts);
     const failure = await this.credentials.renew();
     if (this.socket !== mine || !this.ready) return;
     if (failure !== null) this.#withoutToken(failure);
-    if (String(this.credentials.texts) !== before) this.send({ type: "AUTH", credentials: this.credentials.texts });
+    this.#sendTokens();
     this.#openAll(failure === null ? 0 : RENEW_MS);
+  }
+
+  // An HTTP request may have renewed the tokens too, so compare them with those that the node has.
+  #sendTokens() {
+    const { texts } = this.credentials;
+    if (String(texts) !== this.#sentTokens) this.send({ type: "AUTH", credentials: texts });
+    this.#sentTokens = String(texts);
   }
 
   // alone: there is no other token with which to connect.
@@ -357,6 +365,8 @@ export class Session {
   #open(room) {
     const mine = this.socket;
     const token = this.#rooms.get(room);
+    const due = this.credentials.dueOf(token);
+    this.#sendTokens();
     room.open({
       send: (message) => this.socket === mine && this.send(message),
       ref: nextRef,
@@ -364,9 +374,10 @@ export class Session {
       move: () => this.socket === mine && this.#move(0),
       clusters: this.clusters,
       person: this.#person,
+      // A refusal may be about the token that opened the room, even if a newer one is on its way.
       expired: () => {
-        const isDue = this.credentials.isDue(token);
-        if (isDue) this.#set("renew", RENEW_MS, () => this.#renew());
+        const isDue = due <= Date.now();
+        if (isDue) this.#set("renew", this.credentials.isDue(token) ? RENEW_MS : 0, () => this.#renew());
         return isDue;
       },
       frameBytes: this.#limits.frame_bytes,
