@@ -80,19 +80,24 @@ export class Replica {
     /** @type {Uint8Array | null} */
     let first = null;
     let skipped = false;
-    for (const { delta, own } of rows) {
+    for (const { delta } of rows) {
       if (!unlessUnsupported(() => this.doc.apply(delta, { patches: false }))) {
         skipped = true;
         continue;
       }
-      for (const edits of own) {
-        if ((seen.get(edits.agent) ?? 0n) >= edits.end) continue;
-        this.ledger.add(edits);
-        seen.set(edits.agent, edits.end);
-      }
       first ??= this.doc.version();
     }
+    for (const edits of rows.flatMap(({ own }) => own)) {
+      if ((seen.get(edits.agent) ?? 0n) >= edits.end || !this.#holds(edits)) continue;
+      this.ledger.add(edits);
+      seen.set(edits.agent, edits.end);
+    }
     return { first, skipped };
+  }
+
+  // Another tab's edits may refer to ones that never arrived. Then they can't be sent, so nobody waits for them.
+  #holds({ agent, end }) {
+    return this.doc.nextSeq(agent) >= end;
   }
 
   /**
@@ -173,7 +178,7 @@ export class Replica {
     this.tabEdits = this.tabEdits.filter(isMissing);
     for (const { agent, end } of waiting) there.set(agent, end); // so that none is listed twice
     for (const own of [...rows.flatMap((row) => row.own), ...this.tabEdits]) {
-      if (!isMissing(own)) continue;
+      if (!isMissing(own) || !this.#holds(own)) continue;
       there.set(own.agent, own.end);
       waiting.push(own);
     }
