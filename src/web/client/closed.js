@@ -5,7 +5,7 @@
 // be sent, because the token is for another document or the document was deleted, nothing changes on this device. The
 // user then finds out when they open the document.
 import { mayWrite } from "../bindings/access.js";
-import { latestEpoch, sameEpoch } from "./epochs.js";
+import { latestEpoch, rowsIn } from "./epochs.js";
 import { filesRecord } from "./files.js";
 import { inTime } from "./persistence.js";
 import { countUnsent } from "./store_indexeddb.js";
@@ -23,9 +23,10 @@ function acknowledge({ meta, rows }, sent, { epoch, cluster }) {
   const acked = readVersion(meta?.acked ?? new Uint8Array());
   for (const { agent, end } of sent.flatMap(({ own }) => own))
     if (end > (acked.get(agent) ?? 0n)) acked.set(agent, end);
+  const now = rowsIn(rows, epoch);
   const saved = {
     meta: { ...meta, cluster: meta?.cluster ?? cluster, acked: writeVersion(acked) },
-    rows: rows.map((row) => ({ ...row, epoch: row.epoch ?? epoch, cluster: row.cluster ?? cluster })),
+    rows: rows.map((row) => (now.includes(row) ? { ...row, epoch, cluster: row.cluster ?? cluster } : row)),
   };
   saved.meta.unsent = countUnsent(saved) > 0;
   return saved;
@@ -44,8 +45,7 @@ export async function sendClosed(name, store, session, open) {
   const storage = new MemoryStore();
   const filesKey = `${name}\x01`;
   const files = (await store.load(filesKey)).rows.filter(({ own }) => own.length > 0);
-  const latest = latestEpoch(all);
-  const rows = all.filter(({ epoch }) => sameEpoch(epoch, latest));
+  const rows = rowsIn(all, latestEpoch(all));
   /** @type {(row: Row) => boolean} */
   const isHere = ({ cluster, at }) =>
     cluster ? session.clusters.includes(cluster) : session.urls.some((url) => url === at);

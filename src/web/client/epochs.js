@@ -36,6 +36,16 @@ export function sameEpoch(a, b) {
   return a === null || b === null || compareEpochs(a, b) === 0;
 }
 
+/**
+ * Selects the rows of an epoch. A row without one belongs to the epoch that was saved next: it may have been sent.
+ * @param {import("./types.js").Row[]} rows
+ * @param {Uint8Array | null} epoch
+ */
+export function rowsIn(rows, epoch) {
+  const epochAt = (at) => rows.find((row, index) => index >= at && row.epoch)?.epoch ?? null;
+  return rows.filter((row, at) => sameEpoch(row.epoch ?? epochAt(at), epoch));
+}
+
 const ERASURE_MARK = 0xff6572617365n; // the byte ff, then "erase"
 
 /**

@@ -22,7 +22,7 @@
 //
 // A replica of a document is one epoch of it in one cluster: { epoch, clusters }, as in replica.js.
 import { hold } from "./emitter.js";
-import { sameEpoch } from "./epochs.js";
+import { rowsIn, sameEpoch } from "./epochs.js";
 
 /** @import { Replication } from "./replication.js" */
 /** @import { Row, Storage } from "./types.js" */
@@ -314,11 +314,12 @@ export class Persistence {
     /** @type {Row[]} */
     let made = [];
     await inTime(
-      this.#store.replace(this.#name, ({ rows }) =>
+      this.#store.replace(this.#name, ({ meta, rows }) =>
         hold(() => {
+          if (this.#lost.length > 0) return { meta, rows }; // a replica has ended meanwhile, so its copy comes first
           const ours = this.#document.ours(rows);
           const epoch = this.#document.epoch(ours);
-          const mine = ours.filter((row) => sameEpoch(row.epoch, epoch));
+          const mine = rowsIn(ours, epoch);
           const first = this.#broken || this.#stale || this.#hasLongTail || !this.#isFirst(mine[0]) ? null : mine[0];
           this.#document.take(first === null ? mine : mine.slice(1));
           const own = this.#document.waiting(mine);
@@ -333,6 +334,7 @@ export class Persistence {
         }),
       ),
     );
+    if (this.#lost.length > 0) return;
     this.#broken = false;
     this.#stale = false;
     this.#count = 0;

@@ -11,7 +11,7 @@
 // persistence.js describe.
 import { difference } from "./difference.js";
 import { hold, holdLater } from "./emitter.js";
-import { compareEpochs, erases, FIRST_EPOCH, latestEpoch, rowsOf, sameEpoch } from "./epochs.js";
+import { compareEpochs, erases, FIRST_EPOCH, latestEpoch, rowsIn, rowsOf, sameEpoch } from "./epochs.js";
 import { inTime, Persistence } from "./persistence.js";
 import { Replica } from "./replica.js";
 import { Merged } from "./merged.js";
@@ -177,8 +177,8 @@ export class Replication {
     const { clusters } = replica;
     this.#foreignRows = all.filter((row) => !rows.includes(row));
     const epoch = latestEpoch(rows);
-    const now = rows.filter((row) => sameEpoch(row.epoch, epoch));
-    const over = rows.filter((row) => !now.includes(row));
+    const now = rowsIn(rows, epoch);
+    const over = rows.filter((row) => row.epoch && !now.includes(row));
     this.#begin(this.#create(epoch, clusters));
     const { ledger } = this.replica;
     const { name } = this.#document;
@@ -499,7 +499,10 @@ export class Replication {
       if (ledger.reach(DURABLE, message.agent, message.end)) this.persistence.touch("acked");
     } else if (kind === "over") this.persistence.invalidate(ledger.waiting().length > 0);
     else if (kind === "hello") this.#tabs?.respond(message, replica.doc, ledger.waiting());
-    else {
+    else if (epoch === null && replica.epoch !== null) {
+      // Edits without an epoch could end up in two. This makes their tab adopt the epoch, and send them again.
+      this.#tabs?.hello(this.version());
+    } else {
       if (delta.length > 0 && this.#gather(() => this.#receive(delta, own))) this.room.widened();
       if (kind === "here") this.#tabs?.send(replica.doc.deltaSince(version), ledger.waiting()); // edited meanwhile
     }
@@ -521,7 +524,9 @@ export class Replication {
     if (compareEpochs(epoch, FIRST_EPOCH) !== 0) this.replica.move(this.#core, epoch);
     this.replica.epoch = epoch;
     this.#forgetErased();
-    if (!this.syncTarget().empty) this.persistence.invalidate(true);
+    if (this.syncTarget().empty) return;
+    this.persistence.invalidate(true);
+    this.#tabs?.hello(this.version()); // other tabs may have the same edits
   }
 
   remote(deltas) {
