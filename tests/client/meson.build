@@ -14,4 +14,12 @@ if web_found
         timeout: 600, protocol: 'tap', priority: 10)
     endforeach
   endforeach
+
+  # The same client in virtual time, against the node on a simulated disk.
+  stepped_node = executable('stepped_node', 'sim/stepped_node.c',
+    '../sim/sim_entropy.c', '../sim/sim_store.c', '../sim/world.c', '../support/guard.c',
+    include_directories: [root_inc, include_directories('../sim')], dependencies: [node_dep, xxhash])
+  test('client_sim', web_node, args: files('sim.mjs'),
+    env: client_env + {'WEFT_STEPPED_NODE': stepped_node.full_path()},
+    depends: [stepped_node, core_modules['weft_core']], suite: 'client', timeout: 600, protocol: 'tap')
 endif
