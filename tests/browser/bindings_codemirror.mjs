@@ -16,7 +16,7 @@ async function typedTextStaysTogetherWhileOthersTypeAtTheCursor(page) {
       const at = docs[1].text.toString().indexOf(letter) + 1;
       docs[1].text.replace(at, 0, "-");
       exchange(docs);
-      await new Promise((done) => setTimeout(done, 15));
+      await new Promise((done) => setTimeout(done, 15)); // real time: the view is redrawn between some keys
     }
     return docs[0].text.toString();
   });

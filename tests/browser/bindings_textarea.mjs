@@ -171,7 +171,7 @@ async function aFormInAWebComponentIsResetForEverybody(page) {
     const root = document.body.appendChild(document.createElement("div")).attachShadow({ mode: "open" });
     root.appendChild(document.createElement("form")).append(area);
     bindTextarea(area, docs[0]);
-    await new Promise((done) => setTimeout(done, 50)); // until nothing else makes it compare the texts
+    await new Promise((done) => setTimeout(done)); // after any comparison that the binding has scheduled
     area.form.reset();
   });
   equal(await agreed(page), "");

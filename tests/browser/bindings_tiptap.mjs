@@ -45,7 +45,7 @@ async function threePeopleWriteWhileOneIsOfflineAndANodeIsKilled() {
   await place("ada", "milk");
   await page.keyboard.press("Control+Shift+8");
   await second.kill();
-  await sleep(AFTER_FOCUS_MS);
+  await sleep(AFTER_FOCUS_MS); // real time
   await page.keyboard.press("Home");
   await page.waitForFunction(() => people.ada.editor.state.selection.$head.parentOffset === 0);
   await page.keyboard.type("oat ");

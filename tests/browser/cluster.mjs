@@ -88,7 +88,7 @@ async function theClusterPageShowsDeadNodesAndWhetherDocumentsMatch() {
     for (const name of names) await row(page, name, /Identical on 3 of 3/);
     for (let i = 0; i < (screenshots ? 60 : 5); i++) {
       await cluster.nodes[i % 3].put("notes", `line ${i}\n`.repeat(i));
-      await sleep(60);
+      if (screenshots) await sleep(60); // real time: it spreads the edits over the charts
     }
     await row(page, "notes", /Identical on 3 of 3/);
     await picture(page, "cluster");

@@ -84,7 +84,7 @@ async function aNewcomerGetsAnUnusedColour() {
     const node = socket.connectToServer();
     node.onMessage(async (message) => {
       await slowly;
-      slowly ??= sleep(4000);
+      slowly ??= sleep(4000); // real time
       socket.send(message);
     });
   });

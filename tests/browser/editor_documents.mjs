@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Finding, deleting and restoring documents in the editor, and viewing their history.
 import { readFile } from "node:fs/promises";
-import { sleep, until } from "./support/cluster.mjs";
+import { nextSecond, sleep, until } from "./support/cluster.mjs";
 import { gate, HELLO, NONE, READ, VIEW, WRITE } from "./support/gate.mjs";
 import {
   cluster, come, CONTENT, follow, FOX, leave, meet, offline, open, rename, runWithPeople, saying, showing, somebody,
@@ -41,7 +41,7 @@ async function documentsAreFoundByNameOrTextAndOpenUnderAnyName() {
   for (const name of ["Plan", "Minutes of May", "Minutes of June"])
     await node.put(name, `# ${name}\n\n- [ ] Of ${name}`);
   await page.route("**/v1/docs?*", async (route) => { // who types is quicker than the answer
-    await sleep(200);
+    await sleep(200); // real time
     await route.continue();
   });
   await page.goto(node.origin);
@@ -138,7 +138,7 @@ async function typingDuringADeletionDoesNotRecreateTheDocument() {
   await typing;
   await page.keyboard.type(" \n");
   await page.keyboard.press("Control+Z");
-  await sleep(300); // in which a fragment would get there
+  await sleep(300); // real time, in which a fragment would get there
   expect((await fetch(url)).status === 404, "a fragment began it anew");
 
   await page.keyboard.press("Tab");
@@ -181,7 +181,7 @@ async function reopeningADeletedDocumentAsksWhatToDoWithIt() {
   await page.reload();
   await isAsked();
   await page.keyboard.type("x");
-  await sleep(300); // in which it would get there
+  await sleep(300); // real time, in which it would get there
   expect((await fetch(url)).status === 404, "a letter began it anew");
   await page.click("#gone_back");
   await showing(page, "Some text");
@@ -201,7 +201,7 @@ async function reopeningADeletedDocumentAsksWhatToDoWithIt() {
   await page.keyboard.press("Delete");
   await saying(page, /^Saved. Your changes/);
   await open(page, node, "came-back");
-  await sleep(300);
+  await sleep(300); // real time, in which the page would ask
   expect(!await page.isVisible("#gone"), "an empty text is taken for none");
   await leave(page);
 }
@@ -356,7 +356,7 @@ async function theHistoryShowsWhatEachVersionChangedAndRestoresIt() {
   await page.click("#past_close");
   await page.keyboard.insertText("First of all."); // at one moment
   await saying(page, /on 2 of 2 servers/);
-  await sleep(1000); // times are told in seconds
+  await nextSecond();
   await node.put("past", "First. Second, by another hand.");
   await showing(page, "First. Second, by another hand.");
   await openHistory(page);
@@ -427,13 +427,13 @@ async function othersSeeWhoRestoredAnEarlierVersion() {
   await ada.keyboard.insertText("First.");
   await saying(ada, /on 2 of 2 servers/);
   await showing(ben, "First.");
-  await sleep(1000); // times are told in seconds
+  await nextSecond();
   await ben.keyboard.press("Control+End");
   const his = " And ten words more, so many that they are missed by all.";
   await ben.keyboard.insertText(his);
   await showing(ada, `First.${his}`);
   await saying(ben, /on 2 of 2 servers/);
-  await sleep(1000); // or he wrote and deleted it in one second, which is no change
+  await nextSecond(); // or he wrote and deleted it in one second, which is no change
   await openHistory(ben);
   await ben.keyboard.press("End");
   await ben.click("#past_restore");

@@ -167,7 +167,7 @@ async function offlineModeAppliesToAllTabsAndSurvivesAReload() {
   await showing(page, "For all. For me.");
   await saying(page, /^Working offline. \d+ changes? (is|are) saved/);
   expect(await page.isChecked("#offline"), "the switch is not shown as on");
-  await sleep(500); // in which a tab that is connected would have sent it
+  await sleep(500); // real time, in which a tab that is connected would have sent it
   expect(await node.text("held-back") === "For all. ", "it was sent");
   await offline(tab, false);
   await until("it is sent", async () => await node.text("held-back") === "For all. For me.");

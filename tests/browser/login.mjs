@@ -67,7 +67,7 @@ async function someoneInManyGroupsSignsInAndStaysSignedIn() {
     { headers: { Authorization: `Bearer ${pass}` } })).ok;
   expect(await comesIn(), "her link is of no use");
   const guest = await browser.newPage();
-  await guest.route("**/v1/pass", (route) => sleep(500).then(() => route.continue())); // after what is preloaded
+  await guest.route("**/v1/pass", (route) => sleep(500).then(() => route.continue())); // real time: after the preloads
   await guest.goto(`${address}#k=${key}`);
   await guest.waitForSelector("[contenteditable=true]");
   expect(issuer.prompts === 1, "a guest was sent to the login");

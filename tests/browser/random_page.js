@@ -94,7 +94,7 @@ class Course {
     else if (chance < 0.93) this.mount(person);
     else if (chance < 0.96) person.doc.disconnect();
     else person.doc.connect();
-    if (this.random() < 0.3) await new Promise((done) => setTimeout(done, this.below(12)));
+    if (this.random() < 0.3) await new Promise((done) => setTimeout(done, this.below(12))); // real time
   }
 
   // Whether everybody has and sees the same.

@@ -82,8 +82,7 @@ export class Person {
     person.doc.on("error", (error) => person.errors.push(error));
     person.editor = new Editor({ element: document.createElement("div"),
       extensions: [...extensions, Weft.configure({ document: person.doc, content })] });
-    await person.doc.loadRich();
-    await sleep(0);
+    await Promise.all([person.doc.loadRich(), new Promise((done) => person.editor.on("create", done))]);
     return person;
   }
 

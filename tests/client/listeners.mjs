@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { webcrypto } from "node:crypto";
 
-import { sleep, until } from "../browser/support/cluster.mjs";
+import { nextTurn, until } from "../browser/support/cluster.mjs";
 import { run } from "../browser/support/tap.mjs";
 import { connect } from "../../src/web/client/index.js";
 import { modules, next, sameText, synced, twoNodes, WebSocket } from "./support.mjs";
@@ -31,7 +31,7 @@ async function anEditMadeInAListenerReachesEveryone() {
   const after = mirror(formatter);
   for (let i = 0; i < 20; i++) {
     ada.text.insert(0, "a");
-    await sleep(i % 4);
+    await (i % 4 === 0 ? ada.flush() : nextTurn());
   }
   await Promise.all([synced(ada), synced(formatter)]);
   const text = formatter.text.toString(), answers = before.events.filter((origin) => origin === "remote").length;
@@ -155,7 +155,7 @@ async function aDocumentDestroyedInAListenerEmitsNoMoreEvents() {
   });
   one.on("change", () => notified.push(one.text.toString()));
   one.text.insert(0, "kept");
-  await sleep(0);
+  await nextTurn();
   assert.deepEqual(notified, []);
   const again = await at.open("let go");
   await synced(again);
@@ -203,7 +203,7 @@ async function aDocumentDestroyedEarlyNeverBecomesReady() {
   const happened = [], brief = connect(first.origin, "brief", { storage: false, WebSocket, modules });
   brief.ready.then(() => happened.push(brief.text.toString())).catch((error) => happened.push(error.message));
   await brief.destroy();
-  await sleep(20);
+  await nextTurn();
   assert.deepEqual(happened, []);
   await assert.rejects(brief.flush(), { reason: "destroyed" });
 }

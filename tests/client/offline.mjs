@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 
 import { connect, IndexedDBStore } from "../../src/web/client/index.js";
-import { sleep, until } from "../browser/support/cluster.mjs";
+import { nextTurn, sleep, until } from "../browser/support/cluster.mjs";
 import { run } from "../browser/support/tap.mjs";
 import { modules, next, sameText, synced, twoNodes, WebSocket } from "./support.mjs";
 
@@ -19,7 +19,7 @@ async function offlineEditsSurviveARestartAndMerge() {
   one.disconnect();
   for (let i = 0; i < 900; i++) { // past the rows that become one
     one.text.insert(one.text.length - 1, `${i} `);
-    if (i % 3 === 0) await sleep(0);
+    if (i % 2 === 0) await one.flush({ level: "kept" });
   }
   const mine = one.text.toString();
   await at.close(one);
@@ -98,7 +98,7 @@ async function typingContinuesThroughARenewal() {
       const letter = "aaabcde"[(round + key) % 7];
       one.text.insert(one.text.length, letter);
       typed += letter;
-      if (key % 4 === round % 4) await sleep(round % 3);
+      if (key % 4 === round % 4) await sleep(round % 3); // real time: keys race with the node's renewal
     }
     flushed.push(one.flush());
     assert((await renewed).ok);
@@ -152,7 +152,7 @@ async function typeWhileNodesRenew(name, renewing, firstRound = 0) {
         const written = String.fromCharCode(letter++);
         page.text.insert(page.text.toString().indexOf("\n", page.text.toString().indexOf(index)), written);
         typed[index] += written;
-        if ((key + index) % 3 === 0) await sleep(round % 3);
+        if ((key + index) % 3 === 0) await sleep(round % 3); // real time: keys race with the nodes' renewal
       }
     }
     if (!await renewed) return round;
@@ -376,7 +376,7 @@ async function pagesOnOneDeviceStayInSyncWithoutANode() {
   assert.equal((await at.open("tabs", { connect: false })).pending.count, 4);
   for (let i = 0; i < 450; i++) {
     [one, two, late][i % 3].text.insert(0, `${i} `);
-    if (i % 10 === 0) await sleep(0);
+    if (i % 10 === 0) await nextTurn();
   }
   await until("all are equal", () => one.text.toString() === two.text.toString() &&
     one.text.toString() === late.text.toString() && one.text.toString().match(/\d+ /g).length === 450);
@@ -438,7 +438,7 @@ async function aDestroyedDocumentSaysSoAndClosesItsConnection() {
   one.disconnect();
   one.text.insert(0, "x");
   const waiting = assert.rejects(one.flush(), /destroyed/);
-  await sleep(0);
+  await nextTurn();
   one.connect();
   await at.close(one);
   await waiting;

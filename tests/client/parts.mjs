@@ -248,7 +248,7 @@ function sessionOf(urls) {
 
 // With timers that tick(ms) lets run, each at its time.
 async function withClock(call) {
-  const clock = timers.install({ now: 0, toFake: ["setTimeout", "clearTimeout", "Date"] });
+  const clock = timers.install({ now: 0, toFake: ["setTimeout", "clearTimeout", "Date", "performance"] });
   const pause = () => new Promise((done) => setImmediate(done));
   try {
     await call(async (ms) => {
@@ -260,6 +260,17 @@ async function withClock(call) {
   } finally {
     clock.uninstall();
   }
+}
+
+async function aPermanentlyClosedSocketIsNotOpenedAgain() {
+  await withClock(async (tick, pause) => {
+    const { session, sockets } = sessionOf(["ws://a/"]);
+    session.start();
+    await pause();
+    sockets[0].onclose({ code: 4403, reason: "forbidden" });
+    await tick(20000);
+    assert.equal(sockets.length, 1);
+  });
 }
 
 async function nodesAreTriedInTurnWithIncreasingDelays() {
@@ -628,13 +639,15 @@ async function continuousTypingIsSavedInFewTransactions() {
     sizes.push(rows.length);
     return append(name, rows);
   };
-  for (let at = 1; at <= 50; at++) {
-    persistence.add(row(at, [{ agent: 5n, end: BigInt(at), at, edits: 1 }]));
-    await new Promise((done) => setTimeout(done, 15));
-  }
-  assert.equal(persistence.idle, false);
-  assert(sizes.length > 0 && sizes.length < 10, `all the time, but not each by itself: ${sizes}`);
-  await persistence.settled();
+  await withClock(async (tick) => {
+    for (let at = 1; at <= 50; at++) {
+      persistence.add(row(at, [{ agent: 5n, end: BigInt(at), at, edits: 1 }]));
+      await tick(15);
+    }
+    assert.equal(persistence.idle, false);
+    assert(sizes.length > 0 && sizes.length < 10, `all the time, but not each by itself: ${sizes}`);
+    await persistence.settled();
+  });
   assert.equal(persistence.idle, true);
   assert.equal((await store.load("a")).rows.length, 50);
 }
@@ -699,6 +712,7 @@ await run([
   aSyncPointWithoutAVersionIsCheckedBeforeItCountsAsAFork,
   anEpochLearnedFromAnotherTabIsAnnouncedBeforeSending,
   aRefusedDeltaIsResentOnceTheNodeSaysWhatItLacks,
+  aPermanentlyClosedSocketIsNotOpenedAgain,
   nodesAreTriedInTurnWithIncreasingDelays,
   clientsSpreadAcrossNodesAndPagesTryTheirOwnNodeFirst,
   anInvalidNodeUrlIsRefusedAtOnce,

@@ -132,7 +132,7 @@ async function twoFoldersAndAClientEndUpEqual() {
       if (below(2) === 0) documents[name].text.insert(...addLine(name, documents[name].text.toString()));
       const syncs = folders.map((each) => syncFolder(pick(nodes), each, random() * 2 * usualMs));
       if (below(node.process ? 25 : 4) === 0) {
-        await sleep(random() * usualMs);
+        await sleep(random() * usualMs); // real time: at any moment of the programs' runs
         await (node.process ? node.kill() : node.start());
       }
       await Promise.all(syncs);

@@ -143,7 +143,7 @@ class Course {
       await node.kill();
       await node.start();
     }
-    await sleep(this.random() < 0.3 ? this.below(12) : 0);
+    await sleep(this.random() < 0.3 ? this.below(12) : 0); // real time: steps race with the nodes
   }
 
   synced() {

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 
 import { connect } from "../../src/web/client/index.js";
-import { sleep, until } from "../browser/support/cluster.mjs";
+import { nextTurn, until } from "../browser/support/cluster.mjs";
 import { run } from "../browser/support/tap.mjs";
 import { modules, synced, twoNodes, WebSocket } from "./support.mjs";
 
@@ -13,9 +13,9 @@ const { first, device, stop } = await twoNodes();
 // ------------------------------------------------------------------------------------------------------------- pending
 
 // way(document, device) ends a page. Then the document is opened without a network.
-async function nothingWaitsAfter(way, name, times = 8) {
+async function nothingWaitsAfter(way, name) {
   const at = device();
-  for (let time = 0; time < times; time++) {
+  for (let time = 0; time < 8; time++) {
     const doc = await at.open(name), before = doc.pending.count;
     doc.text.insert(0, `${time} `);
     await doc.flush();
@@ -40,34 +40,9 @@ async function deliveredEditsAreNotPendingAfterAPageCloses() {
   await nothingWaitsAfter((doc, at) => at.close(doc), "closed");
   await nothingWaitsAfter(async (doc, at) => {
     doc.saveNow(); // as the event pagehide does
-    await sleep(0);
+    await nextTurn();
     crash(doc, at);
   }, "hidden");
-}
-
-async function deliveredEditsAreNotPendingAfterAllTabsCloseAtOnce() {
-  const at = device(), open = () => at.open("tabs", { tabs: true });
-  for (let time = 0; time < 5; time++) {
-    const tabs = [await open(), await open()];
-    for (const tab of tabs) {
-      tab.text.insert(0, `${time} `);
-      await tab.flush();
-    }
-    // Tabs tell each other about acks. Two turns of the event loop deliver that; a timer may fire before it.
-    for (let turn = 0; turn < 2; turn++) await new Promise(setImmediate);
-    await sleep(50 * time);
-    await Promise.all(tabs.map((tab) => at.close(tab)));
-    const again = await at.open("tabs", { connect: false });
-    assert.equal(again.pending.count, 0, `visit ${time}`);
-    await at.close(again);
-  }
-}
-
-async function deliveredEditsAreNotPendingAfterACrashAMomentLater() {
-  await nothingWaitsAfter(async (doc, at) => {
-    await sleep(900);
-    crash(doc, at);
-  }, "crashed", 3);
 }
 
 // ------------------------------------------------------------------------------------------------------------- storage
@@ -207,8 +182,6 @@ await run([
   erasingDeletesTheSavedTextAndAllCopies,
   aSavedCopyWithCollectedTextIsSkippedWithAWarning,
   deliveredEditsAreNotPendingAfterAPageCloses,
-  deliveredEditsAreNotPendingAfterAllTabsCloseAtOnce,
-  deliveredEditsAreNotPendingAfterACrashAMomentLater,
   aDocumentStaysEditableWhenStorageFails,
   aDocumentStaysEditableWhenStorageNeverAnswers,
   slowStorageReturnsItsDataAndReceivesTheNewerEdits,

@@ -290,7 +290,7 @@ Test(store_processes, acked_groups_survive_kill_9)
             acked = number;
         }
         struct timespec pause = {0, 37000 * (long)round};
-        nanosleep(&pause, NULL);
+        nanosleep(&pause, NULL); // real time: each kill hits another moment of the commit
         kill(child, SIGKILL);
         waitpid(child, NULL, 0);
         while (read(acks[0], &number, sizeof(number)) == (ssize_t)sizeof(number))

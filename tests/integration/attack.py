@@ -3,8 +3,9 @@
 """Three nodes, 200 people who write, and an attacker who tries whatever is cheap to send and dear to serve.
 
 An attacker may use a node's processor, as anybody who works with it does. So the people's acks are compared with
-those of a run in which something else burns as much processor time. WEFT_SECONDS sets how long each run takes,
-WEFT_ROUNDS how often the two runs repeat, and WEFT_ATTACKS, as delete_again,crowd, picks some of the attacks.
+those of a run in which something else burns as much processor time. All of this is about real time: the sleeps set
+the pace of attacks and measurements. WEFT_SECONDS sets how long each run takes, WEFT_ROUNDS how often the two runs
+repeat, and WEFT_ATTACKS, as delete_again,crowd, picks some of the attacks.
 """
 import contextlib
 import http.client

@@ -18,7 +18,7 @@ def use(proxy, cluster):
         cluster[0].stop()
         cluster[0].start()
         cluster.wait_joined()
-        time.sleep(2.5)  # until the proxy has noticed
+        time.sleep(2.5)  # real time: the proxies check a node, or try it again, after fixed intervals
         cluster[1].kill()
         cluster[1].start()
         cluster.wait_joined()

@@ -178,7 +178,7 @@ def an_unanswered_edit_is_retried_on_another_node():
             if unheard:
                 expect(lost.getresponse().status in (200, 201), "the first node takes it")
             else:
-                time.sleep(source.random() * 0.01)
+                time.sleep(source.random() * 0.01)  # real time: the kill hits any moment of the request
             first.kill()
             lost.close()
             if unheard:

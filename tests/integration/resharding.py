@@ -317,6 +317,7 @@ def find_list_faults(ndjson, expected):
 
 
 def interrupt(delay, duration, begin, end):
+    """Causes a fault at any moment of a move, in real time."""
     time.sleep(delay)
     begin()
     time.sleep(duration)
@@ -341,7 +342,7 @@ def move_with_faults(site, people, rng, targets, *options):
         tasks = [pool.submit(interrupt, *fault) for fault in faults]
         while not all(task.done() for task in tasks):
             process = site.spawn(*command)
-            time.sleep(random.uniform(0.5, 3))
+            time.sleep(random.uniform(0.5, 3))  # real time: the kill hits any step of the command
             process.kill()
             process.wait()
         for task in tasks:

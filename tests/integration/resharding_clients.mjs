@@ -16,6 +16,7 @@ process.stdin.on("end", () => (stopping = true)).resume();
 
 const report = (event, document, details) => console.log(JSON.stringify({ event, document, ...details }));
 const pick = (list) => list[Math.floor(Math.random() * list.length)];
+// The pace of a person, in real time.
 const pause = () => new Promise((wake) => setTimeout(wake, 50 + Math.random() * 250));
 
 // Each person has sockets of their own, because `user` differs.

@@ -74,8 +74,7 @@ def terminal_closed():
         cluster.start()
         node.signal(signal.SIGHUP)
         node.request("PUT", node.document("after"), body=b"it goes on")
-        time.sleep(0.2)
-        if node.process.poll() is not None or " draining " in node.tail():
+        if node.get("/readyz").status != 200 or " draining " in node.tail():
             raise Failed(node.tail())
 
 

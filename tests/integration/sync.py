@@ -295,6 +295,7 @@ def many_files_twice_at_once():
         runs = [start_sync(node.url, folder) for _ in range(2)]
         same([each.wait(120 * slow()) for each in runs], [0, 0])
         terminal, inner = pty.openpty()
+        # Real time: progress is shown only if the run takes a while.
         with proxy(node, lambda _, path: time.sleep(0.3 if path.endswith("/0.txt") else 0)) as url:
             export, shown = start_sync(url, folder.parent / "copy", stderr=inner), b""
             os.close(inner)

@@ -251,7 +251,7 @@ Test(power_loss, the_store_recovers_from_a_power_cut_during_a_commit)
             expect_ack(&machine, machine.acked + 1);
         ask(&machine, machine.acked + 1);
         struct timespec pause = {0, 60000 * (long)cut};
-        nanosleep(&pause, NULL);
+        nanosleep(&pause, NULL); // real time: each cut hits another moment of the commit
         machine_kill(&machine);
         uint64_t last = last_after_power_cut(&machine);
         cr_assert(last == machine.acked || last == machine.acked + 1,

@@ -116,7 +116,7 @@ async function keepsWriting(browser, origin) {
   const writing = (async () => {
     for (let number = 0; !stopped; number++) {
       await write(page, "shared", `Dan's line ${number}.`);
-      await sleep(300);
+      await sleep(300); // real time: the pace of a person
     }
   })().catch((error) => errors.push(error.stack));
   return async () => {

@@ -23,7 +23,17 @@ export class Failed extends Error {}
 export const copyData = (from, to) =>
   cp(from, to, { recursive: true, filter: (path) => !/\/(control|edge-1)$/.test(path) });
 
+/** Only for tests that are about real time, and say so. Others use until() or a fake clock. */
 export const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
+
+/** Lets the event loop run once: all microtasks, and the input and output that is ready. */
+export const nextTurn = () => new Promise((done) => setImmediate(done));
+
+/** Waits until the clock shows another second. Nodes record the times of edits in seconds. */
+export function nextSecond() {
+  const second = Math.floor(Date.now() / 1000);
+  return until("the next second begins", () => Math.floor(Date.now() / 1000) > second);
+}
 
 // Waits until a condition is truthy and answers its value. What it throws counts as not yet.
 export async function until(what, condition, ms = 60000) {

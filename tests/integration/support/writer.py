@@ -42,7 +42,7 @@ class Writer:
                     self.failure = "an edit was not stored for 30 s"
             self.longest = max(self.longest, time.monotonic() - begin)
             self.written += 1
-            time.sleep(0.01)
+            time.sleep(0.01)  # real time: the pace of typing
 
     def _store(self):
         """Whether all that was written is on a disk now; else it is tried at the next place."""
@@ -58,7 +58,7 @@ class Writer:
         editor.moved = 0
         editor.disconnect()
         self.places.append(self.places.pop(0))
-        time.sleep(0.05)
+        time.sleep(0.05)  # real time: a client's back-off
         return False
 
     def check(self, text):

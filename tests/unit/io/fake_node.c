@@ -275,7 +275,7 @@ static void step(void *context, const struct node_event *event)
     switch (event->kind) {
     case NODE_CLIENT_OPENED:
         fake->counts.opened++;
-        usleep(fake->greeting_ms * 1000);
+        usleep(fake->greeting_ms * 1000); // real time: the loop measures how busy it is
         break;
     case NODE_CLIENT_CLOSED:
         fake->counts.closed++;

@@ -88,7 +88,7 @@ static void fragments_pings_and_single_bytes_make_one_message(void)
     for (size_t i = 0; i < sizeof(dribble); i++) {
         struct timespec pause = {.tv_nsec = 2000000};
         fake_send(fd, dribble + i, 1);
-        nanosleep(&pause, NULL);
+        nanosleep(&pause, NULL); // real time: a slow sender, whose bytes are read one by one
     }
     expect_echo(fd, "abc", 3);
     close(fd);
@@ -105,7 +105,7 @@ static void a_request_head_may_arrive_in_pieces(void)
     for (size_t i = 0; i < sizeof(head) - 1; i++) {
         struct timespec pause = {.tv_nsec = 500000};
         fake_send(fd, head + i, 1);
-        nanosleep(&pause, NULL);
+        nanosleep(&pause, NULL); // real time: a slow sender
     }
     fake_read_until(fd, answer, sizeof(answer), "\r\n\r\n");
     tap_checks(strstr(answer, "101") != NULL, "%s", answer);

@@ -135,7 +135,7 @@ function anAuthorHasTheSameColourForEverybody() {
   assert.equal(new Set(seven.values()).size, 7, "as long as there are colours");
 }
 
-// Puts a copy back into a text; answer(arrive) is what the node does. Returns the text a moment later.
+// Puts a copy back into a text; answer(arrive) is what the node does. Returns the text after all has arrived.
 async function restoreInto(text, answer) {
   let changed = () => {};
   const insert = (at, more) => (text = text.slice(0, at) + more + text.slice(at)) && changed();
@@ -144,16 +144,18 @@ async function restoreInto(text, answer) {
     on: (_, listener) => (changed = listener) && (() => (changed = () => {})),
     text: { insert, toString: () => text, get length() { return text.length; } } };
   const copy = { epoch: new Uint8Array(24), delta: new Uint8Array(1), text: "All of it" }, { fetch } = globalThis;
-  globalThis.fetch = async () => answer(() => insert(0, copy.text));
+  const nextTurn = () => new Promise(setImmediate);
+  let arrived = null;
+  globalThis.fetch = async () => answer(() => (arrived = nextTurn().then(() => insert(0, copy.text))));
   await restoreCopy(doc, copy);
-  await new Promise((done) => setTimeout(done, 40));
+  await arrived;
   globalThis.fetch = fetch;
   return text;
 }
 
 async function aRestoreWhoseAnswerWasLostIsNotAppliedTwice() {
   assert.equal(await restoreInto("", (arrive) => {
-    setTimeout(arrive, 20); // by way of the room
+    arrive(); // by way of the room
     throw new TypeError("the connection broke");
   }), "All of it");
 }
