@@ -19,6 +19,7 @@
 #define WEFT_FORK_H
 
 #include <weft/doc.h>
+#include <weft/labels.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -112,10 +113,11 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_doc_rebuild(struct weft_doc **doc_o
 /// Works like weft_doc_rebuild(), and then writes receipts (weft/labels.h) for the atoms whose own
 /// receipts were dropped or no longer cover them. A server that writes receipts must use this one.
 /// Otherwise people could get rid of theirs by forking.
-/// @param recorder A new agent for these receipts; 0: none are written.
+/// @param recorder With a new agent. NULL: no receipts are written.
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_doc_rebuild_recorded(struct weft_doc **doc_out, struct weft_rebuilt *rebuilt_out,
-                          struct weft_buffer *cuts, struct weft_doc *doc, uint64_t recorder);
+                          struct weft_buffer *cuts, struct weft_doc *doc,
+                          const struct weft_recorder *recorder);
 
 /// Works like weft_doc_apply() with WEFT_APPLY_STRICT, but skips and counts operations that the
 /// cuts remove. Adds cuts for operations that depend on them, so that every replica skips those as

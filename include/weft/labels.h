@@ -15,9 +15,9 @@ extern "C" {
 #endif
 
 /// The greatest size of a label's or an author's name.
-#define WEFT_NAME_BYTES_MAX 64
+#define WEFT_NAME_BYTES_MAX 256
 
-/// Checks a name: 1 to 64 bytes of UTF-8 without control characters (below U+0020, and U+007F to
+/// Checks a name: 1 to 256 bytes of UTF-8 without control characters (below U+0020, and U+007F to
 /// U+009F) and without line and paragraph separators.
 WEFT_API bool weft_name_is_valid(const uint8_t *name, size_t size);
 
@@ -56,21 +56,41 @@ weft_doc_visit_labels(const struct weft_doc *doc,
 
 /// The size of a person's id.
 #define WEFT_PERSON_BYTES 16
-/// The greatest size of the name in struct weft_author.
-#define WEFT_AUTHOR_BYTES_MAX 304
+/// The greatest size of the text of weft_author_format().
+#define WEFT_AUTHOR_BYTES_MAX 528
 
-/// Who wrote some operations of an agent.
+/// How far an author's name can be trusted.
+enum weft_author_status {
+    WEFT_AUTHOR_UNVERIFIED, // there is no receipt, so the name is only a claim
+    WEFT_AUTHOR_VERIFIED,   // a node got the operations from the person who has this name
+    WEFT_AUTHOR_GUEST,      // the same, but the person chose the name
+    WEFT_AUTHOR_ON_BEHALF,  // `via` may act for anybody, and gave this name
+    WEFT_AUTHOR_PASSED_ON,  // a node got the operations, or the name, from `via`
+    WEFT_AUTHOR_INITIAL,    // initial content has no author; a node got it from `via`
+};
+
+/// Who wrote some operations of an agent. The names are UTF-8 and may be empty. They are borrowed
+/// until the next change of the document. Show the status so that no name can hide or imitate it.
 struct weft_author {
     uint64_t agent;
     uint64_t end; // the same holds for all atoms before this seq
-    // What to show, in UTF-8: "Ada", "Ada (guest)", "Ada, through notes-app" or "Ada, passed on by
-    // Bob". It is empty if there is no name.
-    uint8_t name[WEFT_AUTHOR_BYTES_MAX];
+    enum weft_author_status status;
+    uint8_t person[WEFT_PERSON_BYTES]; // zeros if there is no receipt, or no credential
+    const uint8_t *name;
     size_t name_size;
-    uint8_t person[WEFT_PERSON_BYTES]; // zeros if there is no receipt
-    bool verified;                     // a node got the operations from this person
-    bool passed_on;                    // a node got them, or the name, from somebody else
+    const uint8_t *via; // a verified name; empty: a guest, or the status has none
+    size_t via_size;
 };
+
+/// Writes an author as plain text: "Ada", "Ada (guest)", "Ada, through notes-app" or "Ada, passed
+/// on by Bob".
+/// @return The size of the text; 0 if there is nothing to show.
+WEFT_API size_t weft_author_format(uint8_t out[WEFT_AUTHOR_BYTES_MAX],
+                                   const struct weft_author *author);
+
+/// Sets the names of an author from such a text, and the status if the text shows one.
+/// @param text Untrusted; borrowed by `author`. The names are not checked.
+WEFT_API void weft_author_parse(struct weft_author *author, const uint8_t *text, size_t size);
 
 /// Names an agent. Do this once, with the agent's first edit: the first name wins, but a name that
 /// the agent gave itself takes precedence over one that others gave it.
@@ -80,16 +100,22 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_doc_set_author(struct weft_doc *doc
                                                             const uint8_t *name, size_t name_size);
 
 /// Finds the author of an atom.
-/// @return WEFT_OK, also if there is no name, or WEFT_NO_MEMORY. Cost: O(log a + p) for a agents,
-/// if this one was passed on p times, plus the runs that have arrived since the last call.
+/// @return WEFT_OK, also if there is no name, or WEFT_NO_MEMORY. Cost: O(log n), plus the runs that
+/// have arrived since the last call. If any were passed on, O(p log p) more for p such receipts.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_find_author(struct weft_author *author_out,
                                                              const struct weft_doc *doc,
                                                              struct weft_id atom);
 
-/// Visits all agents that have a name in ascending order, until `visit` returns false. If only some
-/// operations of an agent were passed on, the whole agent is described as passed on. `visit` must
-/// not change the document.
-/// @return WEFT_OK or WEFT_NO_MEMORY. Cost: weft_doc_find_author() for each agent.
+/// Finds the person who owns an agent, whoever has passed on its operations.
+/// @return WEFT_OK, WEFT_NOT_FOUND (no receipt gives it to anybody) or WEFT_NO_MEMORY. Cost:
+/// O(log n), plus the runs that have arrived since the last call.
+WEFT_API WEFT_MUST_USE enum weft_status
+weft_doc_find_owner(struct weft_author *author_out, const struct weft_doc *doc, uint64_t agent);
+
+/// Visits the agents that have a name or were passed on, in ascending order, until `visit` returns
+/// false. If only some operations of an agent were passed on, the whole agent is described as
+/// passed on. `visit` must not change the document.
+/// @return WEFT_OK or WEFT_NO_MEMORY. Cost: O(n log n) for n agents and receipts.
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_doc_visit_authors(const struct weft_doc *doc,
                        bool (*visit)(void *context, const struct weft_author *author),
@@ -106,6 +132,14 @@ struct weft_mark {
 /// Returns the end of the log. Cost: O(1).
 WEFT_API struct weft_mark weft_doc_mark(const struct weft_doc *doc);
 
+/// A server, as the writer of one document's receipts.
+struct weft_recorder {
+    uint64_t agent;  // writes the receipts and nothing else
+    uint8_t key[32]; // a secret of all servers, by which they recognize each other's receipts
+    const uint8_t *document; // its name, so that receipts cannot be moved to another; borrowed
+    size_t document_size;
+};
+
 /// Somebody from whom a server got operations. The names are borrowed.
 struct weft_sender {
     uint8_t person[WEFT_PERSON_BYTES]; // zeros: somebody without a credential
@@ -113,7 +147,7 @@ struct weft_sender {
     size_t name_size;
     const uint8_t *on_behalf; // the author that the sender names instead; size 0: none
     size_t on_behalf_size;
-    uint64_t recorder; // the server's agent, which writes the receipts and nothing else
+    struct weft_recorder recorder;
 };
 
 /// What was recorded. Each field is one of the agents concerned, or 0.
@@ -123,12 +157,12 @@ struct weft_recorded {
 };
 
 /// Writes receipts for all operations after a mark. A new agent belongs to the sender from now on,
-/// and needs no more receipts for that person. All other operations are recorded as passed on. A
-/// server must call this for everything that it accepts from people, before anybody else sees it.
-/// It may change the document's agent to `sender->recorder`.
+/// and needs no more receipts for that person. Receipts that were written with the recorder's key
+/// stay in force. All other operations are recorded as passed on, so forged receipts have no
+/// effect. A server must call this for everything that it accepts from people, before anybody else
+/// sees it. It may change the document's agent to the recorder's.
 /// @return WEFT_OK, WEFT_INVALID (not a valid name), WEFT_LIMIT or WEFT_NO_MEMORY. After the last
-/// two, some receipts may be missing. Cost: O(k log n) for k new runs; O(r) more for r receipts, if
-/// the sender has passed on any.
+/// two, some receipts may be missing. Cost: O(k log n) for k new runs.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_record_sender(struct weft_recorded *recorded_out,
                                                                struct weft_doc *doc,
                                                                struct weft_mark since,

@@ -364,23 +364,23 @@ static bool is_within(const struct rga *rga, const struct weft_buffer *cuts)
     return true;
 }
 
-static struct authors_part find_heir(void *context, uint64_t agent)
+static struct receipts_heir find_heir(void *context, uint64_t agent)
 {
     const struct lane *lane = lane_of(context, agent);
-    return (struct authors_part){lane->state == LANE_STAYS ? lane->heir : 0, lane->cut,
-                                 lane->issued};
+    return (struct receipts_heir){lane->state == LANE_STAYS ? lane->heir : 0, lane->cut,
+                                  lane->issued};
 }
 
 enum weft_status weft_doc_rebuild(struct weft_doc **doc_out, struct weft_rebuilt *rebuilt_out,
                                   struct weft_buffer *cuts, struct weft_doc *doc)
 {
-    return weft_doc_rebuild_recorded(doc_out, rebuilt_out, cuts, doc, 0);
+    return weft_doc_rebuild_recorded(doc_out, rebuilt_out, cuts, doc, NULL);
 }
 
 enum weft_status weft_doc_rebuild_recorded(struct weft_doc **doc_out,
                                            struct weft_rebuilt *rebuilt_out,
                                            struct weft_buffer *cuts, struct weft_doc *doc,
-                                           uint64_t recorder)
+                                           const struct weft_recorder *recorder)
 {
     const struct rga *from = doc_rga(doc);
     struct weft_allocator *parent = &doc->memory->parent;
@@ -396,7 +396,7 @@ enum weft_status weft_doc_rebuild_recorded(struct weft_doc **doc_out,
     rebuild.lanes = memory_alloc(parent, size);
     enum weft_status status = rebuild.lanes ? run_all(&rebuild) : WEFT_NO_MEMORY;
     if (status == WEFT_OK && recorder)
-        status = authors_carry(rebuild.to, doc, recorder, find_heir, &rebuild);
+        status = receipts_carry(rebuild.to, doc, recorder, find_heir, &rebuild);
     weft_buffer_finish(&rebuild.payload);
     weft_buffer_finish(&rebuild.names);
     memory_free(parent, rebuild.lanes, rebuild.lanes ? size : 0);

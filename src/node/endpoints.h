@@ -82,7 +82,7 @@ enum endpoint_body {
 
 enum parameter_type {
     PARAMETER_TEXT,     // struct span: UTF-8
-    PARAMETER_LABEL,    // struct span: 1 to 64 bytes without control characters
+    PARAMETER_LABEL,    // struct span: 1 to 256 bytes without control characters
     PARAMETER_EPOCH,    // struct span: 48 hex digits
     PARAMETER_PATH,     // struct span: an absolute path
     PARAMETER_EVENT_ID, // struct span: the header field Last-Event-ID overrides it

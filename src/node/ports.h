@@ -376,6 +376,7 @@ struct guard {
     /// Checks a JSON Web Token, a link's key or a pass, in less than 100 us.
     /// @param claims_out Written only for VERDICT_VALID.
     enum verdict (*check)(struct guard *self, struct claims *claims_out, struct span credential);
+    uint8_t secret[32]; // known to all nodes that accept the same links, and to nobody else
 };
 
 #endif

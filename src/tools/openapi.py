@@ -142,7 +142,7 @@ PARAMETERS = {
     "base": "An X-Weft-Version. An edit changes that version and merges with later edits. A read includes it.",
     "rich": "1: Markdown creates a rich document, or converts a plain one.",
     "agent": "16 hex digits. Each event then has the SEQ for this agent's next X-Weft-Id.",
-    "label": "The name of the version: 1 to 64 bytes.",
+    "label": "The name of the version: 1 to 256 bytes.",
     "epoch": "The epoch of the recovery copy: 48 hex digits.",
     "put_file.epoch": "Refuse the file if the document has been erased since this epoch.",
     "import_history.epoch": "The epoch of the history in the body.",

@@ -51,7 +51,7 @@ static void check_written(struct golden *golden)
     struct weft_sender sender = {.person = {described.data[1]},
                                  .name = described.data + 2,
                                  .name_size = described.size - 2,
-                                 .recorder = RECORDER};
+                                 .recorder = {.agent = RECORDER}};
     struct weft_mark since = {.rows = described.data[0] > 0, .length = described.data[0]};
     struct weft_doc *doc = typed_document();
     struct weft_recorded recorded;
@@ -65,6 +65,8 @@ static void check_written(struct golden *golden)
 Test(golden, receipts)
 {
     static const char *const parts[] = {"first", "second", "third"};
+    static const char *const statuses[] = {"unverified", "verified", "guest", "on behalf",
+                                           "passed on"};
     struct golden golden;
     golden_open(&golden, "receipts.txt");
     while (golden_next(&golden)) {
@@ -75,14 +77,15 @@ Test(golden, receipts)
         for (uint64_t seq = 0; seq < TYPED; seq = author.end) {
             cr_assert_eq(weft_doc_find_author(&author, doc, (struct weft_id){TYPIST, seq}),
                          WEFT_OK);
-            golden_say(&golden, "from %d \"%.*s\" person %02x%s", (int)seq, (int)author.name_size,
-                       (const char *)author.name, author.person[0],
-                       author.verified ? " verified" : "");
+            char text[WEFT_AUTHOR_BYTES_MAX + 1] = "";
+            weft_author_format((uint8_t *)text, &author);
+            golden_say(&golden, "from %d \"%s\" person %02x %s", (int)seq, text, author.person[0],
+                       statuses[author.status]);
         }
         if (golden_has(&golden, "sender"))
             check_written(&golden);
         golden_check_said(&golden);
         weft_doc_destroy(doc);
     }
-    golden_close(&golden, 7);
+    golden_close(&golden, 12);
 }

@@ -95,7 +95,7 @@ def labels_end_with_the_epoch():
         digest = node.digest(NAME)["digest"]
         path = node.document(NAME, "/versions")
         for query, body, status in (("", b"", 400), ("?label=", b"", 400), ("?label=a%0Ab", b"", 400),
-                                    ("?label=%ff", b"", 400), ("?label=" + "x" * 65, b"", 400),
+                                    ("?label=%ff", b"", 400), ("?label=" + "x" * 257, b"", 400),
                                     ("?label=x", b"zz", 400), ("?label=x", b"0", 400),
                                     ("?label=x", old.encode(), 412), ("?label=x", b"00@00", 400),
                                     ("?label=x", b"0101000000000000000a@" + node.digest(NAME)["epoch"].encode(), 422)):
@@ -138,12 +138,12 @@ def authors():
                             ("By Dora. By Emil.", "D\u00f6ra")], "who wrote what")
         expect({row["author"] for row in rows("log", node.url, NAME)},
                {"HTTP via " + node.name, "Carla", "D\u00f6ra"}, "authors in the log")
-        for bad in ("a%0Ab", "%ff", "%", "x" * 65):
+        for bad in ("a%0Ab", "%ff", "%", "x" * 257):
             response = node.request("PUT", node.document(NAME), body=b"", headers={"X-Weft-Author": bad})
             expect(response.status, 400, f"status for the author {bad!r}")
-        quoted = urllib.parse.quote("x" * 64)
+        quoted = urllib.parse.quote("x" * 256)
         response = node.request("PUT", node.document(NAME), body=b"all new", headers={"X-Weft-Author": quoted})
-        expect(response.status, 200, "status for a name of 64 bytes")
+        expect(response.status, 200, "status for a name of 256 bytes")
         editor.wait(lambda: editor.replica.text() == "all new", 10, "the new text")
         wait_until(lambda: cluster[1].text(NAME) == "all new", 10, "the new text at the other node")
 

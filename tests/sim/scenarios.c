@@ -587,9 +587,9 @@ static bool check_blame(void *context, const struct weft_span *span)
                                  (struct weft_id){span->id.agent, span->id.seq + i}))
             return false;
         struct span name = {author.name, author.name_size};
-        blaming->verified += author.verified;
-        blaming->passed_on += author.passed_on;
-        if (!author.passed_on && !span_equal(name, span_of_text(typist)))
+        blaming->verified += author.status == WEFT_AUTHOR_VERIFIED;
+        blaming->passed_on += author.status == WEFT_AUTHOR_PASSED_ON;
+        if (author.status != WEFT_AUTHOR_PASSED_ON && !span_equal(name, span_of_text(typist)))
             world_fail(&cluster->world, "%.*s is blamed for what %s typed", (int)name.size,
                        (const char *)name.data, typist);
     }

@@ -8,6 +8,34 @@
 
 #include "doc/doc_impl.h"
 
+/// The first byte of a receipt's body. weft 0.10 wrote the first two.
+enum receipt_form {
+    RECEIPT_OLD_OWNER,
+    RECEIPT_OLD_RANGE,
+    RECEIPT_OWNER,
+    RECEIPT_RANGE,
+    RECEIPT_DEPUTY, // an owner who may act for the person that they name
+};
+
+enum { RECEIPT_TAG_BYTES = 8 };
+
+/// What a receipt says. Spans are borrowed until the document changes.
+struct receipt {
+    enum receipt_form form; // never an old one
+    struct span person;     // the sender's id
+    struct span sender;     // the sender's verified name; empty: a guest
+    struct span claim;      // the name that the sender gave the agent, if that is another one
+};
+
+/// A trusted receipt, and the atoms [first, last] of one agent that it is about.
+struct receipt_use {
+    struct receipt receipt;
+    struct weft_id id; // of the receipt
+    uint64_t agent;
+    uint32_t first;
+    uint32_t last;
+};
+
 /// What is on record about the person behind one atom. Spans are borrowed until the next change.
 struct authors_identity {
     struct span author; // the id of the person who wrote it; empty: unknown
@@ -21,24 +49,44 @@ struct authors_identity {
 /// @return WEFT_OK or WEFT_NO_MEMORY.
 enum weft_status authors_open(struct authors_index **index_out, const struct weft_doc *doc);
 
-struct authors_identity authors_identify(const struct authors_index *index, struct weft_id atom);
+struct authors_identity authors_identify(struct authors_index *index, struct weft_id atom);
 
 /// Returns whether the id of a person stands for somebody who has no credential.
 bool authors_is_anonymous(struct span person);
 
-/// Atoms of an agent that another document has as the first atoms of `agent`.
-struct authors_part {
-    uint64_t agent; // 0: it does not have them
-    uint64_t first; // their first seq in the original; UINT64_MAX if there are none
-    uint64_t count;
+/// Returns WEFT_OK if a person owns an agent, WEFT_CONFLICT if only others do, or WEFT_NOT_FOUND.
+enum weft_status authors_check_owner(const struct authors_index *index, uint64_t agent,
+                                     struct span person);
+/// Returns the name that an agent gave itself; may be empty.
+struct span authors_own_claim(const struct authors_index *index, uint64_t agent);
+
+/// Visits the receipts that decide who wrote any atom, until `visit` fails.
+/// @return WEFT_OK, or what `visit` returned.
+enum weft_status authors_visit_receipts(struct authors_index *index,
+                                        enum weft_status (*visit)(void *context,
+                                                                  const struct receipt_use *use),
+                                        void *context);
+
+// ----------------------------------------------------------------------------------- author_text.c
+
+/// Returns whether a name only says that somebody is a guest, such as "Guest" or "Guest 12345".
+bool author_text_is_nameless(struct span name);
+
+// -------------------------------------------------------------------------------------- receipts.c
+
+/// What healing a fork has made of an agent: its atoms from `cut` on are the first atoms of `heir`.
+struct receipts_heir {
+    uint64_t heir;  // 0: they were dropped
+    uint64_t cut;   // UINT64_MAX if the agent was not cut
+    uint64_t count; // of the heir's atoms
 };
 
 /// Writes the receipts that a rebuilt document needs, so that its atoms have the same owners and
 /// senders as in the original.
-/// @param find_heir Returns what became of an agent's atoms from its cut on.
 /// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY.
-enum weft_status authors_carry(struct weft_doc *to, const struct weft_doc *from, uint64_t recorder,
-                               struct authors_part (*find_heir)(void *context, uint64_t agent),
-                               void *context);
+enum weft_status receipts_carry(struct weft_doc *to, const struct weft_doc *from,
+                                const struct weft_recorder *recorder,
+                                struct receipts_heir (*find_heir)(void *context, uint64_t agent),
+                                void *context);
 
 #endif

@@ -312,12 +312,10 @@ struct step_search {
 
 static bool is_named(const struct weft_author *author, struct span wanted)
 {
-    struct span name = {author->name, author->name_size};
-    if (!span_begins(name, wanted))
-        return false;
-    struct span rest = {name.data + wanted.size, name.size - wanted.size};
-    return rest.size == 0 || span_begins(rest, span_of_text(", through ")) ||
-           span_begins(rest, span_of_text(", passed on "));
+    uint8_t text[WEFT_AUTHOR_BYTES_MAX];
+    return span_equal((struct span){text, weft_author_format(text, author)}, wanted) ||
+           (author->status != WEFT_AUTHOR_GUEST &&
+            span_equal((struct span){author->name, author->name_size}, wanted));
 }
 
 static bool add_step(void *context, const struct weft_run *run)

@@ -43,7 +43,7 @@ WEFT_MUST_USE enum weft_status past_complete(struct weft_buffer *out, const stru
 
 /// Appends the steps that undo what an author has written since a version, oldest first, as an
 /// array of struct weft_undo_step.
-/// @param author As in struct weft_author; "Ada" also matches "Ada, through notes-app".
+/// @param author As weft_author_format() writes it; "Ada" also matches "Ada, through notes-app".
 /// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY. Cost: O(runs log agents).
 WEFT_MUST_USE enum weft_status past_steps_of(struct weft_buffer *out, const struct weft_doc *doc,
                                              struct span author, struct span since);

@@ -296,10 +296,11 @@ static enum weft_status put_string(struct copy *copy, enum notes_word key, struc
 static enum weft_status put_author(struct copy *copy, struct weft_id comment)
 {
     struct weft_author author;
+    uint8_t text[WEFT_AUTHOR_BYTES_MAX];
     char digits[2 * WEFT_PERSON_BYTES];
     if (weft_doc_find_author(&author, copy->from, comment) != WEFT_OK)
         return WEFT_NO_MEMORY;
-    struct span name = {author.name, author.name_size};
+    struct span name = {text, weft_author_format(text, &author)};
     if (name.size > 0 && put_string(copy, NOTES_AUTHOR, &copy->scratch, name) != WEFT_OK)
         return WEFT_NO_MEMORY;
     if (authors_is_anonymous((struct span){author.person, WEFT_PERSON_BYTES}))

@@ -423,6 +423,8 @@ enum weft_status access_open(struct access **access_out, const struct access_con
         access_close(access);
         return status;
     }
+    crypto_generichash(access->guard.secret, sizeof(access->guard.secret), NULL, 0,
+                       access->ticket_keys[0].bytes, sizeof(access->ticket_keys[0].bytes));
     *access_out = access;
     return WEFT_OK;
 }
@@ -437,6 +439,7 @@ void access_close(struct access *access)
     jwt_finish(&access->jwt);
     claims_lists_finish(&access->lists);
     weft_buffer_finish(&access->bytes);
+    sodium_memzero(access->guard.secret, sizeof(access->guard.secret));
     sodium_memzero(access->ticket_keys, sizeof(access->ticket_keys));
     free(access);
 }

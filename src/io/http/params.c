@@ -175,7 +175,7 @@ static void read_author(struct http_params_reader *reader)
     struct span name = decode(reader, field);
     if (reader->status == 0 && !weft_name_is_valid(name.data, name.size)) {
         fail(reader, 400, WIRE_BAD_REQUEST,
-             "X-Weft-Author must be 1 to 64 bytes of UTF-8, percent-encoded, without control "
+             "X-Weft-Author must be 1 to 256 bytes of UTF-8, percent-encoded, without control "
              "characters");
     }
     reader->params.display_name = name;

@@ -23,7 +23,7 @@ void sender_set_name(struct sender *sender, struct span name)
         size--;
     for (size_t i = 0; i < size; i++)
         sender->name[i] = name.data[i] < 0x20 || name.data[i] == 0x7f ? ' ' : name.data[i];
-    sender->name_size = weft_name_is_valid(sender->name, size) ? (uint8_t)size : 0;
+    sender->name_size = weft_name_is_valid(sender->name, size) ? (uint16_t)size : 0;
 }
 
 struct sender sender_of(const struct node *node, const struct principal *who)
@@ -38,12 +38,9 @@ struct sender sender_of(const struct node *node, const struct principal *who)
 
 bool sender_is_other(const struct sender *sender, const struct weft_doc *doc, uint64_t agent)
 {
-    static const uint8_t unknown[PERSON_BYTES];
-    struct weft_author author;
-    return sender->recorded && weft_doc_next_seq(doc, agent) > 0 &&
-           weft_doc_find_author(&author, doc, (struct weft_id){agent, 0}) == WEFT_OK &&
-           (author.verified || memcmp(author.person, unknown, PERSON_BYTES) != 0) &&
-           memcmp(author.person, sender->person, PERSON_BYTES) != 0;
+    struct weft_author owner;
+    return sender->recorded && weft_doc_find_owner(&owner, doc, agent) == WEFT_OK &&
+           memcmp(owner.person, sender->person, PERSON_BYTES) != 0;
 }
 
 /// Returns the agent that writes this node's receipts in a document.
@@ -78,11 +75,12 @@ void sender_record(struct node *node, struct room *room, const struct sender *se
         audit_record_once(node, who, event, AUDIT_OPENED_MS);
         return;
     }
-    struct weft_sender described = {.name = sender->name,
-                                    .name_size = sender->name_size,
-                                    .on_behalf = edit->on_behalf.data,
-                                    .on_behalf_size = edit->on_behalf.size,
-                                    .recorder = recorder_of(node, room)};
+    struct weft_sender described = {
+        .name = sender->name,
+        .name_size = sender->name_size,
+        .on_behalf = edit->on_behalf.data,
+        .on_behalf_size = edit->on_behalf.size,
+        .recorder = authors_recorder(node, event.document, recorder_of(node, room))};
     memcpy(described.person, sender->person, PERSON_BYTES);
     if (weft_doc_record_sender(&recorded, room->doc, edit->since, &described)) {
         journal_fail(node); // without its receipt, the edit could pass for somebody else's
@@ -98,7 +96,8 @@ void sender_record(struct node *node, struct room *room, const struct sender *se
                           AUDIT_REFUSED_MS);
 }
 
-enum weft_status sender_record_late(struct weft_doc *copy, struct weft_mark late)
+enum weft_status sender_record_late(const struct node *node, struct span document,
+                                    struct weft_doc *copy, struct weft_mark late)
 {
     static const char name[] = "a recovery copy";
     struct weft_sender sender = {.name = (const uint8_t *)name, .name_size = sizeof(name) - 1};
@@ -111,6 +110,6 @@ enum weft_status sender_record_late(struct weft_doc *copy, struct weft_mark late
     memcpy(sender.person, name, PERSON_BYTES);
     // The agent depends only on the copy, so restoring it twice adds nothing.
     uint64_t hash = endian_get_u64(digest.bytes) + ((uint64_t)late.rows << 32 | late.length);
-    sender.recorder = (hash & ~WEFT_AGENT_RESERVED_BIT) | 1;
+    sender.recorder = authors_recorder(node, document, (hash & ~WEFT_AGENT_RESERVED_BIT) | 1);
     return weft_doc_record_sender(&recorded, copy, late, &sender);
 }

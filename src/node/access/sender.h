@@ -15,7 +15,7 @@ struct sender sender_of(const struct node *node, const struct principal *who);
 /// Sets the name. It is shortened and cleaned up as documents require.
 void sender_set_name(struct sender *sender, struct span name);
 
-/// Returns whether an agent has operations that a receipt gives to another person.
+/// Returns whether a receipt gives an agent to another person.
 bool sender_is_other(const struct sender *sender, const struct weft_doc *doc, uint64_t agent);
 
 /// An edit that was just applied, and is not staged yet.
@@ -34,6 +34,7 @@ void sender_record(struct node *node, struct room *room, const struct sender *se
 /// Records the late edits of a recovery copy as passed on by that copy. Nobody has checked whose
 /// they are, because their document was gone when they arrived.
 /// @return as weft_doc_record_sender().
-WEFT_MUST_USE enum weft_status sender_record_late(struct weft_doc *copy, struct weft_mark late);
+WEFT_MUST_USE enum weft_status sender_record_late(const struct node *node, struct span document,
+                                                  struct weft_doc *copy, struct weft_mark late);
 
 #endif

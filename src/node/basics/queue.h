@@ -29,7 +29,7 @@ enum queue_kind { QUEUE_CLIENT, QUEUE_REQUEST, QUEUE_PULL };
 struct sender {
     bool recorded; // false: names are only claims, and all other fields are empty
     uint8_t person[PERSON_BYTES];
-    uint8_t name_size; // 0: a guest
+    uint16_t name_size; // 0: a guest
     uint8_t name[WEFT_NAME_BYTES_MAX];
 };
 

@@ -17,7 +17,7 @@ struct remote_person {
     uint64_t home; // incarnation of the node where they are connected
     uint64_t who;
     uint64_t last_seen_ms;
-    uint8_t name_size;
+    uint16_t name_size;
     uint8_t color_size;
     uint8_t name[WEFT_NAME_BYTES_MAX];
     uint8_t color[COLOR_BYTES_MAX];
@@ -34,8 +34,8 @@ struct remote_room {
 /// Reads a person's name and colour. People choose their own state, so this ignores invalid values.
 static void read_state(struct remote_person *remote_person, struct span state)
 {
-    remote_person->name_size = (uint8_t)json_find(remote_person->name, sizeof(remote_person->name),
-                                                  state, span_of_text("name"));
+    remote_person->name_size = (uint16_t)json_find(remote_person->name, sizeof(remote_person->name),
+                                                   state, span_of_text("name"));
     remote_person->color_size = (uint8_t)json_find(
         remote_person->color, sizeof(remote_person->color), state, span_of_text("color"));
     if (!weft_name_is_valid(remote_person->name, remote_person->name_size))

@@ -16,7 +16,7 @@
 /// A name that was used here recently.
 struct author {
     uint64_t agent;
-    uint8_t size;
+    uint16_t size;
     uint8_t name[WEFT_NAME_BYTES_MAX];
 };
 
@@ -52,7 +52,7 @@ static uint64_t agent_of(struct node *node, struct span name)
     if (node->rooms.author_count < AUTHORS_MAX)
         node->rooms.author_count++;
     author->agent = node_agent(node);
-    author->size = (uint8_t)name.size;
+    author->size = (uint16_t)name.size;
     memcpy(author->name, name.data, name.size);
     return author->agent;
 }
@@ -73,6 +73,15 @@ uint64_t authors_agent(struct node *node, const struct room *room, struct span n
     hash_finish(&hash, bytes, sizeof(bytes));
     uint64_t agent = endian_get_u64(bytes) & ~WEFT_AGENT_RESERVED_BIT;
     return agent ? agent : 1;
+}
+
+struct weft_recorder authors_recorder(const struct node *node, struct span document, uint64_t agent)
+{
+    struct weft_recorder recorder = {
+        .agent = agent, .document = document.data, .document_size = document.size};
+    if (node->guard)
+        memcpy(recorder.key, node->guard->secret, sizeof(recorder.key));
+    return recorder;
 }
 
 /// Shortens a name to the length that an author may have, between two characters.

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: MIT
 // The agents of people who edit over HTTP: one for each name that was given. A document records the
-// name with the agent's first edit. Private to node/. May include: node/state.h.
+// name with the agent's first edit. Private to node/. May include: node/state.h, weft/labels.h.
 #ifndef WEFT_NODE_AUTHORS_H
 #define WEFT_NODE_AUTHORS_H
+
+#include <weft/labels.h>
 
 #include "node/state.h"
 
@@ -13,6 +15,10 @@
 /// @param owner Keeps people with the same name apart; may be empty.
 uint64_t authors_agent(struct node *node, const struct room *room, struct span name,
                        struct span owner);
+/// Describes this node as the writer of a document's receipts.
+/// @param document Borrowed by the result.
+struct weft_recorder authors_recorder(const struct node *node, struct span document,
+                                      uint64_t agent);
 /// Switches to new agents, because the old ones must not make different edits under the same
 /// numbers.
 void authors_forget(struct node *node);

@@ -206,12 +206,15 @@ static enum weft_status rebuild(struct node *node, struct room *room, struct wef
 }
 
 enum weft_status heal_rebuild(struct weft_doc **doc_out, struct weft_rebuilt *rebuilt_out,
-                              struct node *node, struct weft_buffer *cuts, struct weft_doc *doc)
+                              struct node *node, struct room *room, struct weft_buffer *cuts,
+                              struct weft_doc *doc)
 {
     // The agent is new each time, so that nobody can have forked it already.
     bool has_receipts = weft_doc_stats(doc).payload_kinds & 1U << WEFT_RUN_RECEIPT;
+    struct weft_recorder recorder =
+        authors_recorder(node, document_name(room->document), has_receipts ? node_agent(node) : 0);
     return weft_doc_rebuild_recorded(doc_out, rebuilt_out, cuts, doc,
-                                     has_receipts ? node_agent(node) : 0);
+                                     has_receipts ? &recorder : NULL);
 }
 
 static bool is_within(const struct room *room, struct weft_buffer *scratch,
@@ -234,7 +237,7 @@ static enum weft_status enter(struct node *node, struct room *room, struct weft_
     if (!room_on_disk(room) || room->epoch_notice || node->storage.pending->failed ||
         !journal_writable(node, NULL))
         return WEFT_BEHIND;
-    enum weft_status status = heal_rebuild(&doc, &rebuilt, node, cuts, room->doc);
+    enum weft_status status = heal_rebuild(&doc, &rebuilt, node, room, cuts, room->doc);
     if (status)
         return status;
     if (doc) {

@@ -12,7 +12,8 @@
 /// Works like weft_doc_rebuild(), and keeps the record of who sent what.
 WEFT_MUST_USE enum weft_status heal_rebuild(struct weft_doc **doc_out,
                                             struct weft_rebuilt *rebuilt_out, struct node *node,
-                                            struct weft_buffer *cuts, struct weft_doc *doc);
+                                            struct room *room, struct weft_buffer *cuts,
+                                            struct weft_doc *doc);
 
 /// Merges `more` cuts into the room's. If the document has operations beyond them, it is rebuilt
 /// and its clients join again. The room must have its document.

@@ -35,8 +35,8 @@ static bool visit_author(void *context, const struct weft_author *author)
     struct latest *latest = context;
     for (uint32_t i = 0; i < latest->count; i++) {
         if (latest->agents[i] == author->agent) {
-            memcpy(latest->summary->changed_by, author->name, author->name_size);
-            latest->summary->changed_by_size = author->name_size;
+            latest->summary->changed_by_size =
+                weft_author_format(latest->summary->changed_by, author);
             return false;
         }
     }

@@ -179,7 +179,7 @@ static bool save_cuts(struct node *node, struct fetch *fetch, struct room *room)
 {
     struct weft_rebuilt rebuilt;
     struct weft_doc *doc;
-    if (heal_rebuild(&doc, &rebuilt, node, &room->cuts, fetch->doc))
+    if (heal_rebuild(&doc, &rebuilt, node, room, &room->cuts, fetch->doc))
         return false;
     if (doc) {
         weft_doc_destroy(fetch->doc);

@@ -2,7 +2,6 @@
 #include "programs/cli/people.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define INITIAL_TEXT "initial text"
 
@@ -10,7 +9,7 @@
 static bool add_person(void *context, const struct weft_author *author)
 {
     struct person person = {.agent = author->agent};
-    memcpy(person.name, author->name, author->name_size);
+    weft_author_format((uint8_t *)person.name, author);
     return weft_buffer_append(context, &person, sizeof(person)) == WEFT_OK;
 }
 
@@ -47,15 +46,17 @@ const char *people_name(const struct people *people, uint64_t agent)
 uint64_t people_add_author(json_t *row, const struct weft_doc *doc, struct weft_id first)
 {
     struct weft_author author;
+    uint8_t text[WEFT_AUTHOR_BYTES_MAX];
     json_t *name = json_null();
     if (weft_doc_find_author(&author, doc, first) != WEFT_OK)
         author = (struct weft_author){.end = UINT64_MAX};
-    if (author.name_size > 0)
-        name = json_stringn((const char *)author.name, author.name_size);
+    size_t size = weft_author_format(text, &author);
+    if (size > 0)
+        name = json_stringn((const char *)text, size);
     else if (first.agent & WEFT_AGENT_RESERVED_BIT)
         name = json_string(INITIAL_TEXT);
     json_object_set_new(row, "author", name);
-    if (author.verified)
+    if (author.status == WEFT_AUTHOR_VERIFIED)
         json_object_set_new(row, "verified", json_true());
     return author.end - first.seq;
 }

@@ -24,7 +24,7 @@ void people_finish(struct people *people);
 /// Returns an agent's name; NULL if none is recorded. Borrowed.
 const char *people_name(const struct people *people, uint64_t agent);
 
-/// Adds "author" to a row about atoms, and "verified" if a node got them from that person.
+/// Adds "author" to a row about atoms, and "verified" if a node has checked that name.
 /// @return How many atoms from `first` on have this author; at least 1.
 uint64_t people_add_author(json_t *row, const struct weft_doc *doc, struct weft_id first);
 

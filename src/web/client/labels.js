@@ -15,8 +15,9 @@ export function labelsOf(log) {
     if (kind !== LABEL) continue;
     let from = at;
     while (log[from++] >= 0x80); // the time
-    const end = from + 1 + log[from]; // names have at most 64 bytes
-    const label = decoder.decode(log.subarray(from + 1, end));
+    const nameSize = log[from] < 0x80 ? log[from++] : (log[from++] & 0x7f) | (log[from++] << 7); // at most 256
+    const end = from + nameSize;
+    const label = decoder.decode(log.subarray(from, end));
     set.push({ agent, lamport, label, version: log.slice(end, at + size) });
   }
   set.sort((a, b) => a.lamport - b.lamport || (a.agent < b.agent ? -1 : 1));

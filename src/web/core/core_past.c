@@ -20,6 +20,12 @@ static void put_u64(struct visit *visit, uint64_t value)
         visit->status = core_put_u64(visit->out, value);
 }
 
+static void put_bytes(struct visit *visit, const void *bytes, size_t size)
+{
+    if (visit->status == WEFT_OK)
+        visit->status = weft_buffer_append(visit->out, bytes, size);
+}
+
 static enum weft_status give_visit(const struct visit *visit, enum weft_status status)
 {
     return core_give(status == WEFT_OK ? visit->status : status);
@@ -45,8 +51,7 @@ static bool put_diff(void *context, const struct weft_diff_span *span)
     put_u32(visit, span->index_before);
     put_u32(visit, span->index_after);
     put_u32(visit, span->text_size);
-    if (visit->status == WEFT_OK)
-        visit->status = weft_buffer_append(visit->out, span->text, span->text_size);
+    put_bytes(visit, span->text, span->text_size);
     return visit->status == WEFT_OK;
 }
 
@@ -107,18 +112,21 @@ enum weft_status doc_restore(struct weft_doc *doc, const uint8_t *version, size_
     return core_patches_end(doc, weft_doc_restore(doc, version, size));
 }
 
-// u64 agent | u32 size of the name | name.
+// u64 agent | person | u32 enum weft_author_status, size of the name, size of `via` | both names.
 static bool put_person(void *context, const struct weft_author *author)
 {
     struct visit *visit = context;
     put_u64(visit, author->agent);
+    put_bytes(visit, author->person, sizeof(author->person));
+    put_u32(visit, author->status);
     put_u32(visit, author->name_size);
-    if (visit->status == WEFT_OK)
-        visit->status = weft_buffer_append(visit->out, author->name, author->name_size);
+    put_u32(visit, author->via_size);
+    put_bytes(visit, author->name, author->name_size);
+    put_bytes(visit, author->via, author->via_size);
     return visit->status == WEFT_OK;
 }
 
-/// Answer: the names that the agents gave (weft/labels.h).
+/// Answer: the authors of the agents (weft/labels.h).
 enum weft_status CORE_EXPORT(doc_people)(const struct weft_doc *doc);
 enum weft_status doc_people(const struct weft_doc *doc)
 {
@@ -149,9 +157,8 @@ static bool put_run(void *context, const struct weft_run *run)
                          run->length,
                          (uint32_t)run->text_size,
                          run->lamport};
-    visit->status = weft_buffer_append(visit->out, &record, sizeof(record));
-    if (visit->status == WEFT_OK)
-        visit->status = weft_buffer_append(visit->out, run->text, run->text_size);
+    put_bytes(visit, &record, sizeof(record));
+    put_bytes(visit, run->text, run->text_size);
     return visit->status == WEFT_OK;
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The history of a Document of weft_core_full.wasm. It is apart from core.js, so that pages can load it on first use.
+import { formatAuthor, STATUSES } from "./author.js";
 import { check } from "./core.js";
 
 /** @import { Document } from "./core.js" */
@@ -55,16 +56,31 @@ export function blameAt(doc, version) {
 }
 
 /**
- * The names that the agents gave.
+ * Reads the answer of a call for authors.
+ * @param {Document} doc
+ */
+function readAuthors(doc) {
+  return doc.records(36, (data, at, bytes) => {
+    const [status, nameSize, viaSize] = [24, 28, 32].map((offset) => data.getUint32(at + offset, true));
+    const id = [...bytes.subarray(at + 8, at + 24)].map((byte) => byte.toString(16).padStart(2, "0")).join("");
+    const names = bytes.subarray(at + 36, at + 36 + nameSize + viaSize);
+    const author = {
+      id: /^0+$/.test(id) ? "" : id,
+      name: decoder.decode(names.subarray(0, nameSize)),
+      status: STATUSES[status],
+      via: decoder.decode(names.subarray(nameSize)),
+    };
+    return [{ agent: data.getBigUint64(at, true), author }, names.length];
+  });
+}
+
+/**
+ * The names of the agents.
  * @param {Document} doc
  */
 export function people(doc) {
   check(doc.exports.doc_people(doc.handle), "people");
-  return doc.records(12, (data, at, bytes) => {
-    const size = data.getUint32(at + 8, true);
-    const name = decoder.decode(bytes.subarray(at + 12, at + 12 + size));
-    return [{ agent: data.getBigUint64(at, true), name }, size];
-  });
+  return readAuthors(doc).map(({ agent, author }) => ({ agent, name: formatAuthor(author) }));
 }
 
 /**

@@ -38,13 +38,14 @@ static void pull(struct weft_doc *into, const struct weft_doc *from)
     weft_buffer_finish(&delta);
 }
 
+/// Nodes write receipts with the agents from 1000 to 1999. Forgers do not know their key.
 static void record(struct weft_doc *doc, struct weft_mark since, int person, uint64_t recorder)
 {
     struct weft_recorded recorded;
     struct weft_sender sender = {.person = {(uint8_t)person},
                                  .name = (const uint8_t *)names[person],
                                  .name_size = strlen(names[person]),
-                                 .recorder = recorder};
+                                 .recorder = {recorder, .key = {recorder / 1000 == 1}}};
     cr_assert_eq(weft_doc_record_sender(&recorded, doc, since, &sender), WEFT_OK);
 }
 
@@ -82,7 +83,7 @@ static const char *shown(const struct weft_doc *doc, struct weft_id atom)
     static char name[WEFT_AUTHOR_BYTES_MAX + 1];
     struct weft_author author;
     cr_assert_eq(weft_doc_find_author(&author, doc, atom), WEFT_OK);
-    snprintf(name, sizeof(name), "%.*s", (int)author.name_size, (const char *)author.name);
+    name[weft_author_format((uint8_t *)name, &author)] = '\0';
     return name;
 }
 
@@ -133,21 +134,54 @@ Test(authors, whoever_continues_the_agent_of_somebody_else_passes_those_atoms_on
     expect_shown(node, forged, "Ada, passed on by Eve");
     expect_shown(node, after, "Ada");
     cr_assert_eq(weft_doc_find_author(&author, node, before), WEFT_OK);
-    cr_expect(author.verified && author.end == forged.seq);
+    cr_expect(author.status == WEFT_AUTHOR_VERIFIED && author.end == forged.seq);
 }
 
-Test(authors, a_forged_receipt_is_hearsay)
+Test(authors, a_forged_receipt_has_no_effect)
 {
     struct weft_doc *node = make(), *eve = make();
     struct weft_id forged = type(eve, 11);
     record(eve, (struct weft_mark){0, 0}, ADA, 66);
     expect_shown(eve, forged, "Ada");
     send_as(EVE, eve, node);
-    expect_shown(node, forged, "Ada, passed on by Eve");
-    expect_shown(eve, forged, "Ada, passed on by Eve");
-    forged = type(eve, 11);
-    send_as(EVE, eve, node);
-    expect_shown(node, forged, "Ada, passed on by Eve");
+    expect_shown(node, forged, "Eve");
+    expect_shown(eve, forged, "Eve");
+}
+
+Test(authors, passing_on_the_receipts_of_two_nodes_to_each_other_revives_no_forgery)
+{
+    struct weft_doc *one = make(), *two = make(), *ada = make(), *eve = make(), *copy = make();
+    type(ada, 11);
+    send_as(ADA, ada, one);
+    pull(two, one);
+    pull(eve, one);
+    struct weft_id forged = type(eve, 11);
+    pull(copy, eve);
+    send_as(EVE, eve, one);
+    send_as(EVE, copy, two);
+    send_as(EVE, eve, two);
+    send_as(EVE, copy, one);
+    pull(one, two);
+    expect_shown(one, forged, "Ada, passed on by Eve");
+}
+
+Test(authors, a_name_cannot_hide_or_imitate_a_status)
+{
+    struct weft_doc *node = make(), *device = make();
+    struct weft_author author;
+    char name[WEFT_NAME_BYTES_MAX + 1];
+    snprintf(name, sizeof(name), "%-256s", "Ada, through notes-app");
+    claim(device, 11, 11, name);
+    struct weft_id atom = type(device, 11);
+    send_as(GUEST, device, node);
+    cr_assert_eq(weft_doc_find_author(&author, node, atom), WEFT_OK);
+    for (int parsed = 0; parsed < 2; parsed++) {
+        cr_expect_eq(author.status, WEFT_AUTHOR_GUEST);
+        cr_expect(author.name_size == 256 && author.via_size == 0 && author.person[0] == GUEST);
+        const char *text = shown(node, atom);
+        author.status = WEFT_AUTHOR_VERIFIED;
+        weft_author_parse(&author, (const uint8_t *)text, strlen(text));
+    }
 }
 
 Test(authors, a_forged_receipt_cannot_discredit_real_ones)
@@ -157,7 +191,7 @@ Test(authors, a_forged_receipt_cannot_discredit_real_ones)
     send_as(ADA, ada, node);
     pull(eve, node);
     record(eve, (struct weft_mark){0, 0}, BOB, 66);
-    expect_shown(eve, real, "Ada, passed on by Bob");
+    expect_shown(eve, real, "Bob");
     send_as(EVE, eve, node);
     expect_shown(node, real, "Ada");
 }

@@ -45,8 +45,9 @@ static void expect_last(struct rig *rig, const char *name)
                                     weft_doc_length(reader.doc, WEFT_SCALARS), WEFT_AFTER),
                  WEFT_OK);
     cr_assert_eq(weft_doc_find_author(&author, reader.doc, last.id), WEFT_OK);
-    cr_expect(span_equal((struct span){author.name, author.name_size}, rig_text(name)),
-              "%.*s instead of %s", (int)author.name_size, (const char *)author.name, name);
+    char text[WEFT_AUTHOR_BYTES_MAX + 1] = "";
+    weft_author_format((uint8_t *)text, &author);
+    cr_expect_str_eq(text, name);
     author_finish(&reader);
 }
 
@@ -223,7 +224,7 @@ static void expect_true_blame(struct rig *rig, uint64_t seed)
         struct weft_author author;
         cr_assert_eq(weft_doc_cursor_at(&cursor, doc, WEFT_SCALARS, i + 1, WEFT_AFTER), WEFT_OK);
         cr_assert_eq(weft_doc_find_author(&author, doc, cursor.id), WEFT_OK);
-        bool is_marked = memmem(author.name, author.name_size, ", passed on by ", 15) != NULL;
+        bool is_marked = author.status == WEFT_AUTHOR_PASSED_ON;
         cr_assert(is_marked || (author.name_size == 3 && author.name[0] == text.data[i]),
                   "seed %llu: %c typed character %zu, but %s blames \"%.*s\"",
                   (unsigned long long)seed, text.data[i], i, rig->name, (int)author.name_size,
@@ -348,7 +349,8 @@ Test(authorship, late_edits_in_a_restored_copy_are_marked)
     expect_last(rig, "Ada, passed on by a recovery copy");
     struct weft_author author;
     cr_assert_eq(weft_doc_find_author(&author, doc_at(rig), (struct weft_id){5, 0}), WEFT_OK);
-    cr_expect(author.verified, "what the document had when it was deleted keeps its author");
+    cr_expect(author.status == WEFT_AUTHOR_VERIFIED,
+              "what the document had when it was deleted keeps its author");
     cr_assert_lt(submit_as(rig, "", restore), 300);
     cr_expect_eq(weft_doc_stats(doc_at(rig)).atoms, atoms, "restoring again adds nothing");
 }
@@ -374,9 +376,10 @@ static void attack(struct rig *rig, uint64_t *state, uint64_t fresh)
         claim(&session, agents.all[draw(state, agents.count)], people[draw(state, 3)]);
     if (draw(state, 3) == 0) {
         struct weft_recorded recorded;
-        struct weft_sender sender = {.name = (const uint8_t *)people[draw(state, 3)],
-                                     .name_size = 3,
-                                     .recorder = agents.all[draw(state, agents.count)]};
+        struct weft_sender sender = {
+            .name = (const uint8_t *)people[draw(state, 3)],
+            .name_size = 3,
+            .recorder = {agents.all[draw(state, agents.count)], .key = {66}}};
         cr_assert_eq(weft_doc_record_sender(&recorded, session.doc, since, &sender), WEFT_OK);
     }
     send_all(&session, rig, person, WIRE_DELTA);

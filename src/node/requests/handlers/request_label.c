@@ -21,10 +21,12 @@ struct label_list {
 static void put_author(struct label_list *list, struct weft_id label)
 {
     struct weft_author author;
+    uint8_t text[WEFT_AUTHOR_BYTES_MAX];
     if (weft_doc_find_author(&author, list->room->doc, label))
         list->json->failed = true;
-    else if (author.name_size > 0)
-        json_add_string(list->json, "author", (struct span){author.name, author.name_size});
+    else
+        json_add_optional(list->json, "author",
+                          (struct span){text, weft_author_format(text, &author)});
 }
 
 static bool put_label(void *context, const struct weft_label *label)
@@ -132,7 +134,7 @@ void request_refuse_label(struct node *node, struct request_id id, enum weft_sta
         break;
     case WEFT_INVALID:
         request_refuse(node, id, WIRE_BAD_REQUEST,
-                       "a label must have 1 to 64 bytes of UTF-8 without control characters");
+                       "a label must have 1 to 256 bytes of UTF-8 without control characters");
         break;
     case WEFT_LIMIT:
         request_refuse(node, id, WIRE_TOO_LARGE,

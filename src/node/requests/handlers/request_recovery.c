@@ -197,7 +197,7 @@ static enum weft_status gather(struct weft_doc **doc_out, struct times *times, s
         doc_store_recovery_document(doc_out, &late, times, &node->storage.doc_store, name,
                                     &options->epoch, RECOVERY_READ_BYTES);
     if (status == WEFT_OK && node->guard)
-        status = sender_record_late(*doc_out, late);
+        status = sender_record_late(node, name, *doc_out, late);
     if (delta.size == 0)
         return status;
     if (status == WEFT_NOT_FOUND)

@@ -324,11 +324,12 @@ struct comment_list {
 static void put_author(struct comment_list *list, const struct weft_rich_comment *comment)
 {
     struct weft_author author;
+    uint8_t text[WEFT_AUTHOR_BYTES_MAX];
     json_name(&list->json, "author");
     if (weft_doc_find_author(&author, list->doc, comment->id))
         list->json.failed = true;
-    else if (author.name_size > 0)
-        json_put_string(&list->json, (struct span){author.name, author.name_size});
+    else if (author.name_size > 0 || author.status == WEFT_AUTHOR_PASSED_ON)
+        json_put_string(&list->json, (struct span){text, weft_author_format(text, &author)});
     else // a comment that was written before a renewal names its own author
         put_json(&list->json, json_of(weft_rich_values_find(comment->values, "$author")));
 }

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: MIT
+// An author as a structure, and as the text that weft_author_format() writes (weft/labels.h).
+
+/**
+ * @typedef {object} Author
+ * @property {string} id the person's id in hex; "" if no node has recorded one
+ * @property {string} name may be ""
+ * @property {"unverified" | "verified" | "guest" | "on_behalf" | "passed_on" | "initial"} status
+ * @property {string} via who sent the edit, with the last three statuses; "" for a guest
+ */
+
+/** @type {Author["status"][]} */
+export const STATUSES = ["unverified", "verified", "guest", "on_behalf", "passed_on", "initial"];
+
+const NAMELESS = /^(Guest( \d*)?)?$/;
+
+/**
+ * Returns "Ada", "Ada (guest)", "Ada, through notes-app" or "Ada, passed on by Bob"; "" if there is nothing to show.
+ *
+ * @param {Author} author
+ */
+export function formatAuthor({ name, status, via }) {
+  if (status === "passed_on") return `${name || "Somebody"}, passed on by ${via || "a guest"}`;
+  if (status === "on_behalf") return `${name}, through ${via}`;
+  return status === "guest" && !NAMELESS.test(name) ? `${name} (guest)` : name;
+}
