@@ -310,7 +310,7 @@ static const struct pack_kind response = {read_status, write_status};
 static const struct layout {
     enum peer_type type;
     uint32_t least; // required fields; older nodes omit the others
-    struct pack_field fields[18];
+    struct pack_field fields[21];
 } layouts[] = {
     {PEER_ENTRIES,
      3,
@@ -323,9 +323,12 @@ static const struct layout {
       MESSAGE(members, members), MESSAGE(feeds, feeds), MESSAGE(digests, digests),
       MESSAGE(cluster, cluster_ids_kind), MESSAGE(build, name),
       MESSAGE(journal, pack_kind_later_u64), MESSAGE(documents_fetched, pack_kind_later_u64),
-      MESSAGE(entries_received, pack_kind_later_u64), MESSAGE(notices, notices),
-      MESSAGE(shard, shard), MESSAGE(slots, record_kind_slots)}},
-    {PEER_SYNCED, 2, {MESSAGE(self.incarnation, pack_kind_u64), MESSAGE(feeds, feeds)}},
+      MESSAGE(entries_received, pack_kind_later_u64), MESSAGE(adoptions, pack_kind_later_u64),
+      MESSAGE(notices, notices), MESSAGE(shard, shard), MESSAGE(slots, record_kind_slots)}},
+    {PEER_SYNCED,
+     3,
+     {MESSAGE(self.incarnation, pack_kind_u64), MESSAGE(adoptions, pack_kind_u64),
+      MESSAGE(feeds, feeds)}},
     {PEER_PRESENCE,
      4,
      {MESSAGE(self.incarnation, pack_kind_u64), MESSAGE(document, document),
@@ -431,7 +434,7 @@ static uint32_t count_optional(const struct peer_message *message)
     case PEER_PULL_COPIES:
         return !slot_set_is_empty(message->slots);
     case PEER_HEARTBEAT:
-        return message->flags & PEER_SHARDED ? 8U : 6U;
+        return message->flags & PEER_SHARDED ? 9U : 7U;
     case PEER_PULL_CHANGED:
         if (!slot_set_is_empty(message->slots))
             return 3;
@@ -465,6 +468,7 @@ void peer_put_heartbeat_end(struct pack_writer *writer, const struct peer_messag
     pack_u64(writer, message->journal);
     pack_u64(writer, message->documents_fetched);
     pack_u64(writer, message->entries_received);
+    pack_u64(writer, message->adoptions);
 }
 
 void peer_put_shard(struct pack_writer *writer, const struct peer_message *message)

@@ -171,6 +171,7 @@ struct peer_message {
     uint64_t journal;              // HEARTBEAT: the last journal number on disk; 0: not stated
     uint64_t documents_fetched;    // HEARTBEAT: since the sender started
     uint64_t entries_received;     // HEARTBEAT: the same
+    uint64_t adoptions;            // HEARTBEAT, SYNCED: changes whenever the sender adopts feeds
     struct peer_list notices;      // HEARTBEAT
     bool local_only;         // PULL_COPIES: only parts that other nodes do not make themselves
     struct span cursor;      // PULL_CHANGED, PULL_COPIES; in responses, nil: the end

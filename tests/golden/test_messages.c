@@ -267,7 +267,7 @@ Test(golden, messages_between_clients_and_nodes)
 static const struct shape peer_shapes[] = {
     {PEER_ENTRIES, "ENTRIES", "SwbT"},
     {PEER_HEARTBEAT, "HEARTBEAT", "SfngpcmhdET"},
-    {PEER_SYNCED, "SYNCED", "ih"},
+    {PEER_SYNCED, "SYNCED", "iAh"},
     {PEER_PRESENCE, "PRESENCE", "iDfP"},
     {PEER_PULL_RANGE, "PULL_RANGE", "ixh"},
     {PEER_PULL_CHANGED, "PULL_CHANGED", "iCKukFL"},
@@ -359,6 +359,7 @@ static void say_heartbeat_end(struct golden *golden, const struct peer_message *
     golden_say(golden, "journal %llu documents %llu entries %llu",
                (unsigned long long)message->journal, (unsigned long long)message->documents_fetched,
                (unsigned long long)message->entries_received);
+    golden_say(golden, "adoptions %llu", (unsigned long long)message->adoptions);
     pack_array(writer, notices.count);
     while (peer_next_notice(&notice, &notices)) {
         golden_say(golden, "notice %llu", (unsigned long long)notice.serial);
@@ -398,6 +399,9 @@ static void say_peer_field(struct golden *golden, char field, const struct peer_
         break;
     case 'i':
         golden_say(golden, "incarnation %016llx", incarnation);
+        break;
+    case 'A':
+        golden_say(golden, "adoptions %llu", (unsigned long long)message->adoptions);
         break;
     case 'w':
         golden_say(golden, "wants synced %d", message->wants_synced);

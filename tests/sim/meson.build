@@ -4,6 +4,7 @@ sim_sources = files(
   '../support/guard.c',
   'cluster.c',
   'connection.c',
+  'disks.c',
   'faults.c',
   'ledger.c',
   'scenarios.c',

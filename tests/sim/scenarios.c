@@ -8,9 +8,11 @@
 #include <string.h>
 
 #include "base/slots.h"
+#include "codec/record.h"
 
 #include "shards.h"
 #include "sim_client.h"
+#include "sim_disk.h"
 #include "sim_node.h"
 #include "sim_request.h"
 #include "sim_user.h"
@@ -559,6 +561,109 @@ static void rights_change(struct cluster *cluster)
     }
 }
 
+// ------------------------------------------------------------------------- renewals on a bad day
+
+/// Starts nodes whose journals are so short that a member which was cut off must compare documents.
+static void start_with_short_journals(struct cluster *cluster)
+{
+    cluster->plan.limits.journal_bytes_max = 4096;
+    cluster->plan.renews = true;
+    ledger_add_line(&cluster->ledger);
+    start_nodes(cluster);
+    start_client(cluster, 0, 0);
+    type(cluster, 0, 20);
+    run(cluster, 2 * SECOND_US);
+}
+
+static void type_past_the_journal(struct cluster *cluster)
+{
+    for (uint32_t i = 0; i < 60; i++) {
+        type(cluster, 0, 4);
+        run(cluster, SECOND_US / 10);
+    }
+    settle(cluster, 0, 1);
+}
+
+/// n2 renews while it is cut off. Then it compares, and takes nothing of the epoch that has ended.
+/// The others hear that it is up to date before they can fetch its epoch.
+static void renewed_beside_an_edit(struct cluster *cluster)
+{
+    cluster->clients[0]->replicas = 3;
+    start_with_short_journals(cluster);
+    isolate(cluster, 2);
+    sim_user_renew(cluster, cluster->nodes[2], 0);
+    type_past_the_journal(cluster);
+    cluster->nodes[2]->pull[0] = 'x'; // nobody can fetch from it
+    sim_network_heal(&cluster->network);
+    run(cluster, 20 * SECOND_US);
+    cluster->nodes[2]->pull[0] = 't';
+}
+
+/// Fails unless a node has the document, or says that it cannot tell yet.
+static void expect_no_denial(struct cluster *cluster, uint32_t slot)
+{
+    struct request_params read = {.endpoint = &endpoint_get_digest,
+                                  .document = cluster_document_name(0)};
+    if (submit(cluster, slot, &read) == 404)
+        world_fail(&cluster->world, "n%u denies a document that nobody has deleted", slot);
+}
+
+static void expect_text(struct cluster *cluster, const struct survey *survey)
+{
+    if (survey->views[0][0].status != 200 || survey->views[0][0].text.size < 20)
+        world_fail(&cluster->world, "the document has lost its text: status %u, %zu bytes",
+                   survey->views[0][0].status, survey->views[0][0].text.size);
+}
+
+static void damaged_after_renewing(struct cluster *cluster)
+{
+    start_with_short_journals(cluster);
+    isolate(cluster, 0);
+    sim_user_renew(cluster, cluster->nodes[0], 0);
+    run(cluster, 2 * SECOND_US);
+    type_past_the_journal(cluster);
+    sim_client_end(cluster->clients[0]);
+    sim_node_crash(cluster->nodes[0]);
+    if (!sim_disk_damage(cluster->nodes[0]->disk, STORE_SNAPSHOTS, cluster_document_name(0)))
+        world_fail(&cluster->world, "n0 has no snapshot");
+    ledger_note_loss(&cluster->ledger, 0, 0);
+    sim_node_start(cluster->nodes[0]);
+    sim_network_heal(&cluster->network);
+    for (uint32_t i = 0; i < 60; i++) {
+        run(cluster, SECOND_US);
+        expect_no_denial(cluster, i % 3);
+    }
+}
+
+/// n0 renews while it is cut off, and the entry with the text is damaged. So all nodes get the
+/// epoch, and none gets its text.
+static void renewed_without_its_text(struct cluster *cluster)
+{
+    struct sim_node *node = cluster->nodes[0];
+    start_with_short_journals(cluster);
+    sim_client_end(cluster->clients[0]);
+    isolate(cluster, 0);
+    sim_user_renew(cluster, node, 0);
+    run(cluster, SECOND_US);
+    sim_node_crash(node);
+    struct store *store = sim_disk_port(node->disk);
+    struct span last;
+    uint64_t number = 0;
+    if (store->last(store, &last, STORE_JOURNAL) == WEFT_OK)
+        record_key_u64_decode(&number, last);
+    store->release(store);
+    struct record_key key = record_key_u64(number);
+    if (!sim_disk_damage(node->disk, STORE_JOURNAL, record_key_span(&key)))
+        world_fail(&cluster->world, "n0 has no journal");
+    ledger_note_loss(&cluster->ledger, 0, 0);
+    sim_node_start(node);
+    sim_network_heal(&cluster->network);
+    for (uint32_t i = 0; i < 200; i++) {
+        run(cluster, SECOND_US / 10);
+        expect_no_denial(cluster, i % 3);
+    }
+}
+
 // --------------------------------------------------------------------------------------- impostors
 
 struct blaming {
@@ -777,6 +882,12 @@ static const struct scenario scenarios[] = {
      renewed_while_typing, expect_all_typed},
     {"renewed-twice-at-once", "also when two nodes renew at once", 3, 3, renewed_twice_at_once,
      expect_all_typed},
+    {"renewed-beside-an-edit", "a node that has renewed does not count for edits that it lacks", 3,
+     1, renewed_beside_an_edit, expect_bound},
+    {"damaged-after-renewing", "a damaged renewal does not replace the document with nothing", 3, 1,
+     damaged_after_renewing, expect_text},
+    {"renewed-without-its-text", "a renewed document never passes for deleted", 3, 1,
+     renewed_without_its_text, expect_text},
     {"rights-change", "nobody reads or writes beyond their rights, and no edit is lost", 3, 2,
      rights_change, expect_bound},
     {"impostors", "blame never names the wrong person without saying that an edit was passed on", 3,

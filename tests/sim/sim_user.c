@@ -7,6 +7,7 @@
 
 #include "cluster.h"
 #include "codec/pack.h"
+#include "disks.h"
 #include "doc/diff/diff_words.h"
 #include "node/basics/epoch_hex.h"
 #include "sim_node.h"
@@ -106,6 +107,8 @@ static void note_promise(struct intent *intent, const struct sim_request_result 
 {
     struct ledger *ledger = &intent->cluster->ledger;
     intent->cluster->acks++;
+    if (intent->inserted.count > 0 && intent->endpoint != &endpoint_create_document)
+        disks_check_ack(intent->cluster, result->slot, intent->inserted.items[0], result->level);
     for (uint32_t level = 1; level <= result->level && level < LEDGER_LEVELS_MAX; level++) {
         for (uint32_t i = 0; i < intent->inserted.count; i++)
             ledger_note_ack(ledger, &ledger->markers[intent->inserted.items[i]].insert,

@@ -28,3 +28,24 @@ uint64_t erasure_before(const struct weft_epoch *epoch)
     uint64_t since = UINT32_MAX - endian_get_be64(bytes);
     return since < epoch->counter ? epoch->counter - since : 0;
 }
+
+static const uint8_t renewed_mark[6] = {'r', 'e', 'n', 'e', 'w', 's'};
+
+static size_t renewed_mark_size(const struct weft_epoch *epoch)
+{
+    return erasure_before(epoch) > 0 ? sizeof(renewed_mark) / 2 : sizeof(renewed_mark);
+}
+
+void erasure_set_renewed(struct weft_epoch *epoch)
+{
+    size_t size = renewed_mark_size(epoch);
+    memcpy(epoch->random + sizeof(epoch->random) - size, renewed_mark + sizeof(renewed_mark) - size,
+           size);
+}
+
+bool erasure_is_renewed(const struct weft_epoch *epoch)
+{
+    size_t size = renewed_mark_size(epoch);
+    return memcmp(epoch->random + sizeof(epoch->random) - size,
+                  renewed_mark + sizeof(renewed_mark) - size, size) == 0;
+}

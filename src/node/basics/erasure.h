@@ -6,10 +6,17 @@
 //   counter | ff "erase" | u32 2^32 - 1 - counters since the erasure | 6 random bytes
 //
 // The epochs that follow say so too. If two nodes start an epoch with the same counter, the greater
-// one wins everywhere, and that is the one that erases. May include: base/, weft/.
+// one wins everywhere, and that is the one that erases.
+//
+// An epoch also says whether it erases nothing but the history, and begins with the text. So a node
+// never takes a renewed document for deleted, however it has heard of the epoch. Such an id ends in
+// "renews"; after an erasure only in "ews", which leaves it 3 random bytes.
+//
+// May include: base/, weft/.
 #ifndef WEFT_NODE_ERASURE_H
 #define WEFT_NODE_ERASURE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include <weft/doc.h>
@@ -18,5 +25,9 @@
 void erasure_set(struct weft_epoch *epoch, uint64_t before);
 /// Returns the counter below which everything is erased; 0: nothing is.
 uint64_t erasure_before(const struct weft_epoch *epoch);
+/// Marks a new epoch as beginning with the text of an earlier one. Call it after erasure_set().
+void erasure_set_renewed(struct weft_epoch *epoch);
+/// Returns whether an epoch has that mark. Those that weft 0.10 began do not.
+bool erasure_is_renewed(const struct weft_epoch *epoch);
 
 #endif

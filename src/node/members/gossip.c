@@ -156,6 +156,7 @@ void gossip_beat(struct node *node, bool now)
         .journal = node->cluster.unsure ? 0 : journal_synced(node),
         .documents_fetched = node->metrics.documents_fetched,
         .entries_received = node->metrics.entries_received,
+        .adoptions = node->cluster.adoptions,
     };
     message.flags =
         (node->draining ? PEER_DRAINING : 0U) | catch_up_flags(node) |
@@ -187,7 +188,8 @@ void gossip_synced(struct node *node)
         node->now_ms - node->cluster.synced_ms < SYNCED_MS || !members_any(node))
         return;
     gossip_flush(node, true);
-    struct peer_message message = {.type = PEER_SYNCED, .self = self_of(node)};
+    struct peer_message message = {
+        .type = PEER_SYNCED, .self = self_of(node), .adoptions = node->cluster.adoptions};
     struct pack_writer writer = node_begin_message(node, &message);
     feeds_put_list(node, &writer, true, FEEDS_NEEDED);
     if (send(node, &writer)) {
@@ -223,25 +225,25 @@ static void receive_entries(struct node *node, const struct peer_message *messag
     }
 }
 
-/// Notes how much a member has on its disk, for all feeds in a list.
-static void take_list(struct node *node, struct member *member, struct peer_list list)
+/// Notes how much a member has on its disk, for all feeds in a message.
+static void take_list(struct node *node, struct member *member, const struct peer_message *message)
 {
+    struct peer_list list = message->feeds;
     feeds_declare(node, list);
     member->lag = feeds_count_lag(node, list);
     member->lag_ms = member->lag == 0 ? 0 : member->lag_ms > 0 ? member->lag_ms : node->now_ms;
     member->behind = member->lag > 0;
-    member->own_synced = feeds_own(node)->peer_prefix;
     const struct feed *imports = feeds_find(node, node->cluster.handover.feed);
     member->imports = imports ? imports->peer_prefix : 0;
     node->metrics.lag_entries = 0;
     for (uint32_t i = 0; i < node->cluster.member_count; i++)
         if (node->cluster.members[i]->lag > node->metrics.lag_entries)
             node->metrics.lag_entries = node->cluster.members[i]->lag;
-    if (member->own_synced > feeds_own(node)->prefix) {
+    if (feeds_own(node)->peer_prefix > feeds_own(node)->prefix) {
         pull_fence(node);
         return;
     }
-    replicas_note(node, member);
+    replicas_note(node, member, message->adoptions);
     node->pending_flags |= NODE_REPLICATED;
     if (member->behind)
         pull_soon(node);
@@ -266,7 +268,7 @@ static void take_heartbeat(struct node *node, const struct peer_message *message
     }
     member->cluster = message->cluster;
     cluster_id_merge(node, &message->cluster);
-    take_list(node, member, message->feeds);
+    take_list(node, member, message);
     if (member->lag == 0 && !compare_any(node)) {
         member->settled_ms = node->now_ms;
         digests_check(node, member, message->digests);
@@ -315,7 +317,7 @@ bool gossip_message(struct node *node, struct pipe_id pipe, struct span bytes,
         struct member *member = members_find(node, message.self.incarnation);
         node->metrics.gossip_synced_received++;
         if (member)
-            take_list(node, member, message.feeds);
+            take_list(node, member, &message);
         break;
     }
     }

@@ -4,6 +4,7 @@
 
 #include "node/basics/basics.h"
 #include "node/members/members.h"
+#include "node/storage/feeds.h"
 #include "node/storage/journal.h"
 
 // ---------------------------------------------------------------------------------------- barriers
@@ -41,8 +42,13 @@ uint64_t replicas_barrier(struct node *node)
     return id;
 }
 
-void replicas_note(struct node *node, const struct member *member)
+void replicas_note(struct node *node, struct member *member, uint64_t adoptions)
 {
+    if (member->lag == 0)
+        member->adoptions = adoptions;
+    if (member->adoptions != adoptions)
+        return;
+    member->own_synced = feeds_own(node)->peer_prefix;
     for (uint32_t i = 0; i < BARRIERS_MAX; i++) {
         struct barrier *barrier = &node->cluster.barriers[i];
         bool covers = barrier->id != 0 && barrier->covered < CLIENT_REPLICAS_MAX;

@@ -3,8 +3,14 @@
 //
 // An edit is on a member's disk if the member has reported a synced prefix of this node's feed that
 // includes the edit's entry. An edit that was already known (a resend) came through some other
-// feed. So its ack waits for a barrier: a list of everything that was held here at that moment. May
-// include: node/state.h.
+// feed. So its ack waits for a barrier: a list of everything that was held here at that moment.
+//
+// A member that compares documents adopts feeds, and so reports entries that it has never seen. It
+// has their edits, unless their epoch has ended there. Nothing is acked as replicated once its
+// epoch has ended here. So after each adoption, a member counts again only when this node has had
+// everything that the member has, and therefore knows all its epochs.
+//
+// May include: node/state.h.
 #ifndef WEFT_NODE_REPLICAS_H
 #define WEFT_NODE_REPLICAS_H
 
@@ -17,8 +23,9 @@ void replicas_retain(struct node *node, uint64_t *barrier);
 /// Counts the disks that have the own feed up to `sequence` and everything in `barrier` (0: none).
 /// Two members count as one disk if one continues the other.
 uint32_t replicas_count(const struct node *node, uint64_t sequence, uint64_t barrier);
-/// Notes which barriers a member's disk covers. feed->peer_prefix must say what it has.
-void replicas_note(struct node *node, const struct member *member);
+/// Notes what a member's disk covers. feed->peer_prefix must say what it has.
+/// @param adoptions From the same message.
+void replicas_note(struct node *node, struct member *member, uint64_t adoptions);
 /// Adapts the barriers when the own feed ends: staged entries have no place in the next one.
 void replicas_fence(struct node *node);
 /// Lets acks wait for a new barrier, because their own may name feeds that leave memory.

@@ -203,10 +203,11 @@ fail:
     return status;
 }
 
-/// Appends the delta with which an epoch begins if it continues the room's document: its text,
+/// Appends the delta with which an epoch begins if it continues `source`: its text,
 /// formatting, data and comments. Appends nothing if it has none of these.
 static enum weft_status append_renewed(struct weft_buffer *out, struct node *node,
-                                       const struct room *room, const struct weft_epoch *epoch)
+                                       const struct room *room, const struct weft_doc *source,
+                                       const struct weft_epoch *epoch)
 {
     struct weft_doc_options options =
         doc_store_options(&node->storage.doc_store, document_name(room->document), epoch);
@@ -214,27 +215,28 @@ static enum weft_status append_renewed(struct weft_buffer *out, struct node *nod
     enum weft_status status = weft_doc_create(&doc, &options);
     if (status)
         return status;
-    status = weft_rich_copy_initial(doc, room->doc);
+    status = weft_rich_copy_initial(doc, source);
     if (status == WEFT_OK)
         status = weft_doc_delta_since(out, doc, NULL, 0);
     weft_doc_destroy(doc);
     return status;
 }
 
-enum weft_status epoch_renew(struct node *node, struct room *room)
+enum weft_status epoch_renew(struct node *node, struct room *room, const struct weft_doc *source)
 {
     struct weft_epoch next = epoch_next(node, room, false);
-    bool has_notes = (weft_doc_stats(room->doc).payload_kinds & WEFT_RICH_KINDS) != 0;
+    erasure_set_renewed(&next);
+    bool has_notes = (weft_doc_stats(source).payload_kinds & WEFT_RICH_KINDS) != 0;
     struct weft_buffer content; // a delta if the document has notes, otherwise just the text
     struct weft_buffer version;
     struct weft_apply_result result;
     weft_buffer_init(&content, &node->allocator);
     weft_buffer_init(&version, &node->allocator);
-    enum weft_status status = has_notes ? append_renewed(&content, node, room, &next)
-                                        : weft_doc_text(&content, room->doc);
+    enum weft_status status = has_notes ? append_renewed(&content, node, room, source, &next)
+                                        : weft_doc_text(&content, source);
     if (status)
         goto out;
-    status = weft_doc_version(&version, room->doc);
+    status = weft_doc_version(&version, source);
     if (status)
         goto out;
     if (version.size > ENTRY_DELTA_BYTES)

@@ -20,9 +20,11 @@ bool epoch_is_credible(const struct room *room, const struct weft_epoch *epoch);
 WEFT_MUST_USE enum weft_status epoch_begin(struct node *node, struct room *room,
                                            const struct weft_epoch *epoch, bool own,
                                            struct span from);
-/// Starts the next epoch with the same content, and leaves it to the caller to stage that content.
-/// If there is none, the document has no operations afterwards.
-WEFT_MUST_USE enum weft_status epoch_renew(struct node *node, struct room *room);
+/// Starts the next epoch with the content of `source`, and leaves it to the caller to stage that
+/// content. If there is none, the document has no operations afterwards.
+/// @param source Borrowed; usually the room's document, which this call replaces.
+WEFT_MUST_USE enum weft_status epoch_renew(struct node *node, struct room *room,
+                                           const struct weft_doc *source);
 /// Works like epoch_begin(), for an epoch that began earlier at another node.
 /// @param wall_ms The date of the recovery copy, in Unix time.
 WEFT_MUST_USE enum weft_status epoch_begin_at(struct node *node, struct room *room,

@@ -19,6 +19,7 @@
 #include "node/storage/journal.h"
 #include "node/sync/compare.h"
 #include "node/sync/fetch.h"
+#include "node/sync/rebuild.h"
 
 #define TARGET_FRESH_MS 2000U // a target that took longer to reach is replaced
 #define TARGET_ROUNDS_MAX 3U  // replacements, so that a busy cluster cannot keep a node unready
@@ -125,7 +126,8 @@ bool catch_up_knows(struct node *node, struct span name)
     if (!has_slot(node, name) || awaits_repair(node))
         return false;
     if (catch_up->stage == CATCH_UP_SERVING)
-        return !is_unreadable(catch_up, name) || has_document(node, name);
+        return (!is_unreadable(catch_up, name) || has_document(node, name)) &&
+               !rebuild_awaits_text(node, name);
     return catch_up->stage == CATCH_UP_RETURNING && has_document(node, name);
 }
 

@@ -7,8 +7,10 @@
 
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
+#include "node/basics/erasure.h"
 #include "node/members/members.h"
 #include "node/rooms/checkpoint.h"
+#include "node/rooms/edit.h"
 #include "node/rooms/epoch.h"
 #include "node/rooms/heal.h"
 #include "node/rooms/room.h"
@@ -16,6 +18,7 @@
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/journal.h"
+#include "node/sync/fetch.h"
 
 #define PATIENCE 8U // answers, within about 20 s, before edits that no peer has are given up
 
@@ -88,7 +91,7 @@ static enum weft_status read_delta(struct node *node, const struct document *doc
 }
 
 /// Finds the greatest epoch of the document that this node has heard of.
-/// @param held_out Whether the journal has entries of it.
+/// @param held_out Whether the journal has entries of it; if it was renewed, from its beginning.
 static bool find_epoch(struct node *node, const struct document *document,
                        struct weft_epoch *epoch_out, bool *held_out)
 {
@@ -105,9 +108,11 @@ static bool find_epoch(struct node *node, const struct document *document,
         if (status == WEFT_STORAGE)
             return false;
         int order = status ? -1 : weft_epoch_compare(&entry.epoch, epoch_out);
-        if (order > 0)
+        if (order > 0) {
             *epoch_out = entry.epoch;
-        *held_out |= order >= 0;
+            *held_out = false;
+        }
+        *held_out |= order >= 0 && (entry.kind == RECORD_EPOCH || !erasure_is_renewed(epoch_out));
     }
     return true;
 }
@@ -122,6 +127,8 @@ static bool begin_behind(struct node *node, struct fetch *fetch, const struct we
     struct weft_doc *last = fetch->doc;
     fetch->doc = NULL; // otherwise begin() would destroy it
     node->entropy->fill(node->entropy, next.random, sizeof(next.random));
+    if (erasure_before(lost) > 0)
+        erasure_set(&next, erasure_before(lost));
     bool begun =
         begin(node, fetch, &next) == WEFT_OK && weft_rich_copy_initial(fetch->doc, last) == WEFT_OK;
     weft_doc_destroy(last);
@@ -331,4 +338,91 @@ bool rebuild_install(struct node *node, struct fetch *fetch, struct room *room)
     documents_remember(node, room->document);
     room_changed(node, room); // announces the digest, so that members with more edits are found
     return true;
+}
+
+// ---------------------------------------------------------------- a renewed epoch without its text
+
+struct latest_copy {
+    const struct weft_epoch *before;
+    struct weft_epoch epoch;
+    bool is_found;
+};
+
+static bool note_copy(void *context, const struct doc_store_recovery *copy)
+{
+    struct latest_copy *latest = context;
+    struct weft_epoch left_out = doc_store_left_out(&latest->epoch).name;
+    if (copy->epoch.counter >= latest->before->counter)
+        return false; // they are sorted by epoch
+    if (!latest->is_found || weft_epoch_compare(&copy->epoch, &left_out) != 0)
+        latest->epoch = copy->epoch;
+    latest->is_found = true;
+    return true;
+}
+
+/// Finds the recovery copy of the epoch that a room's epoch has replaced.
+static bool find_latest_copy(struct weft_epoch *copy_out, struct node *node,
+                             const struct room *room)
+{
+    struct latest_copy latest = {.before = &room->head.epoch};
+    if (doc_store_recoveries(&node->storage.doc_store, document_name(room->document), NULL,
+                             note_copy, &latest))
+        return false;
+    *copy_out = latest.epoch;
+    return latest.is_found;
+}
+
+static bool lacks_text(const struct room *room)
+{
+    return room->doc && erasure_is_renewed(&room->head.epoch) &&
+           weft_doc_stats(room->doc).atoms == 0;
+}
+
+/// Returns whether a member may still send the text: one of them is down, or has had news lately.
+static bool may_arrive(const struct node *node, const struct room *room)
+{
+    uint64_t patience_ms = HEARTBEATS_MISSED_MAX * (uint64_t)node->heartbeat_ms;
+    return node->now_ms - room->changed_ms < patience_ms ||
+           node->now_ms - node->started_ms < patience_ms ||
+           !members_settled_since(node, node->now_ms - patience_ms);
+}
+
+bool rebuild_awaits_text(struct node *node, struct span name)
+{
+    struct weft_epoch epoch;
+    struct room *room;
+    if (epoch_find(&epoch, node, name) || !erasure_is_renewed(&epoch) ||
+        room_open(node, name, &room) || !lacks_text(room))
+        return false;
+    if (may_arrive(node, room))
+        fetch_behind(node, name);
+    else if (find_latest_copy(&epoch, node, room))
+        room_set_flag(node, room, ROOM_TEXT_LOST);
+    else
+        return false;
+    return true;
+}
+
+void rebuild_text(struct node *node, struct room *room)
+{
+    struct span name = document_name(room->document);
+    struct weft_epoch copy;
+    struct weft_doc *last = NULL;
+    if (!lacks_text(room) || !journal_accepts(node) || !journal_writable(node, NULL) ||
+        !find_latest_copy(&copy, node, room))
+        return;
+    enum weft_status status = doc_store_recovery_document(
+        &last, NULL, NULL, &node->storage.doc_store, name, &copy, RECOVERY_READ_BYTES);
+    if (status == WEFT_OK && weft_doc_length(last, WEFT_SCALARS) > 0) {
+        status = epoch_renew(node, room, last);
+    } else if (status != WEFT_NO_MEMORY && status != WEFT_STORAGE) {
+        struct weft_epoch next = epoch_next(node, room, false); // there is no text to be had
+        status = epoch_begin(node, room, &next, true, (struct span){0});
+    }
+    weft_doc_destroy(last);
+    if (status)
+        return;
+    edit_stage_new(node, room, EDIT_MADE_HERE, 0);
+    node_log_document(node, NODE_LOG_WARNING, "renewal_repeated", name,
+                      "reason=\"no member has the text with which it was renewed\"");
 }

@@ -16,4 +16,11 @@ bool rebuild_take(struct node *node, struct fetch *fetch, const struct peer_mess
 /// @return false if the peer had nothing: ask another one.
 bool rebuild_install(struct node *node, struct fetch *fetch, struct room *room);
 
+/// Returns whether a document was renewed, and this node has the new epoch without its text. It
+/// then asks the members for that. If none of them has it, this sets ROOM_TEXT_LOST.
+bool rebuild_awaits_text(struct node *node, struct span name);
+/// Handles ROOM_TEXT_LOST: renews the document again, from the recovery copy of the epoch before.
+/// If that is not possible now, the next request for the document sets the flag again.
+void rebuild_text(struct node *node, struct room *room);
+
 #endif
