@@ -147,8 +147,9 @@ const stepCommand = (name, possible) => (state, dispatch) => {
   return true;
 };
 
-/** Commands that undo and redo the user's own edits. They dispatch to the editor's view. */
+/** Undoes the user's own edits. It dispatches to the editor's view. */
 export const undo = stepCommand("undo", "canUndo");
+/** Redoes what `undo` has undone. */
 export const redo = stepCommand("redo", "canRedo");
 
 /**
