@@ -22,7 +22,9 @@ const configPath = join(web, "tsconfig.json");
 const MODULES = {
   index: ["client/index.js"],
   list: ["client/list.js"],
+  saved: ["client/saved.js"],
   "bindings/codemirror": ["bindings/codemirror.js"],
+  "bindings/kit": ["bindings/kit.js"],
   "bindings/monaco": ["bindings/monaco.js"],
   "bindings/prosemirror": ["bindings/prosemirror.js"],
   "bindings/react": ["bindings/react.js"],

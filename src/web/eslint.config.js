@@ -26,10 +26,9 @@ const noUncheckedTypes = {
 };
 
 // The sources of what the npm package exports: `exports` in client/package.json.
-const EXPORTED = "client/(index|files|list|saved)\\.js|bindings/(codemirror|kit|prosemirror|tiptap)\\.js";
+const EXPORTED = "client/(index|list|saved)\\.js|bindings/(codemirror|kit|prosemirror|tiptap)\\.js";
 
 export default [
-  { ignores: ["cluster/", "editor/"] }, // these do not pass yet
   js.configs.recommended,
   {
     languageOptions: { globals: globals.browser },

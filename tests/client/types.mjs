@@ -47,8 +47,9 @@ function missing(type, value, at) {
   });
 }
 
-const BINDINGS = ["codemirror", "monaco", "textarea", "prosemirror", "tiptap", "react"];
-const whole = ts.createProgram([listTypes, ...BINDINGS.map((name) => join(folder, `bindings/${name}.d.ts`))], {
+const BINDINGS = ["codemirror", "kit", "monaco", "textarea", "prosemirror", "tiptap", "react"];
+const OTHERS = ["list", "saved", ...BINDINGS.map((name) => `bindings/${name}`)];
+const whole = ts.createProgram(OTHERS.map((name) => join(folder, `${name}.d.ts`)), {
   noEmit: true, strict: true, types: [], target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.ESNext,
   moduleResolution: ts.ModuleResolutionKind.Bundler, lib: ["lib.es2022.d.ts", "lib.dom.d.ts"], paths });
 const ourFiles = whole.getSourceFiles().filter(({ fileName }) => fileName.startsWith(folder));

@@ -79,7 +79,10 @@ export class Names {
     return this.element.clientWidth;
   }
 
-  /** carets: [{ who: { name, color }, caret: { top, height } }], with heights in px of the element. */
+  /**
+   * @param {{ who: { name: string, color: string }, caret: { top: number, height: number } }[]} carets in px
+   * @param {number} room
+   */
   draw(carets, room) {
     const narrow = room < DISC_BELOW_PX;
     const lines = linesOf(carets).map(({ middle, people }) => [middle, labelsOf(people, narrow)]);

@@ -12,7 +12,10 @@ import { applyBatch } from "./batch.js";
 
 /** @import { Change } from "../client/index.js" */
 
-/** A text as editors show it. */
+/**
+ * A text as editors show it.
+ * @param {string} text
+ */
 export const shown = (text) => text.replace(/\r\n?/g, "\n");
 
 // Counts the ascending numbers that are below a limit, after adding to each its index times `step`.
@@ -62,7 +65,10 @@ export class LineEnds {
     return position - countBelow(this.wide, position, 1);
   }
 
-  /** Converts a range { index, length } in the document to a shown range. */
+  /**
+   * Converts a range in the document to a shown range.
+   * @param {{ index: number, length: number }} range
+   */
   rangeToShown({ index, length }) {
     const from = this.toShown(index);
     return { index: from, length: this.toShown(index + length) - from };
@@ -71,6 +77,8 @@ export class LineEnds {
   /**
    * Converts a change { index, deleted, text } to the document into a change to the shown text. Returns null if it adds
    * the first "\r"; then call begin() and try again, or start over with the document's text.
+   * @param {Change} change
+   * @returns {Change | null}
    */
   received({ index, deleted, text }) {
     if (!this.tracking) return text.includes("\r") ? null : { index, deleted, text };

@@ -11,6 +11,7 @@ import { Plugin } from "prosemirror-state";
 import { DecorationSet } from "prosemirror-view";
 import { mayComment, mayWrite } from "./access.js";
 import { Binding } from "./prosemirror/binding.js";
+import { fitJson as fit } from "./prosemirror/fit.js";
 import { fromDocument, key } from "./prosemirror/keys.js";
 
 /** @import { Command, EditorState, Transaction } from "prosemirror-state" */
@@ -197,4 +198,10 @@ export function catchUp(view) {
   bindingOf(view.state)?.update();
 }
 
-export { fitJson } from "./prosemirror/fit.js";
+/**
+ * Returns a valid document for the JSON of doc.rich.toJSON() or of a node, even if that does not fit the schema.
+ * @param {import("prosemirror-model").Schema} schema
+ * @param {RichNode} json
+ * @returns {import("prosemirror-model").Node}
+ */
+export const fitJson = (schema, json) => fit(schema, json);

@@ -9,33 +9,18 @@
 // If a node has refused the file for good, the row has the details of that error as `refused`.
 import { check } from "../core/core.js";
 import { erases } from "./epochs.js";
+import { FILE_BYTES_MAX, imageType } from "./file_types.js";
 
 /** @import { Core } from "../core/core.js" */
 /** @import { ErrorDetails, WeftError } from "./document.js" */
 /** @import { Replication } from "./replication.js" */
 /** @import { Pending, Row, Storage, WeftDocument } from "./types.js" */
 
-export const FILE_BYTES_MAX = 10 << 20;
 const UNSENT = [{ agent: 0n, end: 1n, edits: 1 }];
 const RETRY_MS = 1000; // doubles
 const RETRY_MAX_MS = 30000;
-const IMAGES = {
-  "image/png": /^\x89PNG\r\n\cZ\n/,
-  "image/jpeg": /^\xff\xd8\xff/,
-  "image/gif": /^GIF8[79]a/,
-  "image/webp": /^RIFF.{4}WEBP/s,
-};
 
 const hex = (bytes) => [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");
-
-/**
- * The media type of an image, by its first bytes, as a node judges it; null if it is not PNG, JPEG, GIF or WebP.
- * @param {Blob} blob
- */
-export async function imageType(blob) {
-  const start = String.fromCharCode(...new Uint8Array(await blob.slice(0, 12).arrayBuffer()));
-  return Object.keys(IMAGES).find((type) => IMAGES[type].test(start)) ?? null;
-}
 
 /** What the storage holds for these rows. */
 export const filesRecord = (rows) => ({

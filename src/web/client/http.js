@@ -23,13 +23,17 @@ export function slotOf(name) {
   return ~crc & (SLOT_COUNT - 1);
 }
 
-/** Turns a set of slots such as "0-99,512" into a list of numbers. */
+/**
+ * Turns a set of slots such as "0-99,512" into a list of numbers.
+ * @param {string} text
+ * @returns {number[]}
+ */
 export const parseSlots = (text) =>
   text
     .split(",")
     .filter(Boolean)
     .flatMap((range) => {
-      const [first, last = first] = range.split("-").map((slot) => Math.min(slot, SLOT_COUNT - 1));
+      const [first, last = first] = range.split("-").map((slot) => Math.min(Number(slot), SLOT_COUNT - 1));
       return Array.from({ length: last - first + 1 }, (_, index) => first + index);
     });
 

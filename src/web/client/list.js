@@ -59,7 +59,6 @@ const queryOf = (parameters) =>
 
 /**
  * Orders names as nodes do, by code point.
- * @internal
  * @param {string} a
  * @param {string} b
  */
@@ -82,7 +81,6 @@ function orderOf({ sort, search = "" }) {
 
 /**
  * Throws unless a response is a success. The error has its `status`, which is 307 for any redirect.
- * @internal
  * @param {Response} response
  */
 export function checked(response) {
@@ -100,7 +98,6 @@ const emptyPart = (name) => ({ name, rows: [], slots: [] });
 
 /**
  * Merges the lists of all shards. It remembers the shards, so that the next list needs one round trip.
- * @internal
  */
 export class Lister {
   url;
@@ -274,4 +271,4 @@ export async function followChanges(url, handle, { token, prefix, since = {}, si
   await Promise.all(streams.values());
 }
 
-export { parseSlots, placesOf, wordsOf };
+export { placesOf, wordsOf };

@@ -16,7 +16,11 @@ export class Patience {
   usual = 0;
   since = 0;
 
-  /** oldestMs: when the oldest edit in flight was made; 0 if there is none. Call whenever it may have changed. */
+  /**
+   * Call this whenever the oldest edit in flight may have changed.
+   * @param {number} oldestMs when that was made, or 0 if there is none
+   * @param {number} [now]
+   */
   note(oldestMs, now = Date.now()) {
     const took = now - this.since;
     if (this.since > 0 && oldestMs !== this.since && took < OUTAGE_MS)

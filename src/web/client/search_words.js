@@ -17,10 +17,19 @@ const fold = (text) =>
     .normalize("NFC")
     .replace(/./gu, (c) => PLAIN[c] ?? c);
 
-/** The folded words of a search. */
+/**
+ * The folded words of a search.
+ * @param {string} search
+ * @returns {string[]}
+ */
 export const wordsOf = (search) => (search.match(WORDS) ?? []).map(fold);
 
-/** The parts of `text` that match, in order: { start, end }. A word is marked to its end. */
+/**
+ * The parts of `text` that match, in order. A word is marked to its end.
+ * @param {string} text
+ * @param {string[]} words
+ * @returns {{ start: number, end: number }[]}
+ */
 export function placesOf(text, words) {
   const unspaced = words.filter((word) => IS_UNSPACED.test(word));
   return [...text.matchAll(WORDS)].flatMap(({ 0: word, index }) => {

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
 // The table of shards. The rest of the page shows one of them: the one that `?shard=NAME` names, or this node's.
-import { parseSlots } from "../client/list.js";
 import { ownNode } from "../editor/shell/address.js";
 import { $, element, query } from "../editor/shell/dom.js";
 import { plural } from "../editor/shell/words.js";
@@ -11,7 +10,14 @@ let shown = new URLSearchParams(location.search).get("shard"); // behind a proxy
 let shards = [];
 let drawn = ""; // what the table shows, as JSON
 
-const slotCount = (slots) => plural(parseSlots(slots).length, "slot");
+// slots: ranges, such as "0-99,512".
+function slotCount(slots) {
+  const ranges = slots.split(",").map((range) => range.split("-").map(Number));
+  return plural(
+    ranges.reduce((count, [first, last = first]) => count + last - first + 1, 0),
+    "slot",
+  );
+}
 
 // A shard's condition: [words, tone]. own: what the shard itself has answered, or null.
 function conditionOf({ incoming = "", draining = "" }, own) {

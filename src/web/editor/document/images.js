@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Turns images into files of a document. It is loaded on first use.
-import { mayWrite } from "../../bindings/kit.js";
-import { FILE_BYTES_MAX, imageType } from "../../client/files.js";
+import { FILE_BYTES_MAX, imageType, mayWrite } from "../../bindings/kit.js";
 import { isAtGoogle } from "../shell/address.js";
 import { element, required } from "../shell/dom.js";
 import { extensionOf, saveFile } from "../shell/download.js";

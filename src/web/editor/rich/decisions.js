@@ -8,7 +8,9 @@
 /** @import { WeftDocument } from "../../client/index.js" */
 /** @import { Item } from "./review.js" */
 
-/** @returns {data is { suggestion: unknown, accepted: unknown, round: number, step?: unknown }} */
+/** @typedef {ReturnType<WeftDocument["rich"]["notes"]["track"]>} Step */
+
+/** @returns {data is { suggestion: unknown, accepted: unknown, round: number, step?: Step }} */
 const isDecision = (data) => data?.round >= 0;
 
 /**
@@ -57,6 +59,6 @@ const contradicts = (acceptance, rejection) =>
 export function repair({ rich: { notes } }, { acceptance, rejection }) {
   if (!rejection.isOrphan) return false;
   const accepted = notes.certified(acceptance.id);
-  if (!isDecision(accepted) || !contradicts(accepted, notes.certified(rejection.id))) return false;
+  if (!isDecision(accepted) || !accepted.step || !contradicts(accepted, notes.certified(rejection.id))) return false;
   return notes.revert(accepted.step, acceptance.id);
 }
