@@ -16,6 +16,13 @@ static inline bool span_begins(struct span span, struct span prefix)
     return span.size >= prefix.size && span_equal((struct span){span.data, prefix.size}, prefix);
 }
 
+static inline bool span_ends(struct span span, struct span suffix)
+{
+    return span.size >= suffix.size &&
+           (suffix.size == 0 ||
+            !memcmp(span.data + span.size - suffix.size, suffix.data, suffix.size));
+}
+
 /// Compares like strcmp().
 static inline int span_compare(struct span a, struct span b)
 {

@@ -171,6 +171,7 @@ struct node_response {
     struct span etag;       // digest in hex without quotes, or empty
     struct span epoch;      // of the document, 24 bytes in hex, or empty
     struct span version;    // the token for ?base=, at most NODE_VERSION_BYTES_MAX; or empty
+    uint32_t conflicts;     // places where the merge of a text has kept two different changes
     const char *durability; // "durable", "replicated:2", or NULL; static or borrowed for the call
     const char *location;   // of a 307: the URL of the shard to repeat the request at; borrowed
     const struct slot_set *slots; // that a list covers, if the cluster has shards; borrowed

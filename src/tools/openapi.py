@@ -165,6 +165,7 @@ PARAMETERS = {
     "X-Weft-Epoch": "Changes when the document is deleted or renewed.",
     "X-Weft-Durability": "durable, or replicated:N.",
     "Weft-Slots": "If the cluster has shards: the slots that this list covers, such as 0-511.",
+    "X-Weft-Conflicts": "With `base`: in how many places others have changed the same words. Both changes were kept.",
     "X-Weft-Version": "Pass it as `base` to edit this version.",
 }
 
@@ -211,6 +212,7 @@ class Row:
                 ["If-None-Match"] * (formats or "WHEN_IF_NONE_MATCH" in self.options),
                 ["ETag", "X-Weft-Epoch", "X-Weft-Durability"] * (edits or formats) +
                 ["X-Weft-Version"] * (formats or repeatable) +
+                ["X-Weft-Conflicts"] * (repeatable and self.method == "PUT") +
                 ["Weft-Slots"] * (self.kind == "NODE" and "ALL_DOCUMENTS" in self.options))
 
 

@@ -114,6 +114,54 @@ def unchanged_lines_stay_whole():
                 same(sorted(read(node, name, MARKDOWN)[0].strip().split(end)), sorted({*texts[0], *texts[1]}))
 
 
+def merged_by_node(node, name, base, *texts, **options):
+    """Sends each text from the same base. Returns the result, and the last response's number of conflicts."""
+    token = put(node, name, base, kind=MARKDOWN, **options)
+    responses = [send(node, name, text, token, kind=MARKDOWN) for text in texts]
+    same({response.status for response in responses}, {200})
+    return read(node, name, MARKDOWN)[0], int(responses[-1].headers["X-Weft-Conflicts"] or 0)
+
+
+def whole_texts_merge_by_words():
+    """the same change arrives once, and different changes of one word are both kept, in plain and in rich text"""
+    table = "| a | b |\n| --- | --- |\n| 1 | 2 |\n"
+    with Cluster(1).start() as cluster:
+        for number, (base, first, second, *wanted) in enumerate([
+            ("On Friday.\n", "On Saturday.\n\n## Bring\n\n- a **map**\n", None),
+            ("- [ ] boots\n", "- [x] boots\n- [ ] map\n", None),
+            (table, table + "| tea | 4 |\n", None),
+            ("a\n\nz\n", "a\n\n# one\n\nz\n", "a\n\n# one\n\n*two*\n\nz\n"),
+            ("a\n\nz\n", "a\n\nz ![](a.png)\n", None),
+            ("red boots\n", "blue boots\n", "red shoes\n", ("blue shoes\n", 0)),
+            ("Pay 120 now\n", "Pay 150 now\n", "Pay 125 now\n", ("Pay 150 125 now\n", 1), ("Pay 125 150 now\n", 1)),
+            ("At 10:30.\n", "At 11:30.\n", "At 10:45.\n", ("At 11:30 10:45.\n", 1), ("At 10:45 11:30.\n", 1)),
+        ]):
+            second = second or first
+            for query in ("", "?rich=1"):
+                for order, texts in enumerate([(first, second), (second, first)]):
+                    came = merged_by_node(cluster[0], f"{number}-{order}-{len(query)}", base, *texts, query=query)
+                    same(came, came if came in wanted else (wanted or [(second, 0)])[0])
+
+
+def only_copies_are_dropped():
+    """rows and images that only look alike in the text both stay, and so does a comment on the first copy"""
+    table = "| a | b |\n| --- | --- |\n| 1 | 2 |\n"
+    with Cluster(1).start() as cluster:
+        node = cluster[0]
+        for name, base, *added in (("rows", table, "| tea | 4 |\n", "| tea | 5 |\n"),
+                                   ("images", "a\n", "\n![](a.png)\n", "\n![](b.png)\n")):
+            came, _ = merged_by_node(node, name, base, *(base + each for each in added), query="?rich=1")
+            same(came, came if came == base + added[1] + added[0] else base + added[0] + added[1])
+        for agent in ("0000000000000001", "7fffffffffffffff"):
+            token = put(node, agent, "On Friday.")
+            put(node, agent, "On Saturday.", token)
+            node.request("POST", node.document(agent, "/comments"), json.dumps({"from": 3, "to": 11, "body": "Why?"}))
+            tokens = {put(node, agent, "On Saturday.", token, Id=agent) for _ in range(2)}
+            put(node, agent, "On Saturday at noon.", tokens.pop(), Id=agent)
+            [comment] = json.loads(node.get(node.document(agent, "/comments")).body)["comments"]
+            same((tokens, node.text(agent), comment["quote"]), (set(), "On Saturday at noon.", "Saturday"))
+
+
 def many_past_authors():
     """a token stays small after many authors, and works at a node that got the edits in another order"""
     with Cluster(2).start() as cluster:
@@ -251,4 +299,5 @@ def undoing_an_author():
 
 
 run(a_stream_at_changing_nodes, one_token_used_many_times, many_past_authors, unchanged_lines_stay_whole,
-    bad_tokens, tokens_and_rights, rich_formats, find_and_append, undoing_an_author)
+    whole_texts_merge_by_words, only_copies_are_dropped, bad_tokens, tokens_and_rights, rich_formats,
+    find_and_append, undoing_an_author)

@@ -77,6 +77,16 @@ def merging():
                 node.request("POST", node.document("a.md", "/renew"))
             sync(node, folder)
             same((file.read_text(), node.text("a.md")), ("On Friday at noon\nblue boots too\nfixed\nend\nmine\n",) * 2)
+        for renews in (False, True):
+            file, name = folder / f"{renews}.md", f"{renews}.md"
+            put(node, name, "On Friday at noon\nred boots\n")
+            sync(node, folder)
+            file.write_text("On Sunday at noon\nblue shoes\n")
+            put(node, name, "On Monday at noon\nblue shoes\n")
+            if renews:
+                node.request("POST", node.document(name, "/renew"))
+            same(f"{name}: conflict" in sync(node, folder), True)
+            same(sorted(node.text(name).split()), sorted("On Sunday Monday at noon blue shoes".split()))
         same(sync(node, folder), "0 uploaded, 0 downloaded, 0 deleted\n")
 
 

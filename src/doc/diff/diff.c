@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <stdbool.h>
 
-#include "doc/diff/diff_lines.h"
+#include "base/memory.h"
 
 enum {
     /// Scalars that either text may have between the common start and end. Longer texts are
@@ -25,6 +25,7 @@ enum {
     /// work.
     DIFF_REACH_MAX = 512,
     DIFF_REACH_MIN = 16,
+    DIFF_FRONTIER = 2 * DIFF_REACH_MAX + 3, // diagonals of one path
     /// Marks a diagonal that no path reaches. It is small enough to stay negative after any step.
     DIFF_UNREACHED = -4,
 };
@@ -40,9 +41,10 @@ struct diff {
     const struct weft_allocator *allocator;
     const uint8_t *old_bytes; // borrowed; compared directly when both texts are ASCII
     const uint8_t *new_bytes;
-    uint32_t *old_scalars; // otherwise these; one allocation holds both texts and both frontiers
-    uint32_t *new_scalars;
+    const uint32_t *old_scalars; // otherwise these
+    const uint32_t *new_scalars;
     bool ascii;
+    bool are_symbols; // the scalars are no characters
     int32_t *forward; // furthest old index by diagonal, DIFF_REACH_MAX + 1 in the middle
     int32_t *backward;
     int32_t reach;     // differences on a path before its box is cut
@@ -287,10 +289,11 @@ static bool try_lines(struct diff *diff, struct diff_box box, bool met)
     diff->kept_work = 0;
     if (met || SIZE_FIRST)
         return true;
-    struct diff_pair texts = {diff->old_bytes, diff->new_bytes, 1};
+    struct diff_pair texts = {diff->old_bytes, diff->new_bytes, 1, false};
     if (!diff->ascii)
         texts = (struct diff_pair){(const uint8_t *)diff->old_scalars,
-                                   (const uint8_t *)diff->new_scalars, sizeof(uint32_t)};
+                                   (const uint8_t *)diff->new_scalars, sizeof(uint32_t),
+                                   diff->are_symbols};
     if (!diff_lines_find(&diff->lines, diff->allocator, texts, box))
         return false;
     diff->work -= diff->lines.work;
@@ -363,6 +366,14 @@ static enum weft_status emit(const struct diff *diff, struct span new_text, int3
     return WEFT_OK;
 }
 
+static void finish(struct diff *diff)
+{
+    diff_lines_finish(&diff->lines, diff->allocator);
+    memory_free(diff->allocator, diff->stack.items, diff->stack.capacity * sizeof(struct diff_box));
+    memory_free(diff->allocator, diff->result.items,
+                diff->result.capacity * sizeof(struct diff_box));
+}
+
 enum weft_status diff_texts(const struct weft_allocator *allocator, struct span old_text,
                             struct span new_text, diff_edit *edit, void *context)
 {
@@ -378,9 +389,8 @@ enum weft_status diff_texts(const struct weft_allocator *allocator, struct span 
     if (old_count == 0 || new_count == 0 || old_count > most || new_count > most)
         return edit(context, before, old_count, new_text.data, new_text.size);
 
-    size_t frontier = 2 * DIFF_REACH_MAX + 3;
     size_t scalars = ascii ? 0 : old_count + new_count;
-    size_t size = 2 * frontier * sizeof(int32_t) + scalars * sizeof(uint32_t);
+    size_t size = 2 * DIFF_FRONTIER * sizeof(int32_t) + scalars * sizeof(uint32_t);
     int32_t *memory = allocator->resize(allocator->context, NULL, 0, size);
     if (!memory)
         return WEFT_NO_MEMORY;
@@ -390,27 +400,54 @@ enum weft_status diff_texts(const struct weft_allocator *allocator, struct span 
         .new_bytes = new_text.data,
         .ascii = ascii,
         .forward = memory,
-        .backward = memory + frontier,
+        .backward = memory + DIFF_FRONTIER,
         .reach = DIFF_REACH_MAX,
         .work = DIFF_WORK_MAX / 2 + (int64_t)(old_count + new_count),
         .kept_work = DIFF_WORK_MAX / 2,
     };
     if (!ascii) {
-        diff.old_scalars = (uint32_t *)(memory + 2 * frontier);
-        diff.new_scalars = diff.old_scalars + old_count;
-        pack_scalars(diff.old_scalars, old_text);
-        pack_scalars(diff.new_scalars, new_text);
+        uint32_t *packed = (uint32_t *)(memory + 2 * DIFF_FRONTIER);
+        diff.old_scalars = packed;
+        diff.new_scalars = packed + old_count;
+        pack_scalars(packed, old_text);
+        pack_scalars(packed + old_count, new_text);
     }
     enum weft_status status = WEFT_NO_MEMORY;
     if (push(&diff, &diff.stack, (struct diff_box){0, (int32_t)old_count, 0, (int32_t)new_count}) &&
         divide(&diff))
         status = emit(&diff, new_text, (int32_t)new_count, before, edit, context);
     allocator->resize(allocator->context, memory, size, 0);
-    diff_lines_finish(&diff.lines, allocator);
-    struct diff_boxes *boxes[] = {&diff.stack, &diff.result};
-    for (size_t i = 0; i < 2; i++)
-        if (boxes[i]->items)
-            allocator->resize(allocator->context, boxes[i]->items,
-                              boxes[i]->capacity * sizeof(struct diff_box), 0);
+    finish(&diff);
+    return status;
+}
+
+enum weft_status diff_symbols(struct weft_buffer *boxes, int64_t *work, const uint32_t *old_symbols,
+                              const uint32_t *new_symbols, struct diff_box all)
+{
+    if (*work <= 0)
+        return weft_buffer_append(boxes, &all, sizeof(all));
+    size_t size = 2 * DIFF_FRONTIER * sizeof(int32_t);
+    int32_t *memory = memory_alloc(&boxes->allocator, size);
+    if (!memory)
+        return WEFT_NO_MEMORY;
+    int64_t share = (*work < DIFF_WORK_MAX ? *work : DIFF_WORK_MAX) / 2;
+    struct diff diff = {
+        .allocator = &boxes->allocator,
+        .old_scalars = old_symbols,
+        .new_scalars = new_symbols,
+        .are_symbols = true,
+        .forward = memory,
+        .backward = memory + DIFF_FRONTIER,
+        .reach = DIFF_REACH_MAX,
+        .work = share + all.old_end + all.new_end,
+        .kept_work = share,
+    };
+    enum weft_status status = WEFT_NO_MEMORY;
+    *work -= diff.work + diff.kept_work;
+    if (push(&diff, &diff.stack, all) && divide(&diff))
+        status = weft_buffer_append(boxes, diff.result.items, diff.result.count * sizeof(all));
+    *work += diff.work + diff.kept_work;
+    memory_free(diff.allocator, memory, size);
+    finish(&diff);
     return status;
 }

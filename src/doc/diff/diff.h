@@ -22,7 +22,7 @@
 // ASCII is compared in place. Other texts need 4 bytes for each scalar between the common start and
 // end, up to DIFF_UNPACKED_MAX.
 //
-// May include: base, weft/memory.h.
+// May include: base, doc/diff/diff_lines.h, weft/memory.h.
 #ifndef WEFT_DOC_DIFF_H
 #define WEFT_DOC_DIFF_H
 
@@ -30,6 +30,7 @@
 #include <weft/status.h>
 
 #include "base/bytes.h"
+#include "doc/diff/diff_lines.h"
 
 /// Called for each edit. At scalar `index_scalars` of the text as edited so far, `deleted_scalars`
 /// are deleted and the UTF-8 `inserted` is inserted. One of the two may be empty, but not both.
@@ -46,5 +47,14 @@ typedef enum weft_status diff_edit(void *context, uint64_t index_scalars, uint64
 WEFT_MUST_USE enum weft_status diff_texts(const struct weft_allocator *allocator,
                                           struct span old_text, struct span new_text,
                                           diff_edit *edit, void *context);
+
+/// Appends the parts in which two arrays of numbers differ, as struct diff_box, from the end to the
+/// start. Each number stands for a word or a line.
+/// @param work What may still be spent, in about 1 ns; reduced. Without any, all of it differs.
+/// @param all The indexes to compare.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status diff_symbols(struct weft_buffer *boxes, int64_t *work,
+                                            const uint32_t *old_symbols,
+                                            const uint32_t *new_symbols, struct diff_box all);
 
 #endif

@@ -30,9 +30,11 @@ struct finder {
 };
 
 /// Returns the index after the next line end, or `end`.
-static int32_t line_end(const uint8_t *text, size_t width, int32_t at, int32_t end)
+static int32_t line_end(const struct diff_pair *texts, const uint8_t *text, int32_t at, int32_t end)
 {
-    if (width == 1) {
+    if (texts->are_lines)
+        return at + 1;
+    if (texts->width == 1) {
         const uint8_t *found = memchr(text + at, '\n', (size_t)(end - at));
         return found ? (int32_t)(found - text) + 1 : end;
     }
@@ -42,13 +44,14 @@ static int32_t line_end(const uint8_t *text, size_t width, int32_t at, int32_t e
     return at < end ? at + 1 : end;
 }
 
-static int32_t count_lines(const uint8_t *text, size_t width, int32_t start, int32_t end)
+static int32_t count_lines(const struct diff_pair *texts, const uint8_t *text, int32_t start,
+                           int32_t end)
 {
     const uint32_t *scalars = (const void *)text;
     int32_t count = 0;
-    if (start == end)
-        return 0;
-    if (width == 1)
+    if (start == end || texts->are_lines)
+        return end - start;
+    if (texts->width == 1)
         for (int32_t i = start; i < end - 1; i++)
             count += text[i] == '\n';
     else
@@ -77,12 +80,13 @@ static uint64_t hash_line(const uint8_t *bytes, size_t size)
 }
 
 /// Records where each line starts, and its key.
-static void read_lines(const uint8_t *text, size_t width, int32_t start, int32_t end,
-                       int32_t *starts, uint64_t *keys, uint64_t side)
+static void read_lines(const struct diff_pair *texts, const uint8_t *text, int32_t start,
+                       int32_t end, int32_t *starts, uint64_t *keys, uint64_t side)
 {
+    size_t width = texts->width;
     uint64_t number = 0;
     while (start < end) {
-        int32_t next = line_end(text, width, start, end);
+        int32_t next = line_end(texts, text, start, end);
         uint64_t hash = hash_line(text + (size_t)start * width, (size_t)(next - start) * width);
         *starts++ = start;
         *keys++ = hash >> KEY_SHIFT << KEY_SHIFT | side | number++;
@@ -179,8 +183,8 @@ bool diff_lines_find(struct diff_lines *lines, const struct weft_allocator *allo
 {
     struct finder finder = {
         .texts = texts,
-        .old_count = count_lines(texts.old_scalars, texts.width, box.old_start, box.old_end),
-        .new_count = count_lines(texts.new_scalars, texts.width, box.new_start, box.new_end),
+        .old_count = count_lines(&texts, texts.old_scalars, box.old_start, box.old_end),
+        .new_count = count_lines(&texts, texts.new_scalars, box.new_start, box.new_end),
     };
     if (finder.old_count < 2 || finder.new_count < 2 || finder.old_count > LINES_MAX ||
         finder.new_count > LINES_MAX)
@@ -200,9 +204,9 @@ bool diff_lines_find(struct diff_lines *lines, const struct weft_allocator *allo
     finder.previous = finder.partner + old_count;
     finder.weight = finder.previous + old_count;
     finder.tree = finder.weight + old_count;
-    read_lines(texts.old_scalars, texts.width, box.old_start, box.old_end, finder.old_starts,
+    read_lines(&texts, texts.old_scalars, box.old_start, box.old_end, finder.old_starts,
                finder.keys, 0);
-    read_lines(texts.new_scalars, texts.width, box.new_start, box.new_end, finder.new_starts,
+    read_lines(&texts, texts.new_scalars, box.new_start, box.new_end, finder.new_starts,
                finder.keys + old_count, KEY_NEW);
     sort_keys(finder.keys, finder.spare, count);
     match_lines(&finder);

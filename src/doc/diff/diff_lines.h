@@ -31,6 +31,7 @@ struct diff_pair {
     const uint8_t *old_scalars;
     const uint8_t *new_scalars;
     size_t width;
+    bool are_lines; // each scalar stands for a whole line
 };
 
 /// The gaps that have not been returned yet. All zero means none.

@@ -232,12 +232,13 @@ static bool find_lines(struct diff_lines *lines, const struct weft_allocator *al
     struct diff_box all = {0, (int32_t)old_text.size + 1, 0, (int32_t)new_text.size + 1};
     struct weft_buffer both;
     weft_buffer_init(&both, allocator);
-    bool found = !weft_buffer_append(&both, old_text.data, old_text.size) &&
-                 !weft_buffer_append(&both, "\n", 1) &&
-                 !weft_buffer_append(&both, new_text.data, new_text.size) &&
-                 !weft_buffer_append(&both, "\n", 1) &&
-                 diff_lines_find(lines, allocator,
-                                 (struct diff_pair){both.data, both.data + all.old_end, 1}, all);
+    bool found =
+        !weft_buffer_append(&both, old_text.data, old_text.size) &&
+        !weft_buffer_append(&both, "\n", 1) &&
+        !weft_buffer_append(&both, new_text.data, new_text.size) &&
+        !weft_buffer_append(&both, "\n", 1) &&
+        diff_lines_find(lines, allocator,
+                        (struct diff_pair){both.data, both.data + all.old_end, 1, false}, all);
     weft_buffer_finish(&both);
     return found;
 }

@@ -166,6 +166,10 @@ static void write_fields(char fields[HTTP_FIELDS_BYTES_MAX], const struct node_r
         size += snprintf(fields + size, left - (size_t)size, "X-Weft-Version: %.*s\r\n",
                          (int)response->version.size, (const char *)response->version.data);
     }
+    if (response->conflicts > 0) {
+        size += snprintf(fields + size, left - (size_t)size, "X-Weft-Conflicts: %u\r\n",
+                         (unsigned)response->conflicts);
+    }
     if (response->durability) {
         size += snprintf(fields + size, left - (size_t)size, "X-Weft-Durability: %.40s\r\n",
                          response->durability);

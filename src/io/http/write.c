@@ -242,7 +242,7 @@ static void write_sharing(char *text, size_t size, const struct http_connection 
         snprintf(text, size,
                  "Access-Control-Allow-Origin: %.*s\r\nVary: Origin\r\n"
                  "Access-Control-Expose-Headers: ETag, Retry-After, Weft-Slots, "
-                 "X-Weft-Durability, X-Weft-Epoch, X-Weft-Version\r\n",
+                 "X-Weft-Conflicts, X-Weft-Durability, X-Weft-Epoch, X-Weft-Version\r\n",
                  (int)origin.size, (const char *)origin.data);
     }
 }

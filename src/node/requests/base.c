@@ -12,6 +12,7 @@
 #include "base/hash.h"
 #include "base/hex.h"
 #include "doc/history/past.h"
+#include "doc/merge/merge_doc.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/members/members.h"
@@ -247,17 +248,21 @@ uint64_t base_next_seq(struct span version, uint64_t agent)
     return 0;
 }
 
-uint64_t base_agent(struct node *node, const struct room *room, struct span version,
-                    struct span name, struct span owner)
+static uint64_t lane_agent(struct node *node, const struct room *room, struct span name,
+                           struct span owner, unsigned index)
 {
-    uint8_t lane[PERSON_BYTES + 1] = {0};
+    uint8_t lane[PERSON_BYTES + 1] = {[PERSON_BYTES] = (uint8_t)index};
     assert(owner.size <= PERSON_BYTES);
     if (owner.size > 0)
         memcpy(lane, owner.data, owner.size);
+    return authors_agent(node, room, name, index == 0 ? owner : (struct span){lane, sizeof(lane)});
+}
+
+uint64_t base_agent(struct node *node, const struct room *room, struct span version,
+                    struct span name, struct span owner)
+{
     for (unsigned i = 0; i < LANES_MAX; i++) {
-        lane[PERSON_BYTES] = (uint8_t)i;
-        uint64_t agent =
-            authors_agent(node, room, name, i == 0 ? owner : (struct span){lane, sizeof(lane)});
+        uint64_t agent = lane_agent(node, room, name, owner, i);
         if (weft_doc_next_seq(room->doc, agent) == base_next_seq(version, agent) &&
             !heal_is_cut(room, agent))
             return agent;
@@ -265,8 +270,15 @@ uint64_t base_agent(struct node *node, const struct room *room, struct span vers
     return node_agent(node);
 }
 
+uint64_t base_corrector(struct node *node, const struct room *room, struct span name,
+                        struct span owner)
+{
+    uint64_t agent = lane_agent(node, room, name, owner, LANES_MAX);
+    return heal_is_cut(room, agent) ? node_agent(node) : agent;
+}
+
 /// Applies an agent's operations from `seq` on, which were made in a copy of the room's document.
-static enum weft_status merge(struct node *node, struct room *room, const struct weft_doc *copy,
+static enum weft_status apply(struct node *node, struct room *room, const struct weft_doc *copy,
                               uint64_t agent, uint64_t seq)
 {
     struct weft_buffer delta;
@@ -291,15 +303,36 @@ out:
     return status;
 }
 
-enum weft_status base_edit(uint64_t *end_out, struct node *node,
-                           const struct request_params *params, struct room *room, uint64_t agent,
-                           struct span version)
+/// Does the same for a whole text that is new, and corrects the result.
+static enum weft_status merge(struct base_edit *edit, struct node *node, struct room *room,
+                              const struct weft_doc *copy, uint64_t seq)
 {
+    struct weft_buffer local;
+    struct weft_buffer remote;
+    weft_buffer_init(&local, &node->allocator);
+    weft_buffer_init(&remote, &node->allocator);
+    enum weft_status status = WEFT_NO_MEMORY;
+    if (!weft_doc_version(&local, copy) && !weft_doc_version(&remote, room->doc))
+        status = apply(node, room, copy, edit->agent, seq);
+    struct merge_doc_versions versions = {edit->version, span_of_buffer(&local),
+                                          span_of_buffer(&remote)};
+    if (status == WEFT_OK)
+        status = merge_doc_correct(&edit->conflicts, room->doc, edit->corrector, &versions);
+    weft_buffer_finish(&local);
+    weft_buffer_finish(&remote);
+    return status;
+}
+
+enum weft_status base_edit(struct base_edit *edit, struct node *node,
+                           const struct request_params *params, struct room *room)
+{
+    struct span version = edit->version;
+    uint64_t agent = edit->agent;
     uint64_t atoms = atoms_of(version);
     enum weft_status status;
     if (atoms == weft_doc_stats(room->doc).atoms) {
         status = request_change_text(node, params, room->doc, agent);
-        *end_out = weft_doc_next_seq(room->doc, agent);
+        edit->end = weft_doc_next_seq(room->doc, agent);
         return status;
     }
     struct weft_doc *copy;
@@ -316,14 +349,17 @@ enum weft_status base_edit(uint64_t *end_out, struct node *node,
     status = request_change_text(node, params, copy, agent);
     if (status)
         goto out;
-    *end_out = weft_doc_next_seq(copy, agent);
+    edit->end = weft_doc_next_seq(copy, agent);
     uint64_t size = weft_doc_length(room->doc, WEFT_UTF8) + weft_doc_length(copy, WEFT_UTF8);
     bool is_retry = weft_doc_next_seq(room->doc, agent) > seq;
     if (!is_retry && size > size_before + node->limits.document_bytes_max) {
         status = WEFT_LIMIT;
         goto out;
     }
-    status = merge(node, room, copy, agent, seq);
+    if (!is_retry && edit->end > seq && params->endpoint->body == BODY_TEXT)
+        status = merge(edit, node, room, copy, seq);
+    else
+        status = apply(node, room, copy, agent, seq);
     if (status == WEFT_CONFLICT)
         node->requests.outcome.problem = "this X-Weft-Id was used for another edit of that version";
 out:

@@ -41,14 +41,27 @@ uint64_t base_next_seq(struct span version, uint64_t agent);
 /// @param name, owner As for authors_agent().
 uint64_t base_agent(struct node *node, const struct room *room, struct span version,
                     struct span name, struct span owner);
+/// Returns the agent that corrects an author's merges. It is none of those of base_agent(), because
+/// no token includes its operations.
+uint64_t base_corrector(struct node *node, const struct room *room, struct span name,
+                        struct span owner);
 
-/// Makes the edit of a PUT or PATCH on a version, and merges it into the room's document.
-/// @param end_out The agent's next seq after the edit.
+/// An edit of a version.
+struct base_edit {
+    struct span version; // borrowed
+    uint64_t agent;
+    uint64_t corrector;
+    // Results:
+    uint64_t end;       // the agent's next seq after the edit
+    uint32_t conflicts; // as in doc/merge/merge.h; a retry has none
+};
+
+/// Makes the edit of a PUT or PATCH on a version, and merges it into the room's document. A PUT
+/// merges as doc/merge/merge_doc.h says, and a PATCH like typed keys.
 /// @return As the request's handler, and WEFT_CONFLICT: the agent has made another edit there.
 /// Cost: as weft_doc_checkout(), unless the version is the current one.
-WEFT_MUST_USE enum weft_status base_edit(uint64_t *end_out, struct node *node,
-                                         const struct request_params *params, struct room *room,
-                                         uint64_t agent, struct span version);
+WEFT_MUST_USE enum weft_status base_edit(struct base_edit *edit, struct node *node,
+                                         const struct request_params *params, struct room *room);
 /// Writes the token of a version plus an agent's operations before `end`.
 /// @param out As for base_write_token().
 void base_write_edited_token(struct weft_buffer *out, const struct room *room, struct span version,

@@ -70,7 +70,8 @@ struct request_head {
     char etag[ETAG_BYTES + ETAG_SUFFIX_BYTES]; // the digest, and a format other than text
     char epoch[2 * WIRE_EPOCH_SIZE + 1];       // the current epoch, or that of a recovery copy
     struct span version;                       // borrowed: the token of base.h
-    const char *location;                      // as in struct node_response
+    uint32_t conflicts;                        // as in struct node_response
+    const char *location;                      // the same
     const struct slot_set *slots;              // the same
 };
 
@@ -126,9 +127,9 @@ void request_refuse_gone(struct node *node, struct request_id id, const char *re
 uint32_t request_code_of(enum weft_status status);
 /// Answers with the state of a room's document, as JSON.
 /// @param agents_max If the document has more agents, the version is null.
-/// @param token For X-Weft-Version; may be empty.
+/// @param edit The request, if it is an edit; otherwise NULL.
 void request_respond_state(struct node *node, struct request_id id, uint16_t status,
-                           struct room *room, uint32_t agents_max, struct span token,
+                           struct room *room, uint32_t agents_max, const struct request *edit,
                            const char *durability);
 
 struct json;
@@ -162,11 +163,6 @@ WEFT_MUST_USE enum weft_status request_change_text(struct node *node,
 /// to find does not fit) or WEFT_LIMIT; or an error of the edits themselves.
 WEFT_MUST_USE enum weft_status
 request_apply_patch(struct node *node, const struct request_params *params, struct weft_doc *doc);
-
-/// Like weft_doc_replace_text(), but with diff_words_by_lines(). After an error, a part of the text
-/// may have changed.
-WEFT_MUST_USE enum weft_status request_replace_lines(struct node *node, struct span text,
-                                                     struct weft_doc *doc);
 
 /// Checks whether a document has exactly what creating it with this text gives, so that it was
 /// created before.

@@ -77,13 +77,17 @@ static void attribute(struct attribution *out, struct node *node,
         out->on_behalf.size > 0 ? out->on_behalf : (struct span){sender->name, sender->name_size};
 }
 
+static struct span owner_of(const struct attribution *by)
+{
+    return (struct span){by->sender.person, by->has_receipt ? PERSON_BYTES : 0};
+}
+
 /// @param base The version to edit; empty: the current one.
 static uint64_t agent_for(struct node *node, const struct room *room, const struct attribution *by,
                           struct span base)
 {
-    struct span owner = {by->sender.person, by->has_receipt ? PERSON_BYTES : 0};
-    return base.size > 0 ? base_agent(node, room, base, by->name, owner)
-                         : authors_agent(node, room, by->name, owner);
+    return base.size > 0 ? base_agent(node, room, base, by->name, owner_of(by))
+                         : authors_agent(node, room, by->name, owner_of(by));
 }
 
 /// Records the name of an agent, with its first edit. The agent does this itself, unless the
@@ -174,6 +178,23 @@ static void write_token(struct request *request, const struct room *room, struct
         base_write_token(&request->token, room, (struct span){0});
 }
 
+/// Edits a version, and records the name of the agent that corrects the merge if it is new.
+/// @param end_out The agent's next seq after the edit.
+static enum weft_status edit_version(uint64_t *end_out, struct node *node, struct request *request,
+                                     struct room *room, const struct attribution *by,
+                                     struct base_edit edit)
+{
+    edit.corrector = base_corrector(node, room, by->name, owner_of(by));
+    bool first = weft_doc_next_seq(room->doc, edit.corrector) == 0;
+    enum weft_status status = base_edit(&edit, node, &request->params, room);
+    if (status == WEFT_OK && first && !by->has_receipt &&
+        weft_doc_next_seq(room->doc, edit.corrector) > 0)
+        authors_introduce(node, room, edit.corrector, edit.corrector, by->name);
+    request->conflicts = edit.conflicts;
+    *end_out = edit.end;
+    return status;
+}
+
 /// Makes an edit and stages it.
 /// @param base The version to edit; empty: the current one.
 static void make_edit(struct node *node, struct request *request, struct room *room,
@@ -194,9 +215,10 @@ static void make_edit(struct node *node, struct request *request, struct room *r
     bool first = weft_doc_next_seq(room->doc, agent) == 0;
     node->metrics.deltas_received++;
     node->requests.outcome = (struct request_outcome){0};
-    enum weft_status status = base.size > 0
-                                  ? base_edit(&end, node, params, room, agent, base)
-                                  : params->endpoint->handler.edit(node, params, room, agent);
+    enum weft_status status =
+        base.size > 0 ? edit_version(&end, node, request, room, by,
+                                     (struct base_edit){.version = base, .agent = agent})
+                      : params->endpoint->handler.edit(node, params, room, agent);
     request->comment = node->requests.outcome.comment;
     if (status == WEFT_OK && ends) {
         before = 0; // all atoms of the next epoch are new

@@ -35,11 +35,11 @@ static void finish(struct node *node, struct request *request, const char *durab
                         span_of_text("{}\n"), NULL, durability);
     } else if (!request->gone && room_clean(request->room)) {
         request_respond_state(node, request->id, request->status, request->room,
-                              EDIT_RESPONSE_AGENTS_MAX, span_of_buffer(&request->token),
-                              durability);
+                              EDIT_RESPONSE_AGENTS_MAX, request, durability);
     } else if (!request->gone) {
         // Later edits are being written, so its present state must not be shown yet.
-        struct request_head head = {.version = span_of_buffer(&request->token)};
+        struct request_head head = {.version = span_of_buffer(&request->token),
+                                    .conflicts = request->conflicts};
         epoch_hex(head.epoch, &request->epoch);
         request_respond(node, request->id, request->status, "application/json",
                         span_of_text("{}\n"), &head, durability);

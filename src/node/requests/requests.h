@@ -36,6 +36,7 @@ struct request {
     struct room *room;        // pinned while committing, watching or downloading
     struct weft_id comment;   // that it created; agent 0: none
     struct weft_buffer token; // of the version after its edit; may be empty
+    uint32_t conflicts;       // in the merge of its text
     bool created;             // the document did not exist before
     // No entry of its own shows which disks have it, because it changed nothing or was fenced.
     bool repeated;

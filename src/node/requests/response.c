@@ -27,6 +27,7 @@ static void respond(struct node *node, struct request_id id, struct node_respons
         response.etag = span_of_text(head->etag);
         response.epoch = span_of_text(head->epoch);
         response.version = head->version;
+        response.conflicts = head->conflicts;
         response.location = head->location;
         response.slots = head->slots;
     }
@@ -238,7 +239,7 @@ static bool put_state(struct node *node, struct json *json, struct room *room, u
 }
 
 void request_respond_state(struct node *node, struct request_id id, uint16_t status,
-                           struct room *room, uint32_t agents_max, struct span token,
+                           struct room *room, uint32_t agents_max, const struct request *edit,
                            const char *durability)
 {
     struct weft_buffer body;
@@ -251,7 +252,10 @@ void request_respond_state(struct node *node, struct request_id id, uint16_t sta
         return;
     }
     struct request_head head = request_head_of(&room->head.epoch, &digest);
-    head.version = token;
+    if (edit) {
+        head.version = span_of_buffer(&edit->token);
+        head.conflicts = edit->conflicts;
+    }
     request_respond_json(node, id, status, &json, &head, durability);
 }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Applies the changes of a PATCH, all or none. They arrive as a msgpack array (io/http/patch.h),
-// and are first resolved to positions, without touching the document. A PUT with a base derives
-// its changes from its text.
+// and are first resolved to positions, without touching the document.
 #include <string.h>
 
 #include "base/utf8.h"
@@ -228,30 +227,5 @@ enum weft_status request_apply_patch(struct node *node, const struct request_par
     }
     weft_buffer_finish(&patch.splices);
     weft_buffer_finish(&patch.text);
-    return status;
-}
-
-// ------------------------------------------------------------------------------------ a whole text
-
-enum weft_status request_replace_lines(struct node *node, struct span text, struct weft_doc *doc)
-{
-    struct weft_buffer old;
-    struct weft_buffer edits;
-    weft_buffer_init(&old, &node->allocator);
-    weft_buffer_init(&edits, &node->allocator);
-    enum weft_status status = weft_doc_text(&old, doc);
-    if (status == WEFT_OK)
-        status = diff_words_by_lines(&edits, span_of_buffer(&old), text);
-    const struct diff_words_edit *all = (const void *)edits.data;
-    for (size_t i = 0; i < edits.size / sizeof(*all) && status == WEFT_OK; i++) {
-        uint64_t index = (uint64_t)(all[i].old_start - old.data);
-        status =
-            weft_doc_delete(doc, WEFT_UTF8, index, (size_t)(all[i].old_end - all[i].old_start));
-        if (status == WEFT_OK)
-            status = weft_doc_insert(doc, WEFT_UTF8, index, all[i].new_start,
-                                     (size_t)(all[i].new_end - all[i].new_start));
-    }
-    weft_buffer_finish(&old);
-    weft_buffer_finish(&edits);
     return status;
 }

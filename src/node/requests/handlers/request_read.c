@@ -230,6 +230,6 @@ void handle_get_digest(struct node *node, struct request_id id, const struct req
                        struct room *room)
 {
     (void)params;
-    request_respond_state(node, id, 200, room, UINT32_MAX, (struct span){0},
+    request_respond_state(node, id, 200, room, UINT32_MAX, NULL,
                           room_on_disk(room) ? "durable" : NULL);
 }

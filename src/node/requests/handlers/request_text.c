@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Edits the text, and ends epochs.
 
+#include "doc/merge/merge_doc.h"
 #include "node/access/list.h"
 #include "node/requests/request.h"
 #include "node/rooms/authors.h"
@@ -35,7 +36,7 @@ enum weft_status request_change_text(struct node *node, const struct request_par
     if (params->json)
         status = request_apply_patch(node, params, doc);
     else if (params->base.size > 0)
-        status = request_replace_lines(node, params->body, doc);
+        status = merge_doc_replace_text(doc, params->body);
     else
         status = weft_doc_replace_text(doc, params->body.data, params->body.size);
     if (status)

@@ -27,7 +27,8 @@
 #define SCAN_MS 500   // between two looks at the folder
 #define RETRY_MS 5000 // after a pass that failed
 
-void sync_report(struct sync *sync, enum exit_code code, const char *subject, const char *message)
+static void print_line(struct sync *sync, enum exit_code code, const char *subject,
+                       const char *message, bool once)
 {
     char line[600];
     snprintf(line, sizeof(line), "%.300s: %s", subject, message);
@@ -39,9 +40,20 @@ void sync_report(struct sync *sync, enum exit_code code, const char *subject, co
     if (!json_object_get(sync->reported, line)) {
         fputs(sync->has_bar ? "\r\033[K" : "", stderr);
         print_error(code, "%s", line);
-        json_object_set_new_nocheck(sync->reported, line, json_true());
     }
+    if (once)
+        json_object_set_new_nocheck(sync->reported, line, json_true());
     pthread_mutex_unlock(&sync->lock);
+}
+
+void sync_report(struct sync *sync, enum exit_code code, const char *subject, const char *message)
+{
+    print_line(sync, code, subject, message, true);
+}
+
+void sync_print(struct sync *sync, const char *subject, const char *message)
+{
+    print_line(sync, EXIT_FINE, subject, message, false);
 }
 
 void sync_new_session(struct sync *sync)

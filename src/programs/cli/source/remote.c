@@ -135,6 +135,8 @@ static size_t take_head(char *data, size_t size, size_t count, void *context)
     take_field(remote->slots, sizeof(remote->slots), "weft-slots", data, size * count);
     take_field(remote->epoch, sizeof(remote->epoch), "x-weft-epoch", data, size * count);
     take_field(remote->version, sizeof(remote->version), "x-weft-version", data, size * count);
+    take_field(remote->conflicts, sizeof(remote->conflicts), "x-weft-conflicts", data,
+               size * count);
     take_field(remote->durability, sizeof(remote->durability), "x-weft-durability", data,
                size * count);
     return size * count;
@@ -247,7 +249,7 @@ static CURLcode transfer(struct remote *remote)
 {
     remote->body.size = 0;
     remote->etag[0] = remote->epoch[0] = remote->version[0] = '\0';
-    remote->durability[0] = remote->slots[0] = '\0';
+    remote->conflicts[0] = remote->durability[0] = remote->slots[0] = '\0';
     if (remote->lock)
         pthread_mutex_unlock(remote->lock);
     CURLcode code = curl_easy_perform(remote->curl);

@@ -47,6 +47,7 @@ struct remote {
     char etag[64];                     // digest in hex, and any format; or empty
     char epoch[52];                    // in hex, or empty
     char version[1024];                // the token for ?base=, or empty
+    char conflicts[12];                // how many the merge of a text has met, or empty
     char durability[32];               // durable, replicated:N, or empty
 };
 

@@ -41,6 +41,8 @@ struct sync {
 /// Prints a line about a file or a document, unless it has been printed before.
 /// @param code The exit code of the pass from now on, or EXIT_FINE for a warning.
 void sync_report(struct sync *sync, enum exit_code code, const char *subject, const char *message);
+/// Prints a warning each time.
+void sync_print(struct sync *sync, const char *subject, const char *message);
 /// Starts to use new agents.
 void sync_new_session(struct sync *sync);
 /// Makes a file and its document equal, or reports why it cannot.

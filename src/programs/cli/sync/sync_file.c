@@ -15,6 +15,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -52,11 +53,6 @@ static json_t *get(const struct job *job, const char *key)
     return json_object_get(job->record, key);
 }
 
-static struct span span_of_json(const json_t *text)
-{
-    return (struct span){(const uint8_t *)json_string_value(text), json_string_length(text)};
-}
-
 /// Sets a member of the record, or removes it if the value is empty.
 static void set_string(struct job *job, const char *key, const char *value)
 {
@@ -68,6 +64,16 @@ static enum outcome finish(struct job *job, enum exit_code code, const char *mes
 {
     sync_report(job->sync, code, job->pair->path, message);
     return FINISHED;
+}
+
+static void report_conflicts(const struct job *job, unsigned long count)
+{
+    char message[120];
+    snprintf(message, sizeof(message),
+             "conflict: somebody else changed the same words in %lu place%s; kept both changes",
+             count, count == 1 ? "" : "s");
+    if (count > 0)
+        sync_print(job->sync, job->pair->path, message);
 }
 
 /// Handles the result of a function of sync_folder.h.
@@ -215,6 +221,7 @@ static enum outcome send_pending(struct job *job, bool is_first)
         set_string(job, "version", job->remote->version);
         json_object_del(job->record, "digest");
         job->sync->uploaded++;
+        report_conflicts(job, strtoul(job->remote->conflicts, NULL, 10));
     }
     json_object_del(job->record, "pending");
     job->is_unsaved = true;
@@ -288,13 +295,14 @@ static json_t *merged_with(const struct job *job, json_t *remote)
         base = previous; // the renewal has missed the last upload
     if (!job->file || json_equal(job->file, base) || json_equal(job->file, remote))
         return json_incref(remote);
-    struct span base_text = span_of_json(base);
-    struct weft_buffer text;
-    json_t *merged = NULL;
-    weft_buffer_init(&text, NULL);
-    if (!sync_merge(&text, base ? &base_text : NULL, span_of_json(job->file), span_of_json(remote)))
-        merged = json_stringn(text.size > 0 ? (const char *)text.data : "", text.size);
-    weft_buffer_finish(&text);
+    uint32_t conflicts;
+    json_t *merged = sync_merge(&conflicts, base, job->file, remote);
+    if (merged && !base && !json_equal(merged, remote))
+        sync_print(
+            job->sync, job->pair->path,
+            "it differs from its document, and no common version is known; kept the lines of both");
+    else if (merged && base)
+        report_conflicts(job, conflicts);
     return merged;
 }
 

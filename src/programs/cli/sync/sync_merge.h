@@ -1,21 +1,36 @@
 // SPDX-License-Identifier: MIT
-// Merges two texts that have no history in common. The result has no conflict markers: where both
-// texts changed the same place in different ways, it has both changes.
+// Compares and merges the texts of `weft sync`. They are JSON strings, like those of its records.
 // May include: base/, weft/, doc/, jansson.
 #ifndef WEFT_PROGRAMS_CLI_SYNC_MERGE_H
 #define WEFT_PROGRAMS_CLI_SYNC_MERGE_H
 
-#include <weft/memory.h>
-#include <weft/status.h>
+#include <jansson.h>
 
 #include "base/bytes.h"
 
-/// Appends the merged text. A change that both texts have made appears once.
+/// Returns the bytes of a string; none for anything else.
+static inline struct span span_of_json(const json_t *text)
+{
+    return (struct span){(const uint8_t *)json_string_value(text), json_string_length(text)};
+}
+
+/// Creates a string; NULL if the bytes are not UTF-8.
+static inline json_t *json_of_span(struct span text)
+{
+    return json_stringn(text.size > 0 ? (const char *)text.data : "", text.size);
+}
+
+/// Merges as a node does (doc/merge/merge.h), where none can because it lacks the base.
 /// @param base The text that both started from; NULL: unknown, so all lines of both are kept.
-/// @param local, remote UTF-8, like `base`.
-/// @return WEFT_OK or WEFT_NO_MEMORY.
-WEFT_MUST_USE enum weft_status sync_merge(struct weft_buffer *out, const struct span *base,
-                                          struct span local, struct span remote);
+/// @return Owned by the caller; NULL if memory runs out.
+json_t *sync_merge(uint32_t *conflicts_out, const json_t *base, const json_t *local,
+                   const json_t *remote);
+
+enum sync_line_ends { SYNC_NO_ENDS, SYNC_LF, SYNC_CRLF, SYNC_MIXED_ENDS = SYNC_LF | SYNC_CRLF };
+
+enum sync_line_ends sync_merge_line_ends(struct span text);
+/// Returns a copy in which all lines end with SYNC_LF or SYNC_CRLF; NULL if memory runs out.
+json_t *sync_merge_convert(const json_t *text, enum sync_line_ends ends);
 
 /// Returns how many bytes must be deleted and inserted to turn one text into the other, in whole
 /// words; SIZE_MAX if memory runs out.

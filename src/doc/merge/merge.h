@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: MIT
+// Merges two texts that were made from the same base (docs/decisions/0150).
+//
+//   base     Leave on Friday.     Price: 120      - boots
+//   local    Leave on Saturday.   Price: 150      - red boots
+//   remote   Leave on Saturday.   Price: 125      - boots and a map
+//   merged   Leave on Saturday.   Price: 125 150  - red boots and a map
+//
+// Where the texts changed different lines, the result is that of diff3 and git. Elsewhere:
+//
+//   1. A word of the base stays if both texts have kept it.
+//   2. Everything that either text has added is there, whole. What both have added is there once.
+//   3. A space or a line break separates what would otherwise become a word that nobody wrote.
+//
+// There are no conflict markers. May include: base, weft/.
+#ifndef WEFT_DOC_MERGE_H
+#define WEFT_DOC_MERGE_H
+
+#include <weft/memory.h>
+#include <weft/status.h>
+
+#include "base/bytes.h"
+
+enum merge_side { MERGE_LOCAL, MERGE_REMOTE, MERGE_SIDES };
+
+/// The texts to merge: borrowed, and valid UTF-8.
+struct merge_input {
+    struct span base;
+    struct span texts[MERGE_SIDES];
+    bool lacks_base; // it is unknown, so all lines of both texts are kept
+    bool is_rich;    // a line begins with its "\n"
+    /// Returns the position in the remote text at which a byte of the local one already stands.
+    /// That decides the order where nothing else does. NULL: the remote text comes first.
+    int32_t (*locate)(void *context, int32_t local_at);
+    void *context;
+};
+
+/// Where a part of the result comes from. Positions are in bytes.
+struct merge_piece {
+    int32_t at; // in the result
+    int32_t size;
+    enum merge_side side;
+    int32_t from; // in that side's text
+    int32_t twin; // in the other text, if both have added this; otherwise -1
+};
+
+/// The result of a merge. It owns its buffers.
+struct merge {
+    struct weft_buffer text;
+    struct weft_buffer pieces; // struct merge_piece each, in order; separators have none
+    uint32_t conflicts;        // places that both changed in different ways, in all merges so far
+    int64_t work;              // what further merges may spend on comparing
+};
+
+/// @param allocator Copied; NULL means libc.
+void merge_init(struct merge *merge, const struct weft_allocator *allocator);
+void merge_finish(struct merge *merge);
+
+/// Replaces the text and the pieces of `merge`.
+/// @return WEFT_OK, WEFT_LIMIT (a text has 512 MiB or more) or WEFT_NO_MEMORY.
+/// Cost: O(size), and at most about 40 ms for comparing. Beyond that, edits get coarser.
+WEFT_MUST_USE enum weft_status merge_texts(struct merge *merge, const struct merge_input *input);
+
+#define MERGE_TEXT_BYTES_MAX ((1U << 29) - 1)
+
+#endif

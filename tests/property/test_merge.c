@@ -1,0 +1,369 @@
+// SPDX-License-Identifier: MIT
+// Merges of whole texts, in strings and in documents: examples, git as an oracle where the two
+// sides change different lines, and the rules of doc/merge/merge.h where they do not.
+#include <criterion/criterion.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "doc/merge/merge.h"
+#include "doc/merge/merge_doc.h"
+#include "tests/support/allocator.h"
+#include "tests/support/documents.h"
+
+enum { TEXT_BYTES = 8192, TOKENS_MAX = 400, CORRECTOR = 500, COMMON_WORDS = 1000 };
+
+struct texts {
+    const char *base, *local, *remote;
+};
+
+struct result {
+    char text[TEXT_BYTES];
+    uint32_t conflicts;
+    uint64_t corrections; // atoms
+};
+
+static struct merge_input input_of(struct texts texts)
+{
+    return (struct merge_input){span_of_text(texts.base ? texts.base : ""),
+                                {span_of_text(texts.local), span_of_text(texts.remote)},
+                                .lacks_base = !texts.base};
+}
+
+static void copy_text(struct result *result, const struct weft_buffer *text)
+{
+    snprintf(result->text, TEXT_BYTES, "%.*s", (int)text->size,
+             text->size > 0 ? (const char *)text->data : "");
+}
+
+static struct result merge_strings(const struct property *p, struct texts texts)
+{
+    struct merge merge;
+    struct merge_input input = input_of(texts);
+    merge_init(&merge, NULL);
+    CHECK_OK(p, merge_texts(&merge, &input));
+    struct result result = {.conflicts = merge.conflicts};
+    copy_text(&result, &merge.text);
+    merge_finish(&merge);
+    return result;
+}
+
+static struct weft_doc *document_with(const struct property *p, const char *text, uint64_t agent)
+{
+    struct weft_doc *doc;
+    CHECK_OK(p, weft_doc_create(&doc, NULL));
+    CHECK_OK(p, weft_doc_insert_initial(doc, (const uint8_t *)text, strlen(text)));
+    CHECK_OK(p, weft_doc_set_agent(doc, agent));
+    return doc;
+}
+
+/// Merges as a node does. The remote side has edited by letters or by words, and either agent may
+/// be the greater one.
+static struct result merge_documents(const struct property *p, struct texts texts, unsigned variant)
+{
+    struct weft_doc *doc = document_with(p, texts.base, 2);
+    struct weft_doc *copy = document_with(p, texts.base, variant & 1 ? 1 : 3);
+    struct weft_buffer base = document_version(p, doc);
+    struct span remote_text = span_of_text(texts.remote);
+    CHECK_OK(p, variant & 2 ? weft_doc_replace_text(doc, remote_text.data, remote_text.size)
+                            : merge_doc_replace_text(doc, remote_text));
+    CHECK_OK(p, merge_doc_replace_text(copy, span_of_text(texts.local)));
+    struct weft_buffer local = document_version(p, copy);
+    struct weft_buffer remote = document_version(p, doc);
+    struct weft_buffer sent = document_text(p, copy);
+    CHECK(p, span_equal(span_of_buffer(&sent), span_of_text(texts.local)), "%s", texts.local);
+    replica_pull(p, doc, copy);
+    struct merge_doc_versions versions = {span_of_buffer(&base), span_of_buffer(&local),
+                                          span_of_buffer(&remote)};
+    struct result result;
+    CHECK_OK(p, merge_doc_correct(&result.conflicts, doc, CORRECTOR, &versions));
+    result.corrections = weft_doc_next_seq(doc, CORRECTOR);
+    struct weft_buffer text = document_text(p, doc);
+    copy_text(&result, &text);
+    struct weft_buffer *buffers[] = {&base, &local, &remote, &sent, &text};
+    for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
+        weft_buffer_finish(buffers[i]);
+    weft_doc_destroy(doc);
+    weft_doc_destroy(copy);
+    return result;
+}
+
+// ---------------------------------------------------------------------------------------- examples
+
+static const struct example {
+    struct texts texts;
+    const char *merged;
+    uint32_t conflicts;
+} examples[] = {
+    // the same change
+    {{"on Friday.\n", "on Saturday.\n", "on Saturday.\n"}, "on Saturday.\n", 0},
+    {{"- [ ] a b\n", "- [x] a c\n", "- [x] a b\n"}, "- [x] a c\n", 0},
+    {{"on Friday.\n", "on Sunday.\n", "on Sunday at noon.\n"}, "on Sunday at noon.\n", 0},
+    {{"red boots\n", "blue shoes\n", "blue boots\n"}, "blue shoes\n", 0},
+    {{"a\n", "a\nb\nc\nd\n", "a\nc\n"}, "a\nb\nc\nd\n", 0},
+    {{"a\n", "a\n\nsame\n\nmine\n", "a\n\nsame\n\nyours\n"}, "a\n\nsame\n\nyours\n\nmine\n", 1},
+    {{"a", "a\nb", "a\nb\nc"}, "a\nb\nc", 0},
+    {{"x\nx\nx\n", "x\nx\n", "x\nx\n"}, "x\nx\n", 0},
+    // different words
+    {{"red boots\n", "blue boots\n", "red shoes\n"}, "blue shoes\n", 0},
+    {{"on Friday.\n", "on Sunday.\n", "on Friday at noon!\n"}, "on Sunday at noon!\n", 0},
+    {{"Friday\n", "Sunday\n", "next Friday\n"}, "next Sunday\n", 0},
+    {{"meet at", "meet at noon", "meet at\nBring cake"}, "meet at noon\nBring cake", 0},
+    {{"a b\nc\n", "a b d\nc\n", "a b\r\nc\r\n"}, "a b d\r\nc\r\n", 0},
+    {{"我们星期五出发\n", "他们星期五出发\n", "我们星期六出发\n"}, "他们星期六出发\n", 0},
+    // the same words
+    {{"Price: 120 euros", "Price: 150 euros", "Price: 125 euros"}, "Price: 125 150 euros", 1},
+    {{"on 2027-03-01.", "on 2027-04-01.", "on 2027-03-09."}, "on 2027-03-09 2027-04-01.", 1},
+    {{"at 10:30", "at 11:30", "at 10:45"}, "at 10:45 11:30", 1},
+    {{"is 1,200.50", "is 2,200.50", "is 1,200.75"}, "is 1,200.75 2,200.50", 1},
+    {{"is 5 now", "is -5 now", "is 6 now"}, "is 6 -5 now", 1},
+    {{"on 3 May", "on 4 May", "on 3 June"}, "on 3 June 4 May", 1},
+    {{"a Käse b", "a Kase b", "a Käsen b"}, "a Käsen Kase b", 1},
+    {{"one\r\n", "two\r\n", "three\r\n"}, "three\r\ntwo\r\n", 1},
+    {{"", "mine", "yours"}, "yours\nmine", 1},
+    {{"Meet in the office.", "Meet at the station.", "Meet near the park."},
+     "Meet near the park at the station.",
+     1},
+    {{"", "# Tea\nPrice: 4\n", "# Milk\nPrice: 4\n"}, "# Milk\nPrice: 4\n# Tea\nPrice: 4\n", 1},
+    {{"a\non Mondy we go\nz\n", "a\non Monday we go\nz\n", "a\nz\n"}, "a\nMonday\nz\n", 1},
+    {{"a\non Mondy we go", "a\non Monday we go", "a"}, "a\nMonday", 1},
+    // no base
+    {{NULL, "mine\nsame\n", "same\nyours\n"}, "mine\nsame\nyours\n", 0},
+    {{NULL, "a\nold\nz\n", "a\nnew\nz\n"}, "a\nnew\nold\nz\n", 1},
+    {{NULL, "", "a\n"}, "a\n", 0},
+};
+
+Test(merge, examples_merge_as_people_expect)
+{
+    struct property p = property_start("examples", 1);
+    for (size_t i = 0; i < sizeof(examples) / sizeof(examples[0]); i++) {
+        const struct example *example = &examples[i];
+        struct result result = merge_strings(&p, example->texts);
+        cr_expect_str_eq(result.text, example->merged, "%zu: %s", i, result.text);
+        cr_expect_eq(result.conflicts, example->conflicts, "%zu: %s", i, result.text);
+        if (!example->texts.base)
+            continue;
+        struct texts texts = example->texts;
+        struct result swapped =
+            merge_strings(&p, (struct texts){texts.base, texts.remote, texts.local});
+        if (example->conflicts == 0)
+            cr_expect_str_eq(swapped.text, example->merged, "%zu: %s", i, swapped.text);
+        for (unsigned variant = 0; variant < 4; variant++) {
+            struct result edited = merge_documents(&p, texts, variant);
+            cr_expect(!strcmp(edited.text, result.text) || !strcmp(edited.text, swapped.text),
+                      "%zu, variant %u: %s", i, variant, edited.text);
+        }
+    }
+}
+
+Test(merge, lines_that_both_sides_add_at_one_place_need_no_correction)
+{
+    struct property p = property_start("no correction", 1);
+    for (unsigned variant = 0; variant < 2; variant++) {
+        struct texts texts = {"a\nz\n", "a\nmine\nz\n", "a\nyours\nz\n"};
+        cr_expect_eq(merge_documents(&p, texts, variant).corrections, 0);
+    }
+}
+
+Test(merge, running_out_of_memory_is_an_error_and_leaks_nothing)
+{
+    struct merge_input input =
+        input_of((struct texts){"a 1\nb\n", "a 2\nb\nc\nd\n", "a 3\nb\nc\n"});
+    enum weft_status status = WEFT_NO_MEMORY;
+    for (uint64_t call = 0; status != WEFT_OK; call++) {
+        struct test_allocator counter = test_allocator_make();
+        struct weft_allocator allocator = test_allocator_use(&counter);
+        struct merge merge;
+        counter.fail_from = call;
+        counter.fail_count = 1;
+        merge_init(&merge, &allocator);
+        status = merge_texts(&merge, &input);
+        cr_assert(status == WEFT_NO_MEMORY ||
+                  span_equal(span_of_buffer(&merge.text), span_of_text("a 3 2\nb\nc\nd\n")));
+        merge_finish(&merge);
+        cr_assert_eq(counter.used, 0);
+    }
+}
+
+// ------------------------------------------------------------------------------------ random texts
+
+/// A text as numbers: 0 is a line break, and each other one is a word that occurs once.
+struct words {
+    unsigned all[TOKENS_MAX];
+    size_t count;
+};
+
+static void write_words(char text[TEXT_BYTES], const struct words *words)
+{
+    size_t size = 0;
+    text[0] = '\0';
+    for (size_t i = 0; i < words->count; i++) {
+        const char *space = i > 0 && words->all[i - 1] != 0 ? " " : "";
+        size += (size_t)(words->all[i] == 0 ? snprintf(text + size, TEXT_BYTES - size, "\n")
+                                            : snprintf(text + size, TEXT_BYTES - size, "%sw%u",
+                                                       space, words->all[i]));
+    }
+}
+
+/// Makes some edits. Both sides draw from `shared`, so some of their edits are the same.
+static struct words edit_words(struct random *own, struct random shared, const struct words *base,
+                               unsigned *next_word, uint32_t permille)
+{
+    struct words words = {.count = 0};
+    for (size_t i = 0; i <= base->count; i++) {
+        struct random common = random_seeded(random_next(&shared));
+        bool is_common = random_permille(&common, permille / 2);
+        struct random *random = is_common ? &common : own;
+        if (is_common || random_permille(own, permille)) {
+            for (unsigned j = (unsigned)random_below(random, 4); j > 0; j--)
+                words.all[words.count++] = random_permille(random, 250) ? 0
+                                           : is_common ? COMMON_WORDS + 4 * (unsigned)i + j
+                                                       : (*next_word)++;
+            if (random_permille(random, 500))
+                continue;
+        }
+        if (i < base->count)
+            words.all[words.count++] = base->all[i];
+    }
+    return words;
+}
+
+struct round {
+    struct words base, local, remote;
+    char strings[3][TEXT_BYTES];
+    struct texts texts;
+};
+
+static void make_round(struct round *round, struct property *p, uint32_t permille)
+{
+    unsigned next_word = 1;
+    round->base.count = random_below(&p->random, random_permille(&p->random, 500) ? 16 : 80);
+    for (size_t i = 0; i < round->base.count; i++)
+        round->base.all[i] = random_permille(&p->random, 300) ? 0 : next_word++;
+    struct random shared = random_seeded(random_next(&p->random));
+    round->local = edit_words(&p->random, shared, &round->base, &next_word, permille);
+    round->remote = edit_words(&p->random, shared, &round->base, &next_word, permille);
+    write_words(round->strings[0], &round->base);
+    write_words(round->strings[1], &round->local);
+    write_words(round->strings[2], &round->remote);
+    round->texts = (struct texts){round->strings[0], round->strings[1], round->strings[2]};
+}
+
+static const char *show(const struct round *round, const struct result *result)
+{
+    fprintf(stderr, "--- base\n%s\n--- local\n%s\n--- remote\n%s\n--- merged\n%s\n",
+            round->texts.base, round->texts.local, round->texts.remote, result->text);
+    return "see above";
+}
+
+/// Returns whether git merges the texts without a conflict.
+static bool merge_with_git(char text_out[TEXT_BYTES], const struct round *round)
+{
+    char paths[3][32];
+    char command[200];
+    for (size_t i = 0; i < 3; i++) {
+        strcpy(paths[i], "/tmp/weft-merge-XXXXXX");
+        FILE *file = fdopen(mkstemp(paths[i]), "w");
+        cr_assert(file && fputs(round->strings[i], file) >= 0 && fclose(file) == 0);
+    }
+    snprintf(command, sizeof(command), "cd /tmp && git merge-file -p %s %s %s", paths[1], paths[0],
+             paths[2]);
+    FILE *git = popen(command, "r");
+    text_out[fread(text_out, 1, TEXT_BYTES - 1, git)] = '\0';
+    int status = pclose(git);
+    for (size_t i = 0; i < 3; i++)
+        unlink(paths[i]);
+    if (WEXITSTATUS(status) == 127)
+        cr_skip_test("git is not installed");
+    return status == 0;
+}
+
+static bool has_empty_line(const char *text)
+{
+    return text[0] == '\n' || strstr(text, "\n\n");
+}
+
+/// Removes the empty lines. Which of several equal lines has changed is open to interpretation.
+static const char *without_empty_lines(char *text)
+{
+    char *to = text;
+    for (const char *from = text; *from != '\0'; from++)
+        if (*from != '\n' || (to > text && to[-1] != '\n'))
+            *to++ = *from;
+    *to = '\0';
+    return text;
+}
+
+Test(merge, what_git_merges_without_a_conflict_has_the_same_result)
+{
+    static struct round round;
+    char wanted[TEXT_BYTES];
+    for (struct property p = property_start("merges equal git's", 200); property_next(&p);) {
+        make_round(&round, &p, 30);
+        if (!merge_with_git(wanted, &round))
+            continue;
+        struct result result = merge_documents(&p, round.texts, p.seed % 4);
+        if (has_empty_line(round.texts.base)) {
+            without_empty_lines(wanted);
+            without_empty_lines(result.text);
+        }
+        CHECK(&p, strcmp(result.text, wanted) == 0, "%s", show(&round, &result));
+    }
+}
+
+static bool has_word(const struct words *words, unsigned word)
+{
+    for (size_t i = 0; i < words->count; i++)
+        if (words->all[i] == word)
+            return true;
+    return false;
+}
+
+Test(merge, no_word_is_invented_or_lost)
+{
+    static struct round round;
+    for (struct property p = property_start("words stay whole", 2000); property_next(&p);) {
+        make_round(&round, &p, 150);
+        struct result result = merge_documents(&p, round.texts, p.seed % 4);
+        struct words merged = {.count = 0};
+        // A phrase in conflict is kept twice, and an empty line can hide that a line has stayed.
+        bool may_repeat = result.conflicts > 0 || has_empty_line(round.texts.base);
+        bool is_right = true;
+        for (char *at = result.text; *(at += strspn(at, " \n")) != '\0' && is_right;) {
+            unsigned word = *at == 'w' ? (unsigned)strtoul(at + 1, &at, 10) : 0;
+            is_right = word != 0 && strchr(" \n", *at) &&
+                       (has_word(&round.local, word) || has_word(&round.remote, word)) &&
+                       (may_repeat || word >= COMMON_WORDS || !has_word(&merged, word));
+            merged.all[merged.count++] = word;
+        }
+        for (unsigned word = 1; word < 2 * COMMON_WORDS; word++) {
+            int sides = has_word(&round.local, word) + has_word(&round.remote, word);
+            bool stays = sides > has_word(&round.base, word);
+            is_right &= stays == has_word(&merged, word) || (!stays && may_repeat);
+        }
+        CHECK(&p, is_right, "%s", show(&round, &result));
+    }
+}
+
+Test(merge, any_texts_merge_and_a_text_that_only_one_side_has_changed_is_the_result)
+{
+    static const char *const pieces[] = {"a", "b", "1", " ", " ", "\n", "\n",          "\r\n",
+                                         "-", ".", ",", "ä", "ö", "語", "\xef\xbf\xbc"};
+    char strings[3][200];
+    for (struct property p = property_start("any texts", 5000); property_next(&p);) {
+        for (size_t i = 0; i < 3; i++) {
+            strings[i][0] = '\0';
+            for (uint64_t count = random_below(&p.random, 16); count > 0; count--)
+                strcat(strings[i],
+                       pieces[random_below(&p.random, sizeof(pieces) / sizeof(*pieces))]);
+        }
+        const char *base = strings[0];
+        const char *text = strings[1];
+        struct texts trivial[] = {{base, text, base}, {base, base, text}, {base, text, text}};
+        struct result result = merge_documents(&p, trivial[p.seed % 3], p.seed % 4);
+        CHECK(&p, strcmp(result.text, text) == 0 && result.conflicts == 0, "%s", result.text);
+        merge_documents(&p, (struct texts){base, text, strings[2]}, p.seed % 4);
+        merge_strings(&p, (struct texts){NULL, text, strings[2]});
+    }
+}
