@@ -78,7 +78,7 @@ RESPONSES = {
     "list_files": page("files", record({"document": STRING, "hash": STRING, "stored_bytes": INTEGER}, damaged=BOOLEAN)),
     "list_comments": record({"comments": array(ref("Comment"))}),
     "add_comment": record(id=STRING),
-    "get_data": values(ANY),
+    "get_data convert_markdown": values(ANY),
     "get_times": record({"times": values(array(array(INTEGER)))}),
     "list_labels": record({"versions": array(record({"label": STRING, "version": STRING, "wall_ms": INTEGER,
                                                      "agent": STRING}, author=STRING))}),
@@ -108,6 +108,7 @@ RESPONSES = {
 # The body of each row that has one, except for BODY_JSON, whose members are in the row.
 REQUESTS = {
     "put_text create_document": WRITTEN,
+    "convert_markdown": [("text/markdown", STRING)],
     "patch_text": array(ref("Change")),
     "put_file restore_copy import_history": BINARY,
     "add_comment": record(**{"from": INTEGER}, to=INTEGER, body=STRING, thread=STRING, resolved=BOOLEAN),

@@ -47,7 +47,8 @@ def rows():
 
 MARKDOWN = ["Call Ben, *a **b** c* ~~d~~ `e` [f](g \"h\") ![i](j) <k@l.m> &amp; \\\nwww.n.org <script>\n",
             "# a\n\n- [x] b\n  1. c\n\n     > d\n\n---\n```e\nf\n```\n",
-            "| a | Ben |\n| :-- | --: |\n| b<br>c | \\| [d](javascript:e) |\n"]
+            "| a | Ben |\n| :-- | --: |\n| b<br>c | \\| [d](javascript:e) |\n",
+            "---\na: b\n---\n$c$ \\(d\\) [[e]] f[^g] <sup>h</sup> i://j_\n$$\nk\n$$\n\n[^g]: l\n\n    m\n\n[n]: o\n"]
 
 
 def rich_json():

@@ -103,7 +103,7 @@ def markdown_survives_other_nodes_and_the_command_line():
         equal(get(a, "plan", JSON, "?at=first"), exact, "the labelled version")
         a.stop()
         equal(weft("show", a.data, "plan", "--at", "first", "-f", "markdown").stdout.decode(), SAMPLE, "weft show")
-        equal(weft("cat", a.data, "plan", "-f", "html").stdout.decode()[:14], "<h1>Plan</h1>\n", "from a directory")
+        equal(weft("cat", a.data, "plan", "-f", "html").stdout.decode()[:19], '<h1 id="plan">Plan<', "of a directory")
 
 
 def commands_show_notes():
@@ -215,9 +215,72 @@ def written_markdown_means_the_same():
             equal(Marked(copy).content, Marked(html).content, markdown)
         equal("- a" in markdown, True, "the list after a block image")
         put(node, "task", MARKDOWN, "- [ ] check a[x]")
-        equal(get(node, "task", MARKDOWN), "- [ ] check a\\[x\\]\n", "an open task")
+        equal(get(node, "task", MARKDOWN), "- [ ] check a[x]\n", "an open task")
         put(node, "empty", JSON, block("doc"))
         equal(json.loads(get(node, "empty", JSON)), block("doc", block("paragraph")), "an empty document")
+
+
+# Each must come back byte for byte.
+AS_WRITTEN = [
+    "---\ntitle: A *tour*\ntags: [a_b, c]\n\nlist:\n- x\n---", "+++\na = 1\n+++\n# Close",
+    '<p align="center">\n  <img src="a.png">\n</p>', "<!-- toc -->\n- a\n<!-- end -->",
+    'Press <kbd\nclass="a">*X*</kbd> or <sup>1, <br> <u></u>', "<details>\n<summary>A</summary>\n\ntext\n\n</details>",
+    r"$a_{1} * b_{2}$, $$\{x\}$$, $`a*b`$, \(x_1^*\) and \[\alpha_*\] ![$x_{1}$](a)", r"\$a\$ is none", "$5[^1] or $6",
+    "Since\n$$\na\n+ b\n\n= c\n$$\nit holds", "- a\n  $$\n  x\n  - y\n  $$\n- b", "\\begin{a}\nb \\\\ c\n\\end{a}",
+    "A note[^1] and `[^1]`, [x][^1]\n\n[^1]: word\n[^2]: *two*\n\n    and more\n\nafter\n\n[x]: y",
+    "> [!NOTE]\n> Mind the\n> step", "[[A_*page*|text]], ![[a b.png]] and [a](b[[c]]) #tag\n\n#tag",
+    '```js title="a b" {1,3}\nx\n```', "~~~a `b`\nx\n~~~", '!!! note "A"\n\n    inside', ":::tip\ntext\n:::",
+    "text\n\n[//]: # (a remark)\n[unused]: https://example.org", "[@cite] [TOC] [a]({{ site.url }}/b) 2 * 3 C:\\dir",
+    r"\[a\](b)", "| a |\n|---|\n| b | dropped by renderers |", "[](#anchor) [a ](tel:123) https://example.org/_a_/~b?c&d",
+    "10<sup>6</sup> H<sub>2</sub>O <u>a</u> <mark>b **c**</mark> [`code`](a)", "## C# and F# {#id}",
+    "**[a](b)** [**a**](b) **[a](b) c** ***a*** **_a_** ~~**a**~~ <sup>[a](b)</sup>", "**a**  \n**b**",
+    "- a\n\n- b", "- a\n  ```\n  b\n  ```\n  c\n  > d\n- e", "- [ ] a\n- b\n- [x] c", "3. [ ] a\n4. b",
+    "| a |\n| --- |\n| b <br/>c<br> |",
+]
+
+
+def markdown_comes_back_as_it_was_written():
+    """front matter, HTML, math, footnotes, line ends and the like come back unchanged, also after an edit"""
+    with Cluster(1).start() as (node,):
+        for number, source in enumerate(AS_WRITTEN):
+            name = f"case-{number}"
+            put(node, name, MARKDOWN, f"{source}\n\nMonday\n".replace("\n", "\r\n" if number % 2 else "\n"))
+            call(node, "PATCH", name, "", {"find": "Monday", "replace": "Friday"}, Content_Type="application/json")
+            equal(get(node, name, MARKDOWN), f"{source}\n\nFriday\n", "after a PATCH")
+            put(node, name, MARKDOWN, f"{source}\n\nSunday\n", "")
+            equal(get(node, name, MARKDOWN), f"{source}\n\nSunday\n", "after a PUT")
+            converted = call(node, "POST", "missing", "/convert", f"{source}\n\nSunday\n")[2]
+            equal(json.loads(converted), json.loads(get(node, name, JSON)), "converted")
+        equal(call(node, "GET", "missing")[0], 404, "converting stores nothing")
+        equal(call(node, "POST", "missing", "/convert", "> " * 1000 + "a")[0], 413, "too deep to convert")
+        for words in ("$a$ and $$", "!!! a", "[^1]: [[a]]", "\\begin{a} [\\a] <u>b</u>"):
+            put(node, "plain", JSON, block("doc", block("horizontalRule"), line(words), block("horizontalRule")))
+            put(node, "copy", MARKDOWN, get(node, "plain", MARKDOWN))
+            equal(get(node, "copy", JSON), get(node, "plain", JSON), "text that only looks like source")
+
+
+def headings_have_addresses():
+    """in HTML, headings have the ids that GitHub gives them"""
+    with Cluster(1).start() as (node,):
+        put(node, "plan", MARKDOWN, '# What\'s *new* in `a_b`?\n## Über "ß" 🚀 <a id=x></a>\n## A\n## a\n## A\n## !')
+        equal(re.findall(r'<h\d(?: id="(.*?)")?>', get(node, "plan", HTML)),
+              ["whats-new-in-a_b", "über-ß--", "a", "a-1", "a-2", ""], "ids")
+
+
+def saved_files_can_be_put_back():
+    """weft put without --format edits a rich document in the format in which it was saved, or refuses"""
+    with Cluster(1) as cluster:
+        node, = cluster.start()
+        for form, ending in [("markdown", "md"), ("markdown", ""), ("text", ""), ("json", "json"), ("html", "html")]:
+            put(node, "plan", MARKDOWN, SAMPLE)
+            saved = weft("cat", node.url, "plan", "--format", form).stdout.replace(b"Call", b"Ring")
+            with open(path := f"{node.data}.{ending}", "wb") as file:
+                file.write(saved)
+            failed = weft("put", node.url, "plan", path if ending else "-", stdin=saved, check=False).returncode != 0
+            equal((failed, get(node, "plan", MARKDOWN)),
+                  (True, SAMPLE) if form == "html" else (False, SAMPLE.replace("Call", "Ring")), form)
+        weft("put", node.url, "file", f"{node.data}.md")
+        equal(node.text("file"), SAMPLE.replace("Call", "Ring"), "a new document is plain")
 
 
 def open_suggestions_count_as_rejected():
@@ -314,8 +377,11 @@ def scripts_are_harmless():
             {"type": "codeBlock", "attrs": {"language": evil}, "content": [text(evil)]}]})
         page = Marked(get(node, "evil", HTML))
         equal(page.tags, {"p", "a", "span", "img", "div", "h1", "pre", "code"}, "tags")
-        equal(page.attributes, {"title", "data-type", "alt", "class"}, "attributes")
+        equal(page.attributes, {"title", "data-type", "alt", "class", "id"}, "attributes")
         equal(re.findall(r"(?i)(?:script|html,|\):?) ?:?alert", get(node, "evil", MARKDOWN)), [], "in Markdown")
+        put(node, "source", MARKDOWN, f"---\na: {evil}\n---\n<script>a</script>\n\nb <img onerror=c> ${evil}$")
+        page = Marked(get(node, "source", HTML), shown=False)
+        equal((page.tags, page.attributes), ({"pre", "code", "p", "span"}, {"data-type", "hidden"}), "verbatim text")
 
 
 def cpu_seconds(node):
@@ -331,7 +397,9 @@ def expensive_markdown_is_refused():
                "> " * n + "a", "- " * n + "a" + "\n" * n, "1. " * n, "".join("  " * i + "- a\n" for i in range(1000)),
                "|" + "a|" * 5000 + "\n|" + "-|" * 5000 + "\n" + "|a\n" * 5000, "a|b\n-|-|-\n" * 50000,
                "|-\n" * n, "[a]: " + "x" * 14000 + "\n\n" + "[a]\n\n" * n, "[" + "a " * n + "]\n" * 5, "a" * (3 << 20),
-               "".join(f"[{i}]: u\n" for i in range(n)), "\\" * n + "[" * 100]
+               "".join(f"[{i}]: u\n" for i in range(n)), "\\" * n + "[" * 100, "$a " * n, "\\(" * n, "\\[a" * n,
+               "a $$\n$$\n" * n, "a://_" * n, "<u>" * 5000 + "a" + "</u>" * 5000, "[^a]: b\n\n" * n,
+               "[^" * n, "\n" * (2 << 20)]
     with Cluster(1).start() as (node,):
         for number, attack in enumerate(attacks):
             before = cpu_seconds(node)
@@ -363,12 +431,12 @@ def large_trees_are_refused():
 
 class Marked(HTMLParser):
     """Reads HTML as a list of characters and images, each with the blocks and marks around it."""
-    SAME = {"del": "s", "thead": None, "tbody": None, "p": None, "input": None}
+    SAME = {"del": "s", "thead": None, "tbody": None, "p": None, "input": None, "span": None}
 
-    def __init__(self, html):
+    def __init__(self, html, shown=True):
         super().__init__()
         self.around, self.content, self.tags, self.attributes = [], [], set(), set()
-        self.feed(html)
+        self.feed(re.sub(r'(?s)<pre data-type="verbatim" hidden>.*?</pre>', "", html) if shown else html)
 
     def handle_starttag(self, tag, attrs):
         self.tags.add(tag)
@@ -405,8 +473,10 @@ def examples_of_the_specification():
             digest = put(node, name, MARKDOWN, markdown)
             ours, written = get(node, name, HTML), get(node, name, MARKDOWN)
             equal(put(node, name, MARKDOWN, written), digest, f"the digest after putting back example {number}")
-            # Raw HTML becomes text, bare addresses are not links, and only some schemes are.
+            # Raw HTML and front matter are shown as source, and so are empty links, wiki links and ragged tables.
+            # Bare addresses are not links, and only some schemes are.
             if (extension in ("autolink", "tagfilter") or any(raw in html for raw in re.findall(r"<[^\s>]+", markdown))
+                    or markdown.startswith("---\n") or "| boo |" in markdown or re.search(r"\[\]\(|\[\[\*", markdown)
                     or re.search(r'href="(?!https?:|mailto:)[^"/?#]*:', html, re.I)):
                 continue
             compared += 1
@@ -443,7 +513,8 @@ def the_page_begins_with_html():
         shows("plain", "&lt;b>")
 
 
-run(the_page_begins_with_html, open_suggestions_count_as_rejected,
+run(the_page_begins_with_html, open_suggestions_count_as_rejected, markdown_comes_back_as_it_was_written,
+    headings_have_addresses, saved_files_can_be_put_back,
     markdown_survives_other_nodes_and_the_command_line, commands_show_notes,
     markdown_changes_only_what_it_can_express, small_changes_of_markdown_stay_small, written_markdown_means_the_same,
     plain_documents_stay_plain, each_format_has_an_etag, comments_and_data_work_in_plain_documents,

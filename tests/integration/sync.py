@@ -225,10 +225,10 @@ def markdown_that_does_not_fit():
         put(node, "a.md", "old\n\nend\n")
         file.write_bytes("\ufeffold words\r\n\r\nend __bold__\r\n".encode())
         same((sync(node, folder), file.read_text()), ("1 uploaded, 1 downloaded, 0 deleted\n", "old\n\nend **bold**\n"))
-        file.write_text(text := "old\n\n[later]: https://example.org/paper\n")
+        file.write_text(text := "[old](javascript:later)\n")
         printed = sync(node, folder)
         [saved] = (folder / ".weft").glob("*.md")
-        same((saved.name in printed, saved.read_text(), file.read_text()), (True, text, "old\n"))
+        same((saved.name in printed, saved.read_text(), file.read_text()), (True, text, "[old](<>)\n"))
 
 
 def names_and_links():

@@ -3,7 +3,11 @@
 // attributes come only from this file, all text is escaped, and unsafe addresses are left out.
 #include <stdio.h>
 
+#include "base/fold.h"
+#include "base/hash.h"
+#include "base/ordmap.h"
 #include "base/spans.h"
+#include "base/utf8.h"
 #include "node/formats/impl.h"
 
 #define SPAN_MAX 1000U // HTML's own limit for colspan
@@ -12,6 +16,10 @@ struct writer {
     struct sink *sink;
     struct weft_buffer scratch;
     bool in_code; // a line end is text here, and not a <br>
+    // For the ids of headings, which html_write_beginning() leaves out.
+    struct ordmap *ids;         // how often each has occurred, by its hash; or NULL
+    struct weft_buffer heading; // the text of the current one
+    size_t id_offset;           // where its id belongs in the output; 0 outside of headings
     // For html_write_beginning().
     uint64_t end;     // the index at which it stops
     bool stopped;     // nothing more is written, except end tags
@@ -25,11 +33,6 @@ static const char *const node_tags[] = {
     [TYPE_TASK_LIST] = "ul",     [TYPE_LIST_ITEM] = "li",   [TYPE_TASK_ITEM] = "li",
     [TYPE_TABLE] = "table",      [TYPE_ROW] = "tr",         [TYPE_CELL] = "td",
     [TYPE_HEADER_CELL] = "th",
-};
-
-static const char *const mark_tags[] = {
-    [MARK_LINK] = "a",      [MARK_BOLD] = "strong", [MARK_ITALIC] = "em",  [MARK_STRIKE] = "s",
-    [MARK_UNDERLINE] = "u", [MARK_CODE] = "code",   [MARK_OTHER] = "span",
 };
 
 static void put_escaped(struct sink *sink, struct span text, const char *line_end)
@@ -122,12 +125,18 @@ static void put_attributes(struct writer *writer, const struct weft_rich_node *n
         put_number(writer, "width", vocabulary_number(node, "width", 1, 1, UINT16_MAX));
         put_number(writer, "height", vocabulary_number(node, "height", 1, 1, UINT16_MAX));
         break;
+    case TYPE_CODE_BLOCK:
+        if (vocabulary_flag(node, "verbatim"))
+            sink_print(writer->sink, " data-type=\"verbatim\"");
+        if (vocabulary_flag(node, "hidden") && writer->ids) // the editor page shows it
+            sink_print(writer->sink, " hidden");
+        break;
     case TYPE_TASK_LIST:
         sink_print(writer->sink, " data-type=\"taskList\"");
         break;
     case TYPE_TASK_ITEM:
         put_tag(writer->sink, " data-type=\"taskItem\" data-checked=\"",
-                span_is(vocabulary_attribute(node, "checked"), "true") ? "true" : "false", "\"");
+                vocabulary_flag(node, "checked") ? "true" : "false", "\"");
         break;
     case TYPE_OTHER:
         put_attribute(writer, " data-type=\"", text_of(writer, node, "$type"));
@@ -142,12 +151,12 @@ static void put_attributes(struct writer *writer, const struct weft_rich_node *n
 static void open_mark(struct writer *writer, const struct weft_rich_value *mark,
                       enum mark_type type)
 {
-    put_tag(writer->sink, "<", mark_tags[type], "");
+    put_tag(writer->sink, "<", vocabulary_mark_tag(type), "");
     if (type == MARK_LINK) {
         put_url(writer, " href=\"", decode(writer, vocabulary_mark_attribute(mark, "\"href\"")));
         put_attribute(writer, " title=\"",
                       decode(writer, vocabulary_mark_attribute(mark, "\"title\"")));
-    } else if (type == MARK_OTHER) {
+    } else if (type == MARK_OTHER || type == MARK_VERBATIM) {
         put_attribute(writer, " data-type=\"", vocabulary_mark_name(mark));
     }
     sink_print(writer->sink, ">");
@@ -169,7 +178,7 @@ static void put_inline(struct writer *writer, const struct weft_rich_node *node)
 {
     size_t counts[MARK_OTHER + 1] = {0};
     for (enum mark_type type = 0; type <= MARK_OTHER; type++) {
-        for (size_t i = 0; i < node->marks.count; i++) {
+        for (size_t i = 0; i < node->marks.count && vocabulary_mark_tag(type); i++) {
             bool repeats = type != MARK_OTHER && counts[type] > 0; // links must not be nested
             if (repeats || vocabulary_mark(&node->marks.all[i]) != type)
                 continue;
@@ -184,10 +193,84 @@ static void put_inline(struct writer *writer, const struct weft_rich_node *node)
                     writer->in_code ? "\n" : "<br>");
     for (size_t type = MARK_OTHER + 1; type-- > 0;)
         for (size_t i = 0; i < counts[type]; i++)
-            put_tag(writer->sink, "</", mark_tags[type], ">");
+            put_tag(writer->sink, "</", vocabulary_mark_tag(type), ">");
+}
+
+// ---------------------------------------------------------------------------------------- headings
+
+/// Returns whether an id keeps a character. Beyond ASCII, this knows the common signs and emoji.
+static bool is_in_id(uint32_t c)
+{
+    if (c < 0x80)
+        return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || c == '-' || c == '_';
+    return c > 0xbf && c != 0xd7 && c != 0xf7 && !(c >= 0x2000 && c <= 0x2bff) &&
+           !(c >= 0x3000 && c <= 0x3003) && !(c >= 0x3008 && c <= 0x3020) &&
+           !(c >= 0xff01 && c <= 0xff0f) && !(c >= 0xff1a && c <= 0xff20) &&
+           !(c >= 0x1f000 && c <= 0x1faff);
+}
+
+/// Turns a heading's text into an id as GitHub does: "What's new?" becomes "whats-new".
+static void convert_to_id(struct weft_buffer *text)
+{
+    size_t size = 0;
+    fold_text(text->data, span_of_buffer(text));
+    for (size_t at = 0, step; at < text->size; at += step) {
+        step = utf8_lead_size(text->data[at]);
+        if (text->data[at] == ' ')
+            text->data[at] = '-';
+        if (!is_in_id(utf8_decode(text->data + at)))
+            continue;
+        memmove(text->data + size, text->data + at, step);
+        size += step;
+    }
+    text->size = size;
+}
+
+/// Returns how many earlier headings have this id.
+static uint32_t count_id(struct writer *writer, struct span id)
+{
+    struct hash hash;
+    uint64_t digest[2];
+    hash_init(&hash, sizeof(digest));
+    hash_update(&hash, id.data, id.size);
+    hash_finish(&hash, (uint8_t *)digest, sizeof(digest));
+    uint32_t found = ordmap_find(writer->ids, digest[0]);
+    uint32_t count = found == ORDMAP_NONE ? 0 : found;
+    if (ordmap_reserve(writer->ids, 1))
+        ordmap_put(writer->ids, digest[0], count + 1);
+    else
+        writer->sink->status = WEFT_NO_MEMORY;
+    return count;
+}
+
+/// Inserts the id into the start tag of the heading that has just been written.
+static void insert_id(struct writer *writer)
+{
+    struct weft_buffer *out = writer->sink->out;
+    struct weft_buffer *content = &writer->scratch;
+    char suffix[16] = "";
+    convert_to_id(&writer->heading);
+    if (writer->heading.size == 0 || writer->sink->status)
+        return;
+    uint32_t count = count_id(writer, span_of_buffer(&writer->heading));
+    if (count > 0)
+        snprintf(suffix, sizeof(suffix), "-%u", count);
+    content->size = 0;
+    if (weft_buffer_append(content, out->data + writer->id_offset, out->size - writer->id_offset))
+        writer->sink->status = WEFT_NO_MEMORY;
+    out->size = writer->id_offset;
+    sink_print(writer->sink, " id=\"");
+    sink_put(writer->sink, span_of_buffer(&writer->heading));
+    put_tag(writer->sink, suffix, "\"", "");
+    sink_put(writer->sink, span_of_buffer(content));
 }
 
 // ------------------------------------------------------------------------------------------ blocks
+
+static bool has_mark(const struct weft_rich_node *node, enum mark_type type)
+{
+    return weft_rich_values_find(node->marks, vocabulary_mark_key(type)) != NULL;
+}
 
 static const char *tag_of(const struct weft_rich_node *node, enum node_type type)
 {
@@ -202,10 +285,16 @@ static enum weft_status enter(void *context, const struct weft_rich_node *node)
     struct writer *writer = context;
     if (node->kind == WEFT_NODE_TEXT || node->kind == WEFT_NODE_EMBED) {
         put_inline(writer, node);
+        if (writer->id_offset > 0 && node->kind == WEFT_NODE_TEXT &&
+            !(has_mark(node, MARK_VERBATIM) && node->text[0] == '<') && // tags do not count
+            weft_buffer_append(&writer->heading, node->text, node->text_size))
+            return WEFT_NO_MEMORY;
     } else if (node->kind != WEFT_NODE_ROOT) {
         enum node_type type = vocabulary_type(node);
         put_tag(writer->sink, "<", tag_of(node, type), "");
         put_attributes(writer, node, type);
+        writer->heading.size = 0;
+        writer->id_offset = type == TYPE_HEADING && writer->ids ? writer->sink->out->size : 0;
         sink_print(writer->sink, node->kind == WEFT_NODE_BOX ? ">\n" : ">");
         writer->in_code = type == TYPE_CODE_BLOCK;
         if (writer->in_code) {
@@ -223,6 +312,8 @@ static enum weft_status leave(void *context, const struct weft_rich_node *node)
     enum node_type type = vocabulary_type(node);
     if (type == TYPE_CODE_BLOCK)
         sink_print(writer->sink, "</code>");
+    if (type == TYPE_HEADING && writer->ids)
+        insert_id(writer);
     if (type == TYPE_RULE || type == TYPE_IMAGE)
         sink_print(writer->sink, "\n");
     else if (node->kind != WEFT_NODE_ROOT)
@@ -232,10 +323,15 @@ static enum weft_status leave(void *context, const struct weft_rich_node *node)
 
 enum weft_status html_write(struct sink *sink, const struct weft_doc *doc)
 {
-    struct writer writer = {.sink = sink};
+    struct ordmap ids;
+    struct writer writer = {.sink = sink, .ids = &ids};
+    ordmap_init(&ids, &sink->out->allocator);
+    weft_buffer_init(&writer.heading, &sink->out->allocator);
     weft_buffer_init(&writer.scratch, &sink->out->allocator);
     enum weft_status status = weft_rich_visit(doc, WEFT_UTF8, 0, UINT64_MAX,
                                               &(struct weft_rich_visitor){enter, leave, &writer});
+    ordmap_finish(&ids);
+    weft_buffer_finish(&writer.heading);
     weft_buffer_finish(&writer.scratch);
     return status;
 }
@@ -247,8 +343,7 @@ enum weft_status html_write(struct sink *sink, const struct weft_doc *doc)
 static bool looks_the_same(const struct weft_rich_node *node)
 {
     for (size_t i = 0; i < node->marks.count; i++)
-        if (vocabulary_mark(&node->marks.all[i]) == MARK_OTHER &&
-            !span_is(vocabulary_mark_name(&node->marks.all[i]), "highlight"))
+        if (vocabulary_mark(&node->marks.all[i]) == MARK_OTHER)
             return false;
     if (node->kind == WEFT_NODE_TEXT)
         return true;

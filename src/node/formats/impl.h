@@ -61,7 +61,14 @@ enum mark_type {
     MARK_ITALIC,
     MARK_STRIKE,
     MARK_UNDERLINE,
+    MARK_HIGHLIGHT,
+    MARK_SUPERSCRIPT,
+    MARK_SUBSCRIPT,
     MARK_CODE,
+    MARK_VERBATIM, // the text is Markdown, and is written as it is
+    // These two are invisible. They remember how the Markdown was written.
+    MARK_SOFT_BREAK, // if the text begins with a space, a line ended there
+    MARK_UNESCAPED,  // brackets had no backslash, so another renderer may give them a meaning
     MARK_OTHER,
 };
 
@@ -73,9 +80,15 @@ const char *vocabulary_type_json(enum node_type type);
 /// Returns the name of a mark, which is its key up to the first slash.
 struct span vocabulary_mark_name(const struct weft_rich_value *mark);
 enum mark_type vocabulary_mark(const struct weft_rich_value *mark);
+/// Returns Tiptap's name of a mark.
+const char *vocabulary_mark_key(enum mark_type type);
+/// Returns the name of a mark's element in HTML; NULL if it has none.
+const char *vocabulary_mark_tag(enum mark_type type);
 
 /// Returns the JSON of an attribute; empty if there is none.
 struct span vocabulary_attribute(const struct weft_rich_node *node, const char *key);
+/// Returns whether an attribute is true.
+bool vocabulary_flag(const struct weft_rich_node *node, const char *key);
 /// Returns the JSON of a mark's attribute; empty if there is none.
 /// @param key As JSON, with its quotes.
 struct span vocabulary_mark_attribute(const struct weft_rich_value *mark, const char *key);
@@ -96,6 +109,19 @@ void vocabulary_put_name(struct sink *sink, struct span url);
 // ------------------------------------------------------------------------------------- the formats
 
 #define MARKDOWN_BYTES_MAX (2U << 20) // so that parsing takes a small fraction of a second
+
+/// Returns whether Markdown has no syntax for a mark, and uses its HTML element.
+static inline bool markdown_mark_is_html(enum mark_type type)
+{
+    return type >= MARK_UNDERLINE && type <= MARK_SUBSCRIPT;
+}
+
+/// Of marks with the same range, the one with the lowest rank is outermost, unless another has a
+/// greater attribute `outer`. This is the order in which ***text*** is read.
+static inline int markdown_mark_rank(enum mark_type type)
+{
+    return type == MARK_BOLD ? MARK_ITALIC : type == MARK_ITALIC ? MARK_BOLD : (int)type;
+}
 
 #define MARKDOWN_SEPARATOR "<!---->" // an empty comment, the only HTML that is read as nothing
 #define TREE_TOO_LARGE "this has too many blocks and marks; the limit is about 50,000"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Parses GitHub Flavored Markdown with cmark-gfm, and converts the result to a tree.
+// Parses GitHub Flavored Markdown with cmark-gfm, and converts the result to a tree. What the tree
+// has no name for is kept as source: see verbatim.h.
 //
 // cmark-gfm aborts if memory runs out, and needs quadratic time for some input. So it runs in a
 // sandbox, which jumps out of the parser and frees its memory when one of three limits is reached:
@@ -8,6 +9,7 @@
 //   depth of blocks    bounds the work for each line
 //   inline work        the size of each paragraph times its delimiters; checked between the two
 //                      passes, when the blocks are known but their text has not been parsed
+#include <ctype.h>
 #include <setjmp.h>
 #include <stdalign.h>
 #include <stdio.h>
@@ -20,10 +22,13 @@
 #include "base/list.h"
 #include "base/spans.h"
 #include "node/formats/impl.h"
+#include "node/formats/verbatim.h"
 
 #define ALLOCATED_BYTES_MAX (96U << 20) // in total; ordinary text needs 10 to 30 times its size
 #define INLINE_WORK_MAX 400000000U      // a paragraph of 100 KB may have 4,000 delimiters
+#define INVISIBLE_MARKS_MAX 8000U // further ones are left out, so that they cannot fill up the tree
 #define BLOCK_DEPTH_MAX (WEFT_RICH_DEPTH_MAX - 2) // leaves room for a table's row and cell
+#define FIRST_LINE 2                              // the parser gets an empty line first
 
 // ----------------------------------------------------------------------------------------- sandbox
 
@@ -38,6 +43,11 @@ struct sandbox {
     struct list allocations;
     size_t allocated_bytes;
     cmark_node *root; // of the blocks that the first pass has found
+    struct span front_matter;
+    struct span body;      // the rest of the Markdown; each line ends with "\n"
+    uint32_t *line_starts; // in `body`, by the parser's line number, and then the end of `body`
+    int line_end;          // the number after that of the last line
+    struct verbatim_parser verbatim;
     jmp_buf exit;
     enum weft_status status;
     const char *problem;
@@ -93,29 +103,37 @@ static void *sandbox_realloc(void *old, size_t size)
     return bytes;
 }
 
-/// An extension that opens no blocks. The parser calls it for each line, with the innermost block.
+static cmark_mem parser_memory = {sandbox_calloc, sandbox_realloc, sandbox_free};
+
+/// The parser calls this for each line that opens none of its own blocks, with the innermost one.
 static cmark_node *watch_line(cmark_syntax_extension *self, int indented, cmark_parser *parser,
                               cmark_node *block, unsigned char *line, int size)
 {
-    (void)self, (void)indented, (void)parser, (void)line, (void)size;
-    for (uint32_t depth = 0; cmark_node_parent(block); depth++) {
+    cmark_node *root = block;
+    for (uint32_t depth = 0; cmark_node_parent(root); depth++) {
         if (depth == BLOCK_DEPTH_MAX)
             stop(WEFT_LIMIT, "lists and quotes are nested too deeply");
-        block = cmark_node_parent(block);
+        root = cmark_node_parent(root);
     }
-    active_sandbox->root = block;
-    return NULL;
+    active_sandbox->root = root;
+    return verbatim_open_block(self, indented, parser, block, (struct span){line, (size_t)size});
 }
 
-static void check_inline_work(cmark_node *root)
+static bool is_a(cmark_node *node, const char *type)
+{
+    return node && strcmp(cmark_node_get_type_string(node), type) == 0;
+}
+
+/// Checks and prepares the text of all blocks for the second pass.
+static void prepare_inlines(struct sandbox *sandbox)
 {
     static const bool is_delimiter[256] = {['['] = true, [']'] = true, ['<'] = true, ['*'] = true,
                                            ['_'] = true, ['~'] = true, ['`'] = true};
     uint64_t work = 0;
-    cmark_iter *blocks = cmark_iter_new(root);
+    cmark_iter *blocks = cmark_iter_new(sandbox->root);
     for (cmark_event_type event; (event = cmark_iter_next(blocks)) != CMARK_EVENT_DONE;) {
         cmark_node *block = cmark_iter_get_node(blocks);
-        if (event != CMARK_EVENT_ENTER || cmark_node_get_type(block) == CMARK_NODE_CODE_BLOCK)
+        if (event != CMARK_EVENT_ENTER || is_a(block, "code_block") || is_a(block, "html_block"))
             continue;
         const char *text = cmark_node_get_string_content(block);
         uint64_t delimiters = 0;
@@ -127,8 +145,50 @@ static void check_inline_work(cmark_node *root)
         work += delimiters * strlen(text);
         if (work > INLINE_WORK_MAX)
             stop(WEFT_LIMIT, "a paragraph has too many brackets, asterisks or other delimiters");
+        verbatim_add_signals(&sandbox->verbatim, block);
     }
     cmark_iter_free(blocks);
+}
+
+/// Copies the Markdown with "\n" at the end of each line, and finds its front matter and lines.
+static void split_source(struct sandbox *sandbox, struct span markdown)
+{
+    uint8_t *copy = sandbox_calloc(markdown.size + 2, 1);
+    size_t size = 0;
+    size_t lines = 0;
+    for (size_t i = 0; i < markdown.size; i++) {
+        if (markdown.data[i] == '\n' && i > 0 && markdown.data[i - 1] == '\r')
+            continue;
+        copy[size] = markdown.data[i] == '\r' ? '\n' : markdown.data[i];
+        lines += copy[size++] == '\n';
+    }
+    if (size > 0 && copy[size - 1] != '\n')
+        copy[size++] = '\n', lines++;
+    size_t skipped = verbatim_front_matter_size((struct span){copy, size});
+    sandbox->front_matter = (struct span){copy, skipped};
+    skipped += skipped > 0;
+    sandbox->body = (struct span){copy + skipped, size - skipped};
+    sandbox->line_starts = sandbox_calloc(lines + FIRST_LINE + 1, sizeof(uint32_t));
+    sandbox->line_end = FIRST_LINE;
+    for (uint32_t i = 0; i < sandbox->body.size; i++)
+        if (sandbox->body.data[i] == '\n')
+            sandbox->line_starts[++sandbox->line_end] = i + 1;
+}
+
+/// Returns the lines [first, end) of the body.
+static struct span get_lines(const struct sandbox *sandbox, int first, int end)
+{
+    if (first < 0 || first >= end || end > sandbox->line_end)
+        return span_of_text("");
+    uint32_t start = sandbox->line_starts[first];
+    return (struct span){sandbox->body.data + start, sandbox->line_starts[end] - start};
+}
+
+/// Returns whether a line has more than spaces and the signs of quotes.
+static bool has_content(const struct sandbox *sandbox, int number)
+{
+    struct span line = get_lines(sandbox, number, number + 1);
+    return line.size > 0 && line.data[strspn((const char *)line.data, " \t>")] != '\n';
 }
 
 /// @return The document, in the sandbox's memory; NULL if the sandbox stopped the parser.
@@ -136,24 +196,23 @@ static cmark_node *parse(struct sandbox *sandbox, cmark_syntax_extension *watche
                          struct span markdown)
 {
     static const char *const extensions[] = {"table", "strikethrough"};
-    static cmark_mem memory = {sandbox_calloc, sandbox_realloc, sandbox_free};
     if (setjmp(sandbox->exit))
         return NULL;
-    cmark_parser *parser = cmark_parser_new_with_mem(CMARK_OPT_DEFAULT, &memory);
+    split_source(sandbox, markdown);
+    sandbox->verbatim.memory = &parser_memory;
+    cmark_parser *parser = cmark_parser_new_with_mem(CMARK_OPT_DEFAULT, &parser_memory);
     cmark_parser_attach_syntax_extension(parser, watcher);
     for (size_t i = 0; i < sizeof(extensions) / sizeof(extensions[0]); i++)
         cmark_parser_attach_syntax_extension(parser, cmark_find_syntax_extension(extensions[i]));
     cmark_parser_feed(parser, "\n", 1); // so that watch_line() is called, and finds the root
-    cmark_parser_feed(parser, (const char *)markdown.data, markdown.size);
-    if (markdown.size > 0 && markdown.data[markdown.size - 1] != '\n')
-        cmark_parser_feed(parser, "\n", 1);
-    check_inline_work(sandbox->root);
+    cmark_parser_feed(parser, (const char *)sandbox->body.data, sandbox->body.size);
+    prepare_inlines(sandbox);
     return cmark_parser_finish(parser);
 }
 
 // ------------------------------------------------------------------------------------------ values
 
-#define VALUES_MAX 5 // on one node
+#define VALUES_MAX MARK_OTHER // on one node
 
 /// The values of a node, or the marks of a text.
 struct values {
@@ -165,14 +224,19 @@ struct values {
 };
 
 struct converter {
+    const struct sandbox *sandbox;
     struct weft_rich_tree *tree;
     enum weft_status status;
     struct values values;
     struct values marks;
     struct weft_buffer text;         // a description of an image
     uint32_t open_marks[MARK_OTHER]; // how many nodes of each kind are around the current one
-    cmark_node *link;                // the innermost of those, or NULL
-    size_t skipped;                  // bytes of the next text that are a task's checkbox
+    int outer[MARK_OTHER];           // of the outermost of those: see markdown_mark_rank()
+    uint32_t invisible_marks;
+    bool has_bare_brackets;    // the current block has no escapes
+    bool has_backslash_breaks; // otherwise its hard breaks are two spaces
+    cmark_node *link;          // the outermost link
+    size_t skipped;            // bytes of the next text that are a task's checkbox
 };
 
 static void add_json(struct values *values, struct span json)
@@ -209,6 +273,12 @@ static void set_number(struct values *values, const char *key, int number)
     char json[16];
     snprintf(json, sizeof(json), "%d", number);
     set_json(values, key, json);
+}
+
+static void set_flag(struct values *values, const char *key, bool is_set)
+{
+    if (is_set)
+        set_json(values, key, "true");
 }
 
 /// Returns the values and starts over. They are valid until the next one is added.
@@ -251,53 +321,89 @@ static void add_typed(struct converter *converter, enum weft_rich_node_kind kind
 
 // ------------------------------------------------------------------------------------------ inline
 
-static bool is_a(cmark_node *node, const char *type)
+/// Returns a copy of one of the parser's strings without VERBATIM_SIGNAL, or the string itself.
+static struct span without_signals(const char *text)
 {
-    return strcmp(cmark_node_get_type_string(node), type) == 0;
+    if (!strstr(text, VERBATIM_SIGNAL))
+        return span_of_text(text);
+    char *copy = sandbox_calloc(strlen(text), 1);
+    size_t size = 0;
+    while (*text != '\0')
+        if (strncmp(text, VERBATIM_SIGNAL, strlen(VERBATIM_SIGNAL)) == 0)
+            text += strlen(VERBATIM_SIGNAL);
+        else
+            copy[size++] = *text++;
+    return (struct span){(const uint8_t *)copy, size};
 }
 
-static void set_marks(struct converter *converter)
+static void set_mark(struct converter *converter, enum mark_type type)
 {
-    static const char *const names[MARK_OTHER] = {[MARK_BOLD] = "bold",
-                                                  [MARK_ITALIC] = "italic",
-                                                  [MARK_STRIKE] = "strike",
-                                                  [MARK_UNDERLINE] = "underline",
-                                                  [MARK_CODE] = "code"};
     struct values *marks = &converter->marks;
-    for (enum mark_type type = MARK_BOLD; type < MARK_OTHER; type++)
-        if (converter->open_marks[type] > 0)
-            set_json(marks, names[type], "{}");
-    if (!converter->link)
-        return;
-    struct span title = span_of_text(cmark_node_get_title(converter->link));
-    set_json(marks, "link", "{\"href\":");
-    add_string(marks, span_of_text(cmark_node_get_url(converter->link)));
-    if (title.size > 0) {
-        add_json(marks, span_of_text(",\"title\":"));
-        add_string(marks, title);
+    char outer[24];
+    set_json(marks, vocabulary_mark_key(type), "{");
+    if (converter->outer[type] > 0) {
+        snprintf(outer, sizeof(outer), "\"outer\":%d%s", converter->outer[type],
+                 type == MARK_LINK ? "," : "");
+        add_json(marks, span_of_text(outer));
+    }
+    if (type == MARK_LINK) {
+        struct span title = without_signals(cmark_node_get_title(converter->link));
+        add_json(marks, span_of_text("\"href\":"));
+        add_string(marks, without_signals(cmark_node_get_url(converter->link)));
+        if (title.size > 0) {
+            add_json(marks, span_of_text(",\"title\":"));
+            add_string(marks, title);
+        }
     }
     add_json(marks, span_of_text("}"));
 }
 
-static void add_break(struct converter *converter, uint32_t depth)
+static void set_marks(struct converter *converter)
 {
+    for (enum mark_type type = MARK_LINK; type < MARK_OTHER; type++)
+        if (converter->open_marks[type] > 0)
+            set_mark(converter, type);
+}
+
+/// @param source How it was written; empty for the writer's own way.
+static void add_break(struct converter *converter, uint32_t depth, struct span source)
+{
+    set_string(&converter->values, "source", source);
     set_marks(converter);
     add_typed(converter, WEFT_NODE_EMBED, depth, TYPE_HARD_BREAK);
 }
 
-/// Adds text, with a hard break for each line end in it.
+/// Adds text. A line end becomes a space. Invisible marks remember those, and bare brackets.
 static void add_text(struct converter *converter, uint32_t depth, struct span text)
 {
+    bool is_verbatim = converter->open_marks[MARK_VERBATIM] > 0;
+    bool marks_brackets = converter->has_bare_brackets && !is_verbatim &&
+                          converter->open_marks[MARK_LINK] == 0 &&
+                          converter->open_marks[MARK_CODE] == 0;
     while (text.size > 0 && converter->status == WEFT_OK) {
-        size_t size = text.size;
-        struct span line = span_split(&text, '\n');
-        if (line.size > 0) {
-            set_marks(converter);
-            add(converter, WEFT_NODE_TEXT, depth, line);
+        bool may_mark = converter->invisible_marks < INVISIBLE_MARKS_MAX;
+        const char *special = marks_brackets && may_mark ? "\n[]" : "\n";
+        size_t size = 0;
+        while (size < text.size && !strchr(special, text.data[size]))
+            size++;
+        bool is_line_end = text.data[0] == '\n';
+        set_marks(converter);
+        if (size == 0 && (may_mark || is_verbatim)) {
+            set_mark(converter, is_line_end ? MARK_SOFT_BREAK : MARK_UNESCAPED);
+            converter->invisible_marks++;
         }
-        if (line.size < size)
-            add_break(converter, depth);
+        size += size == 0;
+        add(converter, WEFT_NODE_TEXT, depth,
+            is_line_end ? span_of_text(" ") : (struct span){text.data, size});
+        text = (struct span){text.data + size, text.size - size};
     }
+}
+
+static void add_verbatim(struct converter *converter, uint32_t depth, struct span source)
+{
+    converter->open_marks[MARK_VERBATIM]++;
+    add_text(converter, depth, source);
+    converter->open_marks[MARK_VERBATIM]--;
 }
 
 /// Returns the next node below `root` in document order; NULL after the last one. cmark's iterator
@@ -316,55 +422,154 @@ static void add_image(struct converter *converter, uint32_t depth, cmark_node *i
     converter->text.size = 0;
     for (cmark_node *node = image; (node = next_below(image, node));) {
         const char *text = is_a(node, "softbreak") ? " " : cmark_node_get_literal(node);
-        if (text && weft_buffer_append(&converter->text, text, strlen(text)))
+        struct span part = without_signals(text ? text : "");
+        if (weft_buffer_append(&converter->text, part.data, part.size))
             converter->status = WEFT_NO_MEMORY;
     }
     set_string(&converter->values, "alt", span_of_buffer(&converter->text));
     set_string(&converter->values, "src",
-               vocabulary_url_without_name(span_of_text(cmark_node_get_url(image))));
-    set_string(&converter->values, "title", span_of_text(cmark_node_get_title(image)));
+               vocabulary_url_without_name(without_signals(cmark_node_get_url(image))));
+    set_string(&converter->values, "title", without_signals(cmark_node_get_title(image)));
     set_marks(converter);
     add_typed(converter, WEFT_NODE_EMBED, depth, TYPE_IMAGE);
+}
+
+/// Returns whether a node is the start tag (`start` "<") or end tag ("</") of a mark's element.
+static bool is_tag(cmark_node *node, const char *start, enum mark_type type)
+{
+    char tag[16];
+    if (cmark_node_get_type(node) != CMARK_NODE_HTML_INLINE)
+        return false;
+    snprintf(tag, sizeof(tag), "%s%s>", start, vocabulary_mark_tag(type));
+    return strcmp(cmark_node_get_literal(node), tag) == 0;
+}
+
+/// Turns the tags of a mark among a node's children, such as <sup> and </sup>, into a node around
+/// what is between them. That node is emphasis, with the type of the mark as its user data.
+static void pair_tags(cmark_node *parent, enum mark_type type)
+{
+    cmark_node *start = NULL;
+    for (cmark_node *node = cmark_node_first_child(parent); node; node = cmark_node_next(node)) {
+        if (is_tag(node, "<", type))
+            start = node;
+        if (!start || !is_tag(node, "</", type) || cmark_node_next(start) == node)
+            continue;
+        cmark_node *mark = cmark_node_new_with_mem(CMARK_NODE_EMPH, &parser_memory);
+        enum mark_type *data = sandbox_calloc(1, sizeof(*data));
+        *data = type;
+        cmark_node_set_user_data(mark, data);
+        while (cmark_node_next(start) != node)
+            cmark_node_append_child(mark, cmark_node_next(start));
+        cmark_node_unlink(start);
+        cmark_node_replace(node, mark);
+        node = mark;
+        start = NULL;
+    }
+}
+
+/// Returns the mark that a node stands for, or MARK_OTHER.
+static enum mark_type mark_of(cmark_node *node)
+{
+    const enum mark_type *type = cmark_node_get_user_data(node);
+    if (type)
+        return *type;
+    return is_a(node, "link")            ? MARK_LINK
+           : is_a(node, "strong")        ? MARK_BOLD
+           : is_a(node, "emph")          ? MARK_ITALIC
+           : is_a(node, "strikethrough") ? MARK_STRIKE
+           : is_a(node, "code")          ? MARK_CODE
+                                         : MARK_OTHER;
+}
+
+/// Returns the attribute `outer` that keeps a mark around the marks with the same range.
+/// @param depth_max Ends the recursion.
+static int measure_outer(cmark_node *node, int depth_max)
+{
+    cmark_node *child = cmark_node_first_child(node);
+    if (!child || cmark_node_next(child) || mark_of(child) >= MARK_CODE || depth_max == 0)
+        return 0;
+    int inner = measure_outer(child, depth_max - 1);
+    bool is_usual = markdown_mark_rank(mark_of(node)) <= markdown_mark_rank(mark_of(child));
+    return inner == 0 && is_usual ? 0 : inner + 1;
 }
 
 /// Notes that a node begins (`step` 1) or ends (-1), if it stands for a mark.
 static void count_mark(struct converter *converter, cmark_node *node, int step)
 {
-    enum mark_type type = is_a(node, "strong")          ? MARK_BOLD
-                          : is_a(node, "emph")          ? MARK_ITALIC
-                          : is_a(node, "strikethrough") ? MARK_STRIKE
-                          : is_a(node, "code")          ? MARK_CODE
-                                                        : MARK_OTHER;
-    if (type != MARK_OTHER)
-        converter->open_marks[type] += (uint32_t)step;
-    else if (is_a(node, "link") && (!converter->link || converter->link == node))
-        converter->link = step > 0 ? node : NULL;
+    enum mark_type type = mark_of(node);
+    if (type == MARK_OTHER)
+        return;
+    if (converter->open_marks[type] == 0)
+        converter->outer[type] = measure_outer(node, MARK_CODE);
+    if (converter->open_marks[type] == 0 && type == MARK_LINK)
+        converter->link = node;
+    converter->open_marks[type] += (uint32_t)step;
 }
 
-/// Adds what a node contributes by itself. A table cell or a heading is a single line of Markdown,
-/// so a <br> in it is a hard break. Any other HTML is text.
+/// A link without text has nothing to carry its mark.
+static void add_empty_link(struct converter *converter, uint32_t depth, cmark_node *link)
+{
+    struct span url = without_signals(cmark_node_get_url(link));
+    bool has_space = memchr(url.data, ' ', url.size);
+    converter->open_marks[MARK_LINK]--;
+    add_verbatim(converter, depth, span_of_text(has_space ? "[](<" : "[]("));
+    add_verbatim(converter, depth, url);
+    add_verbatim(converter, depth, span_of_text(has_space ? ">)" : ")"));
+    converter->open_marks[MARK_LINK]++;
+}
+
+/// A table cell or a heading is a single line of Markdown, so a <br> in it is a hard break.
+static void add_html(struct converter *converter, uint32_t depth, cmark_node *node, bool one_line)
+{
+    struct span html = without_signals(cmark_node_get_literal(node));
+    bool is_closed = span_is(html, "<br/>") || span_is(html, "<br />");
+    if (one_line && cmark_node_next(node) && (is_closed || span_is(html, "<br>")))
+        add_break(converter, depth, is_closed ? html : span_of_text(""));
+    else if (!span_is(html, MARKDOWN_SEPARATOR))
+        add_verbatim(converter, depth, html);
+}
+
+/// Adds what a node contributes by itself.
 static void add_leaf(struct converter *converter, uint32_t depth, cmark_node *node, bool one_line)
 {
     const char *literal = cmark_node_get_literal(node);
-    bool is_br = one_line && is_a(node, "html_inline") &&
-                 (strcmp(literal, "<br>") == 0 || strcmp(literal, "<br/>") == 0 ||
-                  strcmp(literal, "<br />") == 0);
-    if (is_a(node, "html_inline") && strcmp(literal, MARKDOWN_SEPARATOR) == 0)
-        return;
-    if (is_a(node, "image"))
-        add_image(converter, depth, node);
-    else if (is_a(node, "linebreak") || is_br)
-        add_break(converter, depth);
-    else if (is_a(node, "softbreak"))
-        add_text(converter, depth, span_of_text(" "));
+    if (is_a(node, "html_inline"))
+        add_html(converter, depth, node, one_line);
     else if (literal)
-        add_text(converter, depth, span_of_text(literal + converter->skipped));
+        add_text(converter, depth, without_signals(literal + converter->skipped));
+    else if (is_a(node, "softbreak"))
+        add_text(converter, depth, span_of_text("\n"));
+    else if (is_a(node, "linebreak"))
+        add_break(converter, depth, span_of_text(converter->has_backslash_breaks ? "" : "  "));
+    else if (is_a(node, "image"))
+        add_image(converter, depth, node);
+    else if (is_a(node, "link") && !cmark_node_first_child(node))
+        add_empty_link(converter, depth, node);
     converter->skipped = 0;
+}
+
+/// Returns whether a block has an escape or a reference, which may keep brackets from being a link.
+static bool has_escapes(const char *source)
+{
+    for (const char *at = source; (at = strpbrk(at, "\\&")); at++)
+        if (*at == '&'
+                ? at[1 + strspn(at + 1, "#0123456789abcdefghijklmnopqrstuvwxyzABCDEF")] == ';'
+                : ispunct((uint8_t)at[1]))
+            return true;
+    return false;
 }
 
 /// Adds the inline content of a block. Emphasis can be nested without limit, so this is a loop.
 static void add_inline(struct converter *converter, uint32_t depth, cmark_node *block)
 {
+    const char *source = cmark_node_get_string_content(block);
+    bool has_tags = strstr(source, "</");
+    converter->has_bare_brackets = !has_escapes(source);
+    converter->has_backslash_breaks = strstr(source, "\\\n");
+    for (cmark_node *node = block; node && has_tags; node = next_below(block, node))
+        for (enum mark_type type = MARK_LINK; type < MARK_OTHER; type++)
+            if (markdown_mark_is_html(type))
+                pair_tags(node, type);
     cmark_node *node = cmark_node_first_child(block);
     while (node && converter->status == WEFT_OK) {
         count_mark(converter, node, 1);
@@ -398,11 +603,54 @@ static void add_code_block(struct converter *converter, uint32_t depth, cmark_no
     const char *info = cmark_node_get_fence_info(block);
     struct span code = without_line_end(cmark_node_get_literal(block));
     set_json(&converter->values, "$shape", "\"pre\"");
-    set_string(&converter->values, "language",
-               (struct span){(const uint8_t *)info, strcspn(info, " \t")});
+    size_t size = strcspn(info, " \t");
+    set_string(&converter->values, "language", (struct span){(const uint8_t *)info, size});
+    set_string(&converter->values, "meta", span_of_text(info + size + strspn(info + size, " \t")));
     add_typed(converter, WEFT_NODE_LINE, depth, TYPE_CODE_BLOCK);
     if (code.size > 0)
         add(converter, WEFT_NODE_TEXT, depth + 1, code);
+}
+
+/// Adds source as a code block, with the flags that were set:
+///
+///   hidden        a renderer would show nothing
+///   tightBefore   no empty line separates it from the block before; tightAfter is alike
+static void add_verbatim_block(struct converter *converter, uint32_t depth, struct span source)
+{
+    while (source.size > 0 && source.data[source.size - 1] <= ' ')
+        source.size--;
+    set_json(&converter->values, "$shape", "\"pre\"");
+    set_flag(&converter->values, "verbatim", true);
+    add_typed(converter, WEFT_NODE_LINE, depth, TYPE_CODE_BLOCK);
+    if (source.size > 0)
+        add(converter, WEFT_NODE_TEXT, depth + 1, source);
+}
+
+/// Returns the number of the line after a block. The parser's own is wrong for some HTML.
+static int end_line_of(cmark_node *block)
+{
+    int end = cmark_node_get_start_line(block);
+    if (!is_a(block, "html_block"))
+        return cmark_node_get_end_line(block) + 1;
+    for (const char *at = cmark_node_get_literal(block); *at != '\0'; at++)
+        end += *at == '\n';
+    return end;
+}
+
+static void add_html_block(struct converter *converter, uint32_t depth, cmark_node *block)
+{
+    const struct sandbox *sandbox = converter->sandbox;
+    int before = cmark_node_get_start_line(block) - 1;
+    int after = end_line_of(block);
+    const char *source = cmark_node_get_literal(block);
+    const char *comment_end = strncmp(source, "<!--", 4) == 0 ? strstr(source, "-->") : NULL;
+    set_flag(&converter->values, "hidden", comment_end && strcmp(comment_end, "-->\n") == 0);
+    set_flag(&converter->values, "tightBefore",
+             cmark_node_previous(block) && has_content(sandbox, before));
+    set_flag(&converter->values, "tightAfter",
+             cmark_node_next(block) && has_content(sandbox, after - 1) &&
+                 has_content(sandbox, after));
+    add_verbatim_block(converter, depth, span_of_text(source));
 }
 
 /// Returns the text of an item if it begins with a checkbox, otherwise NULL. cmark-gfm's extension
@@ -441,10 +689,13 @@ static void add_list(struct converter *converter, uint32_t depth, cmark_node *li
         enum node_type type = task      ? TYPE_TASK_LIST
                               : ordered ? TYPE_ORDERED_LIST
                                         : TYPE_BULLET_LIST;
-        if (type != current && type == TYPE_ORDERED_LIST)
-            set_number(&converter->values, "start", number);
-        if (type != current)
+        if (type != current) {
+            if (ordered)
+                set_number(&converter->values, "start", number);
+            set_flag(&converter->values, "loose", !cmark_node_get_list_tight(list));
+            set_flag(&converter->values, "continues", current != TYPE_OTHER);
             add_typed(converter, WEFT_NODE_BOX, depth, type);
+        }
         current = type;
         number++;
         if (task) {
@@ -500,8 +751,7 @@ static void add_block(struct converter *converter, uint32_t depth, cmark_node *b
         add_typed(converter, WEFT_NODE_LINE, depth, TYPE_HEADING);
         add_inline(converter, depth + 1, block);
     } else if (is_a(block, "html_block")) {
-        add_typed(converter, WEFT_NODE_LINE, depth, TYPE_PARAGRAPH);
-        add_text(converter, depth + 1, without_line_end(cmark_node_get_literal(block)));
+        add_html_block(converter, depth, block);
     } else {
         add_typed(converter, WEFT_NODE_LINE, depth, TYPE_PARAGRAPH);
         add_inline(converter, depth + 1, block);
@@ -518,13 +768,80 @@ static void add_blocks(struct converter *converter, uint32_t depth, cmark_node *
         add_block(converter, depth, block);
 }
 
+/// Adds the lines [first, end), which belong to no block, if they define links. The parser drops
+/// those, but verbatim text may use them, and people also write comments that way.
+static void add_definitions(struct converter *converter, int first, int end)
+{
+    for (; first < end; first++) {
+        struct span lines = get_lines(converter->sandbox, first, end);
+        if (lines.size > 0 && lines.data[strspn((const char *)lines.data, " ")] == '[') {
+            set_flag(&converter->values, "hidden", true);
+            add_verbatim_block(converter, 1, lines);
+            return;
+        }
+    }
+}
+
+/// Returns how many cells a line of a table has, without empty ones at its end.
+static size_t count_cells(struct span line)
+{
+    size_t count = 0;
+    size_t cell = line.size > 0 && line.data[strspn((const char *)line.data, " ")] != '|';
+    for (size_t i = 0; i < line.size; i++)
+        if (line.data[i] == '|' && (i == 0 || line.data[i - 1] != '\\'))
+            cell++;
+        else if (line.data[i] > ' ')
+            count = cell;
+    return count;
+}
+
+/// Returns the lines of a table if a row has more cells than its header, which the parser drops.
+static struct span find_ragged_table(const struct sandbox *sandbox, cmark_node *block)
+{
+    cmark_node *first =
+        is_a(block, "table") ? cmark_node_next(cmark_node_first_child(block)) : NULL;
+    for (cmark_node *row = first; row; row = cmark_node_next(row)) {
+        int line = cmark_node_get_start_line(row);
+        if (count_cells(get_lines(sandbox, line, line + 1)) >
+            cmark_gfm_extensions_get_table_columns(block))
+            return get_lines(sandbox, cmark_node_get_start_line(first) - 2,
+                             cmark_node_get_start_line(cmark_node_last_child(block)) + 1);
+    }
+    return span_of_text("");
+}
+
+static void add_document(struct converter *converter, cmark_node *document)
+{
+    const struct sandbox *sandbox = converter->sandbox;
+    size_t empty_bytes = weft_rich_tree_stats(converter->tree).text_bytes;
+    int line = FIRST_LINE; // the first one that no block has covered
+    if (sandbox->front_matter.size > 0) {
+        set_flag(&converter->values, "hidden", true);
+        set_flag(&converter->values, "tightAfter", has_content(sandbox, line));
+        add_verbatim_block(converter, 1, sandbox->front_matter);
+    }
+    for (cmark_node *block = cmark_node_first_child(document);
+         block && converter->status == WEFT_OK; block = cmark_node_next(block)) {
+        add_definitions(converter, line, cmark_node_get_start_line(block));
+        struct span table = find_ragged_table(sandbox, block);
+        if (table.size > 0)
+            add_verbatim_block(converter, 1, table);
+        else
+            add_block(converter, 1, block);
+        line = end_line_of(block) > line ? end_line_of(block) : line;
+    }
+    add_definitions(converter, line, sandbox->line_end);
+    if (weft_rich_tree_stats(converter->tree).text_bytes == empty_bytes)
+        add_typed(converter, WEFT_NODE_LINE, 1, TYPE_PARAGRAPH);
+}
+
 static void convert(struct sandbox *sandbox, struct converter *converter, cmark_node *document)
 {
     // Reading a node's text may allocate memory, so the sandbox can still jump.
     if (setjmp(sandbox->exit))
         return;
     add(converter, WEFT_NODE_ROOT, 0, (struct span){0});
-    add_blocks(converter, 1, document);
+    add_document(converter, document);
     sandbox->status = converter->status;
     sandbox->problem = "blocks are nested too deeply, or a link is longer than 15,000 bytes";
 }
@@ -539,13 +856,13 @@ enum weft_status markdown_read(const char **problem_out, struct weft_rich_tree *
     if (span_begins(markdown, span_of_text("\xef\xbb\xbf"))) // a byte order mark
         markdown = (struct span){markdown.data + 3, markdown.size - 3};
     struct sandbox sandbox = {.allocator = allocator};
-    struct converter converter = {.tree = tree};
+    struct converter converter = {.sandbox = &sandbox, .tree = tree};
     struct weft_buffer *buffers[] = {&converter.values.json, &converter.marks.json,
                                      &converter.text};
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_init(buffers[i], allocator);
     cmark_gfm_core_extensions_ensure_registered();
-    cmark_syntax_extension *watcher = cmark_syntax_extension_new("depth");
+    cmark_syntax_extension *watcher = verbatim_create_extension(&sandbox.verbatim);
     cmark_syntax_extension_set_open_block_func(watcher, watch_line);
 
     active_sandbox = &sandbox;

@@ -36,6 +36,25 @@ static const struct {
     [TYPE_HEADER_CELL] = {"\"tableHeader\"", "\"table_header\"", 0},
 };
 
+static const struct {
+    const char *tiptap;
+    const char *tag;
+} marks[] = {
+    [MARK_LINK] = {"link", "a"},
+    [MARK_BOLD] = {"bold", "strong"},
+    [MARK_ITALIC] = {"italic", "em"},
+    [MARK_STRIKE] = {"strike", "s"},
+    [MARK_UNDERLINE] = {"underline", "u"},
+    [MARK_HIGHLIGHT] = {"highlight", "mark"},
+    [MARK_SUPERSCRIPT] = {"superscript", "sup"},
+    [MARK_SUBSCRIPT] = {"subscript", "sub"},
+    [MARK_CODE] = {"code", "code"},
+    [MARK_VERBATIM] = {"verbatim", "span"},
+    [MARK_SOFT_BREAK] = {"softBreak", NULL},
+    [MARK_UNESCAPED] = {"unescaped", NULL},
+    [MARK_OTHER] = {NULL, "span"},
+};
+
 static bool is_called(struct span json, enum node_type type)
 {
     return span_is(json, types[type].tiptap) || span_is(json, types[type].snake_case);
@@ -73,19 +92,21 @@ struct span vocabulary_mark_name(const struct weft_rich_value *mark)
 
 enum mark_type vocabulary_mark(const struct weft_rich_value *mark)
 {
-    static const struct {
-        const char *name;
-        enum mark_type type;
-    } marks[] = {
-        {"link", MARK_LINK},     {"bold", MARK_BOLD},           {"strong", MARK_BOLD},
-        {"italic", MARK_ITALIC}, {"em", MARK_ITALIC},           {"strike", MARK_STRIKE},
-        {"code", MARK_CODE},     {"underline", MARK_UNDERLINE},
-    };
     struct span name = vocabulary_mark_name(mark);
-    for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++)
-        if (span_is(name, marks[i].name))
-            return marks[i].type;
-    return MARK_OTHER;
+    enum mark_type type = MARK_LINK;
+    while (type < MARK_OTHER && !span_is(name, marks[type].tiptap))
+        type++;
+    return span_is(name, "strong") ? MARK_BOLD : span_is(name, "em") ? MARK_ITALIC : type;
+}
+
+const char *vocabulary_mark_key(enum mark_type type)
+{
+    return marks[type].tiptap;
+}
+
+const char *vocabulary_mark_tag(enum mark_type type)
+{
+    return marks[type].tag;
 }
 
 // -------------------------------------------------------------------------------------- attributes
@@ -100,6 +121,11 @@ static struct span json_of(const struct weft_rich_value *value)
 struct span vocabulary_attribute(const struct weft_rich_node *node, const char *key)
 {
     return json_of(weft_rich_values_find(node->values, key));
+}
+
+bool vocabulary_flag(const struct weft_rich_node *node, const char *key)
+{
+    return span_is(vocabulary_attribute(node, key), "true");
 }
 
 struct span vocabulary_mark_attribute(const struct weft_rich_value *mark, const char *key)

@@ -190,6 +190,40 @@ enum weft_status request_create_rich(struct node *node, const struct request_par
     return status;
 }
 
+/// Appends the JSON that a new document with this Markdown would have.
+static enum weft_status convert(struct weft_buffer *out, struct node *node,
+                                const struct request_params *params)
+{
+    struct request_params markdown = *params;
+    struct weft_doc *doc;
+    markdown.format = DOC_FORMAT_MARKDOWN;
+    enum weft_status status =
+        weft_doc_create(&doc, &(struct weft_doc_options){.allocator = &node->allocator});
+    if (status)
+        return status;
+    status = fill(node, &markdown, doc);
+    if (status == WEFT_OK)
+        status = refuse(node, weft_rich_json(out, doc), TOO_COMPLEX);
+    weft_doc_destroy(doc);
+    return status;
+}
+
+void handle_convert_markdown(struct node *node, struct request_id id,
+                             const struct request_params *params)
+{
+    struct weft_buffer body;
+    weft_buffer_init(&body, &node->allocator);
+    enum weft_status status = convert(&body, node, params);
+    if (status == WEFT_OK)
+        request_respond_large(node, id, "application/json", &body, NULL, NULL);
+    else if (status == WEFT_LIMIT)
+        request_refuse(node, id, WIRE_TOO_LARGE, node->requests.outcome.problem);
+    else
+        request_refuse_memory(node, id);
+    node->requests.outcome.problem = NULL;
+    weft_buffer_finish(&body);
+}
+
 // ------------------------------------------------------------------------------------- JSON bodies
 
 static bool is_object(struct span body)

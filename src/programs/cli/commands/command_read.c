@@ -6,8 +6,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/moment.h"
+#include "base/spans.h"
 #include "programs/cli/output.h"
 #include "programs/cli/source/shards.h"
 #include "programs/cli/source/source.h"
@@ -243,6 +245,50 @@ static int remark_state(const struct remote *remote, const char *name, uint64_t 
     return disks < replicas ? EXIT_DIFFERENT : EXIT_FINE;
 }
 
+/// Returns how many bytes two texts have in common at their start and their end.
+static size_t count_common(struct span a, struct span b)
+{
+    size_t shorter = a.size < b.size ? a.size : b.size;
+    size_t head = 0;
+    size_t tail = 0;
+    while (head < shorter && a.data[head] == b.data[head])
+        head++;
+    while (head + tail < shorter && a.data[a.size - 1 - tail] == b.data[b.size - 1 - tail])
+        tail++;
+    return head + tail;
+}
+
+/// Chooses the format of a file for which none was given. A rich document may have been saved in
+/// any format, so this takes the one that the file resembles most, unless its name says Markdown.
+static int guess_format(enum doc_format *format_out, struct remote *remote, const char *name,
+                        const char *path, struct span file)
+{
+    const char *ending = path ? strrchr(path, '.') : NULL;
+    size_t most = 0;
+    if (ending && (strcasecmp(ending, ".md") == 0 || strcasecmp(ending, ".markdown") == 0)) {
+        *format_out = DOC_FORMAT_MARKDOWN; // for a plain document, that is its text
+        return EXIT_FINE;
+    }
+    for (enum doc_format format = DOC_FORMAT_TEXT; format < DOC_FORMAT_COUNT; format++) {
+        struct remote_request request = {.path = {"/v1/docs/", name},
+                                         .accept = format_names[format].media_type};
+        int code = remote_call(remote, &request);
+        struct span saved = span_of_buffer(&remote->body);
+        // The text of a rich document begins with a line break, and no other format of it does.
+        bool begins_with_break = span_begins(saved, span_of_text("\n"));
+        if (code != EXIT_FINE || remote->status != 200 ||
+            begins_with_break != (format == DOC_FORMAT_TEXT))
+            return code;
+        size_t common = count_common(file, saved);
+        if (format == DOC_FORMAT_TEXT ||
+            (common > most && !span_begins(file, span_of_text("\n")))) {
+            most = common;
+            *format_out = format;
+        }
+    }
+    return EXIT_FINE;
+}
+
 static int put(const struct arguments *arguments, struct remote *remote,
                const struct weft_buffer *text, uint64_t replicas)
 {
@@ -251,22 +297,26 @@ static int put(const struct arguments *arguments, struct remote *remote,
     char match_field[120];
     char type_field[80];
     enum doc_format format;
-    if (source_format(&format, arguments) != EXIT_FINE)
-        return EXIT_USAGE;
+    int code = source_format(&format, arguments);
+    bool converts = format != DOC_FORMAT_TEXT;
+    if (!arguments_has(arguments, "format"))
+        code =
+            guess_format(&format, remote, name, arguments_word(arguments, 2), span_of_buffer(text));
+    if (code != EXIT_FINE)
+        return code;
     snprintf(type_field, sizeof(type_field), "Content-Type: %s", format_names[format].content_type);
-    struct remote_request request = {
-        .method = "PUT",
-        .path = {"/v1/docs/", name, format == DOC_FORMAT_TEXT ? NULL : "?rich=1"},
-        .author = arguments_value(arguments, "author"),
-        .replicas = replicas,
-        .fields = {type_field},
-        .body = span_of_buffer(text)};
+    struct remote_request request = {.method = "PUT",
+                                     .path = {"/v1/docs/", name, converts ? "?rich=1" : NULL},
+                                     .author = arguments_value(arguments, "author"),
+                                     .replicas = replicas,
+                                     .fields = {type_field},
+                                     .body = span_of_buffer(text)};
     snprintf(match_field, sizeof(match_field), "If-Match: \"%.80s\"", match ? match : "");
     if (match)
         request.fields[1] = match_field;
     else if (arguments_has(arguments, "create"))
         request.fields[1] = "If-None-Match: *";
-    int code = remote_expect(remote, &request);
+    code = remote_expect(remote, &request);
     if (code == EXIT_FINE)
         code = remark_state(remote, name, replicas);
     return code;
@@ -296,7 +346,7 @@ static int run_put(const struct arguments *arguments)
 }
 
 static const struct command_option put_options[] = {
-    {"format", 'f', "FORMAT", "text (the default); markdown or json make it a rich document"},
+    {"format", 'f', "FORMAT", "text, markdown or json; the last two make it a rich document"},
     {"create", '\0', NULL, "only if the document does not exist; safe to repeat"},
     {"if-match", '\0', "DIGEST", "only if the document still has this digest"},
     {"author", 'a', "NAME", "who makes the edit, as shown by weft blame and weft log"},
