@@ -50,7 +50,7 @@ static void weft_greet(struct said *said, const struct talker *talker)
     struct wire_message hello = {.type = WIRE_HELLO, .name = span_of_text("weft bench")};
     struct wire_message join = {.type = WIRE_JOIN,
                                 .ref = 1,
-                                .flags = WIRE_JOIN_INFLATES,
+                                .flags = WIRE_JOIN_INFLATES | WIRE_JOIN_UNSAVED,
                                 .name = span_of_text(talker->document)};
     hello.credentials[0] = weft_credential;
     hello.credential_count = weft_credential.size > 0;

@@ -5,11 +5,11 @@ if web_found
   client_env = {'WEFT_BINARY': weft_binary.full_path(), 'WEFT_CORE': core_modules['weft_core'].full_path()}
   foreach name : ['parts', 'types', 'client', 'offline', 'listeners', 'storage', 'access', 'authors', 'clusters',
       'apps', 'backend', 'random', 'files', 'rich_document', 'rich_editors', 'rich_random', 'suggestions',
-      'programs', 'shards']
+      'programs', 'shards', 'unsaved']
     foreach suffix, part : name in ['client', 'offline'] ? {'_1': '0/2', '_2': '1/2'} : {'': '0/1'}
       test('client_' + name + suffix, web_node, args: [files(name + '.mjs'), meson.current_source_dir() / '../golden'],
-        env: client_env + size_tolerance + {'WEFT_PART': part},
-        depends: [weft_binary, core_modules['weft_core']] + (name == 'types' ? [web_package] : []),
+        env: client_env + size_tolerance + {'WEFT_PART': part, 'WEFT_RECORDER': weft_recorder.full_path()},
+        depends: [weft_binary, core_modules['weft_core'], weft_recorder] + (name == 'types' ? [web_package] : []),
         suite: name in ['programs', 'backend', 'rich_random', 'shards'] ? ['client', 'full'] : ['client'],
         timeout: 600, protocol: 'tap', priority: 10)
     endforeach

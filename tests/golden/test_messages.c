@@ -37,10 +37,10 @@ static const struct shape wire_shapes[] = {
     {WIRE_SYNC, "SYNC", "mV"},
     {WIRE_ORPHANS, "ORPHANS", "rdeD"},
     {WIRE_NODE_HELLO, "HELLO", "vNihLuo"},
-    {WIRE_JOINED, "JOINED", "rmeV?Pq"},
+    {WIRE_JOINED, "JOINED", "rmeV?PqF"},
     {WIRE_NODE_DELTA, "DELTA", "mD"},
     {WIRE_ACK, "ACK", "ml#"},
-    {WIRE_SYNC_POINT, "SYNC_POINT", "mVgp?"},
+    {WIRE_SYNC_POINT, "SYNC_POINT", "mVgp?F"},
     {WIRE_NEW_EPOCH, "EPOCH", "meV"},
     {WIRE_ERROR, "ERROR", "mr#kst"},
     {WIRE_PONG, "PONG", "n"},
@@ -61,11 +61,11 @@ static void say_u32(struct golden *golden, const char *what, uint32_t value)
         golden_say(golden, "%s %u", what, value);
 }
 
-static void say_join_options(struct golden *golden, const struct wire_message *message)
+static void say_flags(struct golden *golden, const struct wire_message *message)
 {
     if (message->flags > 0)
         say_u32(golden, "flags", message->flags);
-    if (message->flags & WIRE_JOIN_RELATIVE) {
+    if (message->type == WIRE_JOIN && (message->flags & WIRE_JOIN_RELATIVE)) {
         golden_say(golden, "base_atoms %llu", (unsigned long long)message->base_atoms);
         golden_say(golden, "base_hash %016llx", (unsigned long long)message->base_hash);
     }
@@ -121,7 +121,7 @@ static bool say_wire_number(struct golden *golden, char field, const struct wire
     case 'P':
         return golden_say(golden, "presence %016llx", (unsigned long long)message->presence), true;
     case 'F':
-        return say_join_options(golden, message), true;
+        return say_flags(golden, message), true;
     case 'A':
         return golden_say(golden, "all %s", message->all ? "true" : "false"), true;
     default:
@@ -258,7 +258,7 @@ Test(golden, messages_between_clients_and_nodes)
     }
     for (size_t i = 0; i < sizeof wire_shapes / sizeof *wire_shapes; i++)
         cr_expect(seen[wire_shapes[i].type], "no vector of type %u", wire_shapes[i].type);
-    golden_close(&golden, 30);
+    golden_close(&golden, 32);
     weft_buffer_finish(&encoded);
 }
 

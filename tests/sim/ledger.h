@@ -41,7 +41,7 @@
 struct holders {
     uint64_t durable[SIM_STORES_MAX];
     uint64_t replicated[LEDGER_LEVELS_MAX]; // index n
-    uint64_t shown; // first seen by someone else than its author: it was on some disk then
+    uint64_t shown;                         // part of a state that a node called saved
 };
 
 struct evidence {
@@ -117,7 +117,7 @@ void marker_list_finish(struct marker_list *list);
 /// @param sent_us When the store's node said so.
 void ledger_note_ack(struct ledger *ledger, struct evidence *evidence, uint32_t store,
                      uint32_t level, uint64_t sent_us, const struct weft_epoch *epoch);
-/// Someone was shown it, or told that all is synced: it was on a disk, though not said on which.
+/// Someone was told that a state with it is saved: it was on a disk, though not said on which.
 void ledger_note_shown(struct ledger *ledger, struct evidence *evidence, uint64_t sent_us,
                        const struct weft_epoch *epoch);
 void ledger_note_loss(struct ledger *ledger, uint32_t store, uint64_t since_us);

@@ -36,7 +36,7 @@ void sim_room_must(const struct sim_room *room, enum weft_status status, const c
 
 // --------------------------------------------------------------------------------------- document
 
-/// Keeps the mirror; what others wrote counts as shown.
+/// Keeps the mirror.
 static void observe(void *context, uint64_t index, uint64_t deleted, const uint8_t *text,
                     size_t text_size)
 {
@@ -51,14 +51,6 @@ static void observe(void *context, uint64_t index, uint64_t deleted, const uint8
                    (unsigned long long)deleted, mirror->count);
         marker_list_finish(&new);
         return;
-    }
-    if (room->shown_us != 0) {
-        for (uint64_t i = 0; i < deleted; i++)
-            ledger_note_shown(ledger, &ledger->markers[mirror->items[index + i]].delete,
-                              room->shown_us, &room->epoch);
-        for (uint32_t i = 0; i < new.count; i++)
-            ledger_note_shown(ledger, &ledger->markers[new.items[i]].insert, room->shown_us,
-                              &room->epoch);
     }
     marker_list_splice(mirror, (uint32_t)index, (uint32_t)deleted, &new);
     marker_list_finish(&new);
@@ -376,7 +368,8 @@ static void send_join(struct sim_room *room)
                                 .name = cluster_document_name(room->document),
                                 .has_epoch = !sim_room_is_empty(room),
                                 .epoch = room->epoch,
-                                .vector = {version.data, version.size}};
+                                .vector = {version.data, version.size},
+                                .flags = sim_room_knows_unsaved(room) ? WIRE_JOIN_UNSAVED : 0};
     if (room->token.size > 0 && world_chance(world_of(room), 500))
         join.token = (struct span){room->token.data, room->token.size};
     sim_client_send(room->client, &join);
@@ -397,6 +390,12 @@ void sim_room_disconnect(struct sim_room *room)
     drop_sents(room);
 }
 
+void sim_room_repeat(struct sim_room *room)
+{
+    room->sent_end = room->next_seq - 1;
+    send_own(room);
+}
+
 void sim_room_work(struct sim_room *room)
 {
     struct world *world = world_of(room);
@@ -413,6 +412,11 @@ void sim_room_work(struct sim_room *room)
     } else if (!room->refused && room->sent_end < room->next_seq) {
         send_own(room);
     }
+}
+
+bool sim_room_knows_unsaved(const struct sim_room *room)
+{
+    return room->client->index % 3 != 0;
 }
 
 bool sim_room_is_settled(const struct sim_room *room)

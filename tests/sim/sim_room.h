@@ -71,11 +71,11 @@ struct sim_room {
     uint32_t sent_capacity;
     struct marker_list mirror;
     struct weft_buffer node_version; // of the last JOINED or SYNC_POINT on this connection
+    bool node_unsaved;               // that version had edits which were not on the node's disk
     struct weft_buffer token;
     struct weft_buffer token_version; // what the node held at the SYNC_POINT that the token is of
     bool synced;                      // it may show so
     uint32_t epochs_lost;             // how often
-    uint64_t shown_us;                // while applying: when what comes was sent; 0 for own edits
     struct weft_digest digest;        // when synced
     struct sim_people people;         // who is here, too
     struct sim_former former;         // its epoch ended, and what it lacks may be made again
@@ -98,6 +98,8 @@ void sim_room_work(struct sim_room *room);
 /// Takes a message of this room.
 /// @param sent_us When the node sent it.
 void sim_room_message(struct sim_room *room, const struct wire_message *message, uint64_t sent_us);
+/// Whether the client understands WIRE_UNSAVED. Every third one is like those of weft 0.10.
+bool sim_room_knows_unsaved(const struct sim_room *room);
 bool sim_room_is_settled(const struct sim_room *room);
 
 /// Own edits; what they do is sent with the next work. `index` and `count` are clipped.
@@ -123,6 +125,8 @@ bool sim_room_is_forked(const struct sim_room *room);
 void sim_room_version(struct sim_room *room, struct weft_buffer *out);
 /// Sends everything that `node_version` lacks, whoever wrote it, in pieces that fit a frame.
 void sim_room_push(struct sim_room *room);
+/// Sends the last own operation again.
+void sim_room_repeat(struct sim_room *room);
 void sim_room_sync(struct sim_room *room);
 
 /// One edit of the client's kind (sim_editor.c).

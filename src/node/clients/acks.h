@@ -10,8 +10,10 @@
 /// Notes that an edit arrived. Its `received` ack is sent at the next tick, unless it is durable by
 /// then.
 void acks_received(struct node *node, struct subscription *subscription);
-/// Notes that all edits of a client in a room are on disk, in the own feed up to `sequence`.
-void acks_durable(struct node *node, struct subscription *subscription, uint64_t sequence);
+/// Notes that the edits of a client in a room up to `number` are on disk, in the own feed up to
+/// `sequence`.
+void acks_durable(struct node *node, struct subscription *subscription, uint32_t number,
+                  uint64_t sequence);
 /// Acks everything that is on enough disks now. Call this when members have reported something.
 void acks_check(struct node *node);
 /// Lets acks wait for a current entry and barrier, because the own feed ended.

@@ -149,5 +149,6 @@ void client_delta_stage(struct node *node, const struct queue_item *item, struct
         if (weft_doc_mark(room->doc).rows > rows)
             by = 0; // the sender needs the receipts too
     }
-    edit_stage_new(node, room, EDIT_MADE_HERE, by);
+    // It may build on what the room has, so it must not be shown before that.
+    edit_stage_new(node, room, room_clean(room) ? EDIT_OF_CLIENT : EDIT_MADE_HERE, by);
 }

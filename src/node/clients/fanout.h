@@ -22,5 +22,10 @@ void fanout_close(struct node *node, struct room *room);
 /// Makes all subscribers synchronize again. They may have more than the disk, or a frame could not
 /// be created.
 void fanout_resync(struct node *node, struct room *room);
+/// Sends what has arrived in a room, unless the room is crowded and has just sent something.
+/// @return In how many milliseconds to call this again; 0: nothing is left.
+uint32_t fanout_publish(struct node *node, struct room *room);
+/// Returns the flags of a JOINED or a SYNC_POINT for the room's present state.
+uint32_t fanout_state_flags(const struct room *room);
 
 #endif

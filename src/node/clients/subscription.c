@@ -133,6 +133,9 @@ static void pump_later(struct node *node, struct subscription *subscription)
 /// Sends the SYNC_POINT that ends a history. The client must have received all that the room has.
 static void end_history(struct node *node, struct subscription *subscription)
 {
+    if (subscription->has_edits && !subscription->knows_unsaved &&
+        !room_is_saved(subscription->room))
+        return; // it would take its edits for saved; the commit tries again
     struct frame *sync_point = fanout_sync_point(node, subscription->room, subscription->brief);
     if (!sync_point)
         return; // the next flush tries again

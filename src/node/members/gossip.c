@@ -99,15 +99,14 @@ void gossip_flush(struct node *node, bool now)
         send_waiting(node, false);
 }
 
-void gossip_send_entries(struct node *node, const struct weft_buffer *entries, bool urgent,
-                         bool wants_synced)
+void gossip_send_entries(struct node *node, struct span entries, bool urgent, bool wants_synced)
 {
     struct weft_buffer *waiting = &node->cluster.own_entries;
     if (!members_any(node))
         return;
-    if (waiting->size + entries->size > OWN_ENTRIES_BYTES_RETAINED)
+    if (waiting->size + entries.size > OWN_ENTRIES_BYTES_RETAINED)
         gossip_flush(node, true);
-    if (weft_buffer_append(waiting, entries->data, entries->size))
+    if (weft_buffer_append(waiting, entries.data, entries.size))
         node->metrics.limit_hits++; // peers fetch them later
     if (wants_synced)
         send_waiting(node, true);

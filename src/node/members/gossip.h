@@ -12,11 +12,10 @@ void gossip_finish(struct node *node);
 /// @return Whether it is about presence. Then the caller must handle it; it borrows from `bytes`.
 bool gossip_message(struct node *node, struct pipe_id pipe, struct span bytes,
                     struct peer_message *presence_out);
-/// Broadcasts entries of the own feed that are on disk now: u32 size, journal value, ... Without
+/// Broadcasts entries of the own feed: u32 size, journal value, ... Without
 /// `urgent` they may wait up to FOREIGN_MS for more.
 /// @param wants_synced Somebody waits to hear which disks have them. This makes them urgent.
-void gossip_send_entries(struct node *node, const struct weft_buffer *entries, bool urgent,
-                         bool wants_synced);
+void gossip_send_entries(struct node *node, struct span entries, bool urgent, bool wants_synced);
 /// Broadcasts entries that have waited long enough, or all of them with `now`.
 void gossip_flush(struct node *node, bool now);
 /// Sends a heartbeat if one is due, or in any case with `now`.

@@ -188,7 +188,7 @@ static bool update_document(struct node *node, struct round *round, struct span 
     uint32_t stamp = find_stamp(node, name);
     if (room && stamp && !is_due(node, round, name, room->doc, stamp))
         return false;
-    bool is_clean = !room || room_clean(room); // nobody may find what is not on a disk yet
+    bool is_clean = !room || room_is_saved(room); // nobody may find what is not on a disk yet
     if (is_clean && round->lag != SEARCH_LACKS_NAMES && has_capacity(node, round)) {
         uint64_t changed_ms = !room ? 0 : room->edited_ms ? room->edited_ms : room->head.wall_ms;
         round->put_count++;

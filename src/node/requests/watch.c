@@ -177,7 +177,7 @@ static bool is_current(struct room *room, struct span token)
 void handle_watch_document(struct node *node, struct request_id id,
                            const struct request_params *params, struct room *room)
 {
-    assert(room_clean(room) && room->doc); // what a watcher sees is on disk
+    assert(room_clean(room) && room->doc);
     struct weft_buffer text;
     struct request *request = request_create(node, id, params);
     if (!request)

@@ -202,7 +202,15 @@ void pull_fence(struct node *node)
     node_log(node, NODE_LOG_ERROR, "fenced",
              "incarnation=%016llx reason=\"another process uses it too\"",
              (unsigned long long)node->storage.incarnation);
-    if (!journal_writable(node, NULL) || journal_mint(node)) {
+    if (journal_writable(node, NULL))
+        pull_end_feed(node);
+    else
+        node_log(node, NODE_LOG_ERROR, "fence_failed", "no new incarnation could be stored");
+}
+
+void pull_end_feed(struct node *node)
+{
+    if (journal_mint(node)) {
         node_log(node, NODE_LOG_ERROR, "fence_failed", "no new incarnation could be stored");
         return;
     }

@@ -21,6 +21,8 @@ bool pull_has_no_memory(const struct node *node);
 void pull_reply(struct node *node, uint64_t ticket, enum weft_status status, struct span bytes);
 /// Ends this incarnation and starts a new one, because another process uses the same one.
 void pull_fence(struct node *node);
+/// Starts a new incarnation, because other nodes may have entries of this one that this node lacks.
+void pull_end_feed(struct node *node);
 
 /// Handles NODE_PULL_REQUEST; in pull_serve.c.
 void pull_serve(struct node *node, struct pull_id id, struct span bytes);

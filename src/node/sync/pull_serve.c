@@ -87,6 +87,18 @@ bool pull_range_start(struct node *node, struct peer_list request, uint64_t *num
     return true;
 }
 
+/// Adds the own entries of a batch that were broadcast early. Without them, a node that missed one
+/// message would stay behind the broadcasts for as long as people type.
+static void add_early(struct range *range, const struct batch *batch)
+{
+    struct record_entry entry;
+    for (size_t at = 0; batch && at < batch->own_sent && !range->more && !range->failed;) {
+        struct span value = span_next(&batch->own_entries, &at);
+        if (record_entry_decode(&entry, value) == WEFT_OK)
+            range_visit(range, 0, &entry, value);
+    }
+}
+
 static void serve_range(struct node *node, struct pull_id id, const struct peer_message *request)
 {
     struct peer_message reply = {.type = PEER_RANGE, .response = PEER_STATUS_OK};
@@ -102,6 +114,9 @@ static void serve_range(struct node *node, struct pull_id id, const struct peer_
                 range.failed)) {
         reply.response = PEER_STATUS_LATER;
         range.count = 0;
+    } else {
+        add_early(&range, node->storage.inflight);
+        add_early(&range, node->storage.pending);
     }
     reply.more = range.more;
     struct pack_writer writer = node_begin_message(node, &reply);

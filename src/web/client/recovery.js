@@ -4,6 +4,7 @@ import { FIRST_EPOCH, sameEpoch } from "./epochs.js";
 import { Merged } from "./merged.js";
 import { writeVersion } from "./versions.js";
 
+export const LOST = "lost"; // a replica starts over without a copy: it has only shown edits that no node has
 export const REFUSED = "refused"; // the reason of a copy with edits that the user may not make
 
 /** Runs a call that applies a saved delta. Returns false if it has a format that this version cannot read. */
@@ -25,6 +26,7 @@ export function copyOfReplica(replica, { reason, version }) {
   const { doc, ledger } = replica;
   const epoch = replica.epoch ?? FIRST_EPOCH;
   const at = Date.now();
+  if (reason === LOST) return null;
   if (reason === REFUSED) {
     const delta = doc.deltaSince(writeVersion(version));
     const text = textOf(doc, replica.waiting([], version), version);

@@ -15,7 +15,7 @@ import { compareEpochs, erases, FIRST_EPOCH, latestEpoch, rowsIn, rowsOf, sameEp
 import { inTime, Persistence } from "./persistence.js";
 import { Replica } from "./replica.js";
 import { Merged } from "./merged.js";
-import { copyOfReplica, copyOfRows, REFUSED, unlessUnsupported } from "./recovery.js";
+import { copyOfReplica, copyOfRows, LOST, REFUSED, unlessUnsupported } from "./recovery.js";
 import { applyBeginning, changesUpon, makeChanges } from "./renewal.js";
 import { Room } from "./room.js";
 import { Tabs } from "./tabs.js";
@@ -302,7 +302,8 @@ export class Replication {
     begun.destroy();
     if (changes === null) this.#on.refuse({ reason });
     this.#on.reached(true);
-    this.#document.emit("epoch", { reason, deleted, erased, recovery: changes === null ? copy : null });
+    if (reason !== LOST)
+      this.#document.emit("epoch", { reason, deleted, erased, recovery: changes === null ? copy : null });
     this.changed();
   }
 
@@ -426,7 +427,7 @@ export class Replication {
 
   copy(rows, lost, copies) {
     const { epoch = rows[0].epoch, text, reason } = lost;
-    if (this.isErased({ epoch, reason })) return null;
+    if (reason === LOST || this.isErased({ epoch, reason })) return null;
     if (reason === REFUSED) return text ? lost : null;
     const doc = this.#core.create({ name: this.#document.name, epoch });
     try {

@@ -74,7 +74,8 @@ class Node {
     this.url = `http://${this.name}.test:${this.ports[0]}`; // in browsers of browser.mjs, when it is named
   }
 
-  async start() {
+  // more: variables for its environment.
+  async start(more = {}) {
     const [client, gossip, admin, pull] = this.ports;
     const { nodes } = this.cluster, firsts = new Set([nodes[0], nodes.find(({ shard }) => shard === this.shard)]);
     const log = await open(join(this.cluster.folder, `${this.name}.log`), "a");
@@ -83,7 +84,7 @@ class Node {
       ...this.cluster.options, ...(this.cluster.named ? ["--public-url", this.url, "--insecure"] : []),
       ...(this.shard ? ["--shard", this.shard] : []),
       ...[...firsts].flatMap((first) => (first === this ? [] : ["--join", `tcp://${HOST}:${first.ports[1]}`]))],
-    { stdio: ["ignore", log.fd, log.fd], env });
+    { stdio: ["ignore", log.fd, log.fd], env: { ...env, ...more } });
     this.exited = new Promise((done) => this.process.once("exit", done));
     await log.close();
     const ended = () => this.process.exitCode !== null;

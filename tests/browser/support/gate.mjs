@@ -15,6 +15,8 @@ export const NONE = 0, VIEW = 1, READ = 2, WRITE = 3;
 // An array with one more element, which has at most 15 then.
 const longer = (message, element) => Uint8Array.of(message[0] + 1, ...message.subarray(1), ...encode(element));
 
+const JOINED_RIGHT_AT = 7;
+
 /**
  * @param {object} node
  * @param {object} rules rightOf(tokens): what who shows these may do. person: a number that tells people apart.
@@ -62,7 +64,7 @@ export async function gate(node, rules = {}) {
     beyond.on("message", (bytes) => {
       const [type, , room] = decode(bytes);
       if (type === JOINED) rooms.add(room);
-      socket.send(type === JOINED ? longer(bytes, right)
+      socket.send(type === JOINED ? encode(Object.assign(decode(bytes), { [JOINED_RIGHT_AT]: right }))
         : type === NODE_HELLO && it.person !== null ? longer(bytes, new Uint8Array(16).fill(it.person)) : bytes);
     });
     const allow = (now) => {

@@ -88,6 +88,7 @@ class Editor {
 
   type(index = this.#world.below(this.document.text.length + 1)) {
     const character = this.#scenario.nextCharacter();
+    this.#scenario.typedOn.set(character, this.page.device);
     this.#world.log(`${this.label} types ${character}`);
     for (const set of [this.notKept, this.notDurable]) set.add(character);
     this.document.text.insert(index, character);
@@ -129,6 +130,7 @@ export class Scenario {
   #devices = [];
   #tokenMs;
   #listenerShare;
+  typedOn = new Map(); // the device of each character
   #typed = 0;
   #promised = new Map(); // name -> characters that must never get lost
   #keptClaims = []; // not verified yet
@@ -250,7 +252,8 @@ export class Scenario {
     const { name, page } = editor;
     this.world.log(what);
     for (const character of characters) this.#promised.get(name).add(character);
-    if (level === "kept") this.#keptClaims.push({ name, characters, what, record: page.device.records.get(name) });
+    const { device } = page;
+    if (level === "kept") this.#keptClaims.push({ name, characters, what, device, record: device.records.get(name) });
     else this.#expect(characters, this.node.command(`disk ${name}`), `${what}, but the node's disk lacks`);
   }
 
@@ -262,7 +265,7 @@ export class Scenario {
   }
 
   // Opens what a device had stored, as the next visit would after a power cut and without a network.
-  async #verifyKept({ name, characters, what, record = { meta: null, rows: [], copies: [] } }) {
+  async #verifyKept({ name, characters, what, device, record = { meta: null, rows: [], copies: [] } }) {
     const storage = new MemoryStore();
     await storage.append(name, record.rows, record.meta);
     for (const copy of record.copies) await storage.replace(name, (saved) => ({ ...saved, copy }));
@@ -273,7 +276,7 @@ export class Scenario {
     this.#expect(characters, [text, ...copies], `${what}, but the device lacks`);
     if (document.pending.count === 0)
       this.#expect(
-        text,
+        [...text].filter((character) => this.typedOn.get(character) === device), // others' are shown before the disk
         this.node.command(`disk ${name}`),
         `${what}; the next visit waits for nothing, but the node lacks`,
       );

@@ -2,7 +2,7 @@
 # The node with in-memory ports (rig.h), including the simulator's store and entropy.
 # The calls that test_edit_path.c records.
 traced = []
-foreach name : ['client_edit_arrived', 'edit_admit', 'edit_stage_new', 'fanout_flush', 'gossip_send_entries',
+foreach name : ['client_edit_arrived', 'edit_admit', 'edit_stage_new', 'fanout_publish', 'gossip_send_entries',
     'gossip_message', 'journal_close', 'journal_on_disk', 'journal_put', 'journal_put_own', 'stage_on_disk',
     'waiting_ack']
   traced += '-Wl,--wrap=' + name
@@ -15,7 +15,7 @@ test('node',
     'test_join.c', 'test_journal.c', 'test_lists.c', 'test_members.c', 'test_past.c', 'test_presence.c',
     'test_recovery.c', 'test_redirects.c',
     'test_renewal.c', 'test_replicated.c', 'test_requests.c', 'test_rooms.c', 'test_sessions.c', 'test_streams.c',
-    'test_notes.c',
+    'test_notes.c', 'test_show_first.c',
     '../../sim/sim_entropy.c', '../../sim/sim_store.c', '../../sim/world.c',
     include_directories: [root_inc, include_directories('../../sim')],
     link_args: traced,

@@ -152,6 +152,8 @@ void rig_submit(struct rig *rig, const struct request_params *params);
 uint16_t rig_request(struct rig *rig, const struct endpoint *endpoint, const char *name,
                      const char *body);
 void rig_put(struct rig *rig, const char *name, const char *text);
+/// The same without settling: the edit is not on disk, so nobody may see the document yet.
+void rig_begin_put(struct rig *rig, const char *name, const char *text);
 /// Writes the documents PREFIX0, PREFIX1 and so on, many in each batch.
 void rig_put_many(struct rig *rig, const char *prefix, uint32_t count, const char *text,
                   const char *credential);

@@ -122,6 +122,14 @@ void rig_put(struct rig *rig, const char *name, const char *text)
                                              .body = rig_text(text)});
 }
 
+void rig_begin_put(struct rig *rig, const char *name, const char *text)
+{
+    struct request_params params = {
+        .endpoint = &endpoint_put_text, .document = rig_text(name), .body = rig_text(text)};
+    rig_step(rig, &(struct node_event){
+                      .kind = NODE_REQUEST, .request = {++rig->next_request}, .params = &params});
+}
+
 void rig_put_many(struct rig *rig, const char *prefix, uint32_t count, const char *text,
                   const char *credential)
 {

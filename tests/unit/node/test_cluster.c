@@ -75,13 +75,10 @@ Test(cluster, entries_lost_on_the_bus_are_pulled)
 Test(cluster, a_pull_that_cannot_be_deferred_gets_an_empty_answer)
 {
     struct rig *a = rig_start("a", NULL, NULL);
-    struct author author;
     struct weft_buffer bytes;
     const size_t half = DEFERRED_BYTES_MAX / 2;
     uint8_t *version = calloc(1, half);
-    author_init(&author, document, 7);
-    rig_greet(a, 0, 0);
-    author_type(&author, a, 0, rig_join(a, 0, document), "not on the disk yet");
+    rig_begin_put(a, document, "not on the disk yet");
     weft_buffer_init(&bytes, NULL);
     struct pack_writer writer = pack_writer_begin(&bytes);
     peer_begin(&writer, &(struct peer_message){.type = PEER_PULL_DOCUMENT,
@@ -103,7 +100,6 @@ Test(cluster, a_pull_that_cannot_be_deferred_gets_an_empty_answer)
     cr_assert_eq(a->answers.count, 2);
     free(version);
     weft_buffer_finish(&bytes);
-    author_finish(&author);
 }
 
 Test(cluster, a_node_can_restart_any_number_of_times)

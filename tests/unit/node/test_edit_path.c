@@ -81,21 +81,20 @@ TRACED_VOID("rooms", edit_stage_new,
             (struct node * node, struct room *room, enum edit_source source, uint64_t by),
             (node, room, source, by))
 TRACED("storage", enum weft_status, journal_put_own,
-       (struct node * node, struct document *entry_of, struct span value, uint64_t *number_out),
-       (node, entry_of, value, number_out))
+       (struct node * node, struct document *entry_of, struct span value, bool early,
+        uint64_t *number_out),
+       (node, entry_of, value, early, number_out))
 TRACED("storage", enum weft_status, journal_put,
        (struct node * node, struct document *entry_of, struct span value, uint64_t *number_out),
        (node, entry_of, value, number_out))
 TRACED_VOID("storage", journal_close, (struct node * node), (node))
 TRACED_VOID("storage", journal_on_disk, (struct node * node), (node))
 TRACED("rooms", bool, stage_on_disk, (struct room * room), (room))
-TRACED_VOID("clients", fanout_flush,
-            (struct node * node, struct room *room, struct weft_buffer *deltas),
-            (node, room, deltas))
+TRACED("clients", uint32_t, fanout_publish, (struct node * node, struct room *room), (node, room))
 TRACED_VOID("clients", waiting_ack, (struct node * node, uint64_t sequence, bool fenced),
             (node, sequence, fenced))
 TRACED_VOID("cluster", gossip_send_entries,
-            (struct node * node, const struct weft_buffer *entries, bool urgent, bool wants_synced),
+            (struct node * node, struct span entries, bool urgent, bool wants_synced),
             (node, entries, urgent, wants_synced))
 TRACED("cluster", bool, gossip_message,
        (struct node * node, struct pipe_id pipe, struct span bytes,

@@ -187,8 +187,8 @@ Test(journal, a_failed_commit_is_rolled_back_and_subscribers_resync)
     sim_store_fail_next(rig->store, WEFT_NO_MEMORY);
     rig_settle(rig);
     cr_assert_not_null(rig_find(rig, 0, WIRE_ERROR));
-    for (const struct wire_message *message; (message = rig_find(rig, 1, 0)) != NULL;)
-        cr_assert_eq(message->type, WIRE_RESYNC, "an edit that failed was shown");
+    cr_assert_eq(rig_take(rig, 1)->type, WIRE_NODE_DELTA);
+    cr_assert_eq(rig_take(rig, 1)->type, WIRE_RESYNC);
     cr_assert_not(rig_shows(rig, document, "text"));
     cr_assert_eq(node_metrics(rig->node)->commits_failed, 1);
     author_finish(&author);

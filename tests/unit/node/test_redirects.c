@@ -108,6 +108,10 @@ Test(redirects, accepted_edits_are_acked_and_queued_ones_are_refused)
     rig_greet(rig, 0, 0);
     uint32_t room = rig_join(rig, 0, document);
     author_type(&author, rig, 0, room, "accepted");
+    uint64_t before = node_metrics(rig->node)->atoms_from_clients;
+    rig_begin_put(rig, document, "accepted!"); // later edits wait until this is on disk
+    uint64_t accepted = node_metrics(rig->node)->atoms_from_clients;
+    cr_assert_gt(accepted, before);
     rig_turn(rig);
     author_type(&author, rig, 0, room, " queued");
     rig_step(rig, &(struct node_event){
@@ -128,7 +132,7 @@ Test(redirects, accepted_edits_are_acked_and_queued_ones_are_refused)
     expect_moved(rig_find(rig, 0, WIRE_ERROR), WIRE_NONE, 2);
     expect_moved(rig_find(rig, 0, WIRE_ERROR), WIRE_NONE, WIRE_NONE);
     cr_assert_eq(node_metrics(rig->node)->subscriptions, 0);
-    cr_assert_eq(node_metrics(rig->node)->atoms_from_clients, strlen("accepted"));
+    cr_assert_eq(node_metrics(rig->node)->atoms_from_clients, accepted);
     author_finish(&author);
 }
 

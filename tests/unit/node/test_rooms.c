@@ -170,19 +170,17 @@ Test(rooms, a_point_follows_its_edits_if_the_node_stalls_before_the_end_of_the_t
     rig_wait(b, 100);
     rig_hear(a, b);
     rig_wait(a, ROOM_QUIET_MS);
+    rig_settle(a);
+    rig_wait(a, ROOM_QUIET_MS);
     cr_assert_not_null(rig_find(a, 0, WIRE_NODE_DELTA));
     cr_assert_not_null(rig_find(a, 0, WIRE_SYNC_POINT));
 }
 
-Test(rooms, joining_waits_for_edits_that_are_not_on_disk)
+Test(rooms, joining_waits_for_edits_that_may_not_be_shown_yet)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
-    struct author author;
-    author_init(&author, document, 7);
-    rig_greet(rig, 0, 0);
     rig_greet(rig, 1, 0);
-    uint32_t room = rig_join(rig, 0, document);
-    author_type(&author, rig, 0, room, "one");
+    rig_begin_put(rig, document, "one");
     rig_send(rig, 1,
              &(struct wire_message){
                  .type = WIRE_JOIN, .ref = 4, .name = rig_text(document), .vector = rig_text("")});
@@ -190,7 +188,6 @@ Test(rooms, joining_waits_for_edits_that_are_not_on_disk)
     cr_assert_null(rig_find(rig, 1, 0));
     rig_settle(rig);
     cr_assert_not_null(rig_find(rig, 1, WIRE_JOINED));
-    author_finish(&author);
 }
 
 Test(rooms, deleting_ends_the_room_once_it_is_on_disk)

@@ -273,7 +273,8 @@ Test(sessions, gathered_edits_are_bounded)
     rig_greet(rig, 0, 0);
     uint32_t room = rig_join(rig, 0, document);
     author_type(&author, rig, 0, room, "first");
-    rig_turn(rig); // a commit is under way
+    rig_begin_put(rig, document, "second");
+    rig_turn(rig); // a commit is under way, and later edits must wait for it
     for (int i = 0; i < 3; i++)
         author_type(&author, rig, 0, room, text);
     const struct wire_message *error = rig_find(rig, 0, WIRE_ERROR);
