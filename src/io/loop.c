@@ -76,13 +76,15 @@ bool loop_init(struct loop *loop, loop_receiver *receiver, void *context)
     return true;
 }
 
-void loop_run(struct loop *loop)
+void loop_run(struct loop *loop, loop_poller *poller)
 {
+    loop->poller = poller;
     uv_prepare_start(&loop->prepare, prepared);
     uv_check_start(&loop->check, checked);
     uv_timer_start(&loop->tick, loop_ticked, LOOP_TICK_MS, LOOP_TICK_MS);
     loop->ticked_ns = loop->begun_ns = uv_hrtime();
     uv_run(&loop->uv, UV_RUN_DEFAULT);
+    loop->poller = NULL;
     turn(loop); // for the events of the last iteration that came after its check
     uv_prepare_stop(&loop->prepare);
     uv_check_stop(&loop->check);
@@ -118,6 +120,17 @@ void loop_step(struct loop *loop, const struct node_event *event)
     loop->stepped = true;
     loop->receiver(loop->context, event);
     loop->stepping = false;
+}
+
+void loop_yield(struct loop *loop)
+{
+    uint64_t idle_ns = uv_metrics_idle_time(&loop->uv) - loop->idle_ns;
+    if (!loop->poller || uv_hrtime() - loop->begun_ns - idle_ns < LOOP_YIELD_NS)
+        return;
+    note_turn(loop); // so that nobody is charged for the work before
+    loop->poller(loop->context);
+    turn(loop);
+    note_turn(loop); // the other work gets its time, however long that took
 }
 
 static void woken(uv_timer_t *timer)

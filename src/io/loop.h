@@ -5,7 +5,8 @@
 //   wait for what is ready
 //   sockets, store, peers   -> loop_step()...  check:   NODE_TURN if anything was stepped
 //
-// All events of the node go through loop_step(), so a turn is exactly one iteration of the loop.
+// All events of the node go through loop_step(), so a turn is one iteration of the loop. A long
+// iteration has several: between two pieces of other work, loop_yield() serves those who type.
 // Since libuv 1.45 timers run at the end of an iteration, so their turn ends in the next one.
 // NODE_TICK comes every LOOP_TICK_MS; its delay is the loop's lag. May include: node/, libuv.
 #ifndef WEFT_IO_LOOP_H
@@ -21,12 +22,16 @@
 #include "node/node.h"
 
 #define LOOP_TICK_MS 100
+#define LOOP_YIELD_NS 500000U // of other work, until loop_yield() serves those who type
 #define LOOP_OTHER_NODES UINT32_MAX
 #define LOOP_EDITING_MS 2000U                // after an edit, its author counts as editing
 #define LOOP_ITERATION_MS (2 * LOOP_TICK_MS) // an idle iteration lasts a little longer than a tick
 
 /// Handles an event: node_step() of a node.
 typedef void loop_receiver(void *context, const struct node_event *event);
+
+/// Handles what has arrived from WebSockets, peers and the store.
+typedef void loop_poller(void *context);
 
 /// The longest delays since the last call of loop_take_delays().
 struct loop_delays {
@@ -48,6 +53,7 @@ struct loop {
     uv_timer_t tick;
     uv_timer_t wake; // see loop_turn_after()
     loop_receiver *receiver;
+    loop_poller *poller; // NULL while the loop does not run
     void *context;
     uint64_t seen_ms;    // when the last iteration began
     uint64_t patient_ms; // the part of the time that counts, see loop_now_ms()
@@ -55,7 +61,7 @@ struct loop {
     bool stepping;       // inside the receiver
     uint64_t ticked_ns;
     uint64_t lag_ns;               // of the last tick
-    uint64_t begun_ns;             // when this iteration began
+    uint64_t begun_ns;             // when this turn began
     uint64_t idle_ns;              // how long the loop had waited before
     uint64_t processor_ns;         // of this thread, when it was last read
     struct loop_editor editors[2]; // the last two different ones, newest first
@@ -67,7 +73,8 @@ struct loop {
 WEFT_MUST_USE bool loop_init(struct loop *loop, loop_receiver *receiver, void *context);
 /// Runs until loop_stop(). NODE_TICK and NODE_TURN come only while it runs. It ends the last turn
 /// before it returns.
-void loop_run(struct loop *loop);
+/// @param poller For loop_yield(); gets the receiver's context. May be NULL.
+void loop_run(struct loop *loop, loop_poller *poller);
 /// Makes loop_run() return after this iteration.
 void loop_stop(struct loop *loop);
 /// Closes the loop's own handles, and runs until all closing handles are gone.
@@ -75,6 +82,10 @@ void loop_finish(struct loop *loop);
 
 /// Passes one event to the node. Never call this inside a port call.
 void loop_step(struct loop *loop, const struct node_event *event);
+
+/// Calls the poller and ends the turn, if the turn has lasted LOOP_YIELD_NS. Call it between two
+/// pieces of other work, where the node may do anything, and never inside a port call.
+void loop_yield(struct loop *loop);
 
 /// Schedules a NODE_TURN that comes even if no event arrives. Replaces the last such call.
 /// @param delay_ms 0 cancels it.

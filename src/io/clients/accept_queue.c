@@ -79,6 +79,7 @@ static void accepted(uv_idle_t *idle)
             clients_pass(clients, first.fd); // explains that to the client
         else
             clients_socket_adopt(clients, &first);
+        loop_yield(clients->config.loop);
     }
     if (!accept_queue->first)
         end_queue(clients);

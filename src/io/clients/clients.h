@@ -76,6 +76,8 @@ WEFT_MUST_USE enum weft_status clients_open(struct clients **clients_out,
                                             const struct clients_config *config, char *error,
                                             size_t error_size);
 void clients_start(struct clients *clients);
+/// Serves the WebSockets that are ready, without waiting for the loop; see loop_yield().
+void clients_poll(struct clients *clients);
 /// Lets only HTTP answer new connections while `draining` is true.
 void clients_drain(struct clients *clients, bool draining);
 /// Changes clients_config.origins and .frame_bytes_max.

@@ -71,6 +71,7 @@ static void become_readable(uv_poll_t *poll, int status, int events)
         if (fd >= 0) {
             client_ip_forget(fd);
             listener->config.accepted(listener->config.context, fd);
+            loop_yield(listener->config.loop);
         } else if (is_exhausted(errno)) {
             pause_accepting(listener, strerror(errno));
             return;

@@ -4,18 +4,20 @@
 // while its client reads and writes.
 //
 // Each connection is served once a turn at most. What it still has to say stays in the kernel,
-// which reports it again in the next turn.
+// which reports it again in the next turn. Closing a connection costs far more than a keystroke, so
+// when a crowd leaves at once, each turn closes only some of it.
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
 #include "io/clients/impl.h"
 
-#define READY_MAX 256 // connections that the kernel names at a time
+#define READY_MAX 256       // connections that the kernel names at a time
+#define CLOSING_NS 2000000U // for connections whose clients have left, in one turn
 
 bool clients_ready_watch(struct clients *clients, struct ws_conn *conn)
 {
-    struct epoll_event event = {.events = EPOLLIN, .data.ptr = conn};
+    struct epoll_event event = {.events = EPOLLIN | EPOLLRDHUP, .data.ptr = conn};
     if (epoll_ctl(clients->ready.set, EPOLL_CTL_ADD, lws_get_socket_fd(conn->wsi), &event) != 0)
         return false;
     conn->events = EPOLLIN;
@@ -26,7 +28,8 @@ void clients_ready_update(struct clients *clients, struct ws_conn *conn)
 {
     uint32_t events = (conn->held ? 0 : (uint32_t)EPOLLIN) |
                       (lws_partial_buffered(conn->wsi) ? (uint32_t)EPOLLOUT : 0);
-    struct epoll_event event = {.events = events, .data.ptr = conn};
+    struct epoll_event event = {.events = events | (conn->held ? 0 : (uint32_t)EPOLLRDHUP),
+                                .data.ptr = conn};
     if (events == conn->events)
         return;
     conn->events = (uint8_t)events;
@@ -70,28 +73,45 @@ static void serve_held(struct clients *clients)
 
 // -------------------------------------------------------------------------------------------- life
 
-static void become_ready(uv_poll_t *poll, int status, int events)
+/// Serves a connection, unless its client has left and this turn has closed enough of those.
+/// @param closing_ns How long that has taken so far.
+static void serve_ready(struct clients *clients, const struct epoll_event *event,
+                        uint64_t *closing_ns)
 {
-    struct clients *clients = poll->data;
+    bool has_left = event->events & EPOLLRDHUP;
+    if (has_left && *closing_ns >= CLOSING_NS)
+        return;
+    uint64_t began_ns = has_left ? uv_hrtime() : 0;
+    clients_socket_serve(clients, event->data.ptr, event->events); // only this can free it
+    if (has_left)
+        *closing_ns += uv_hrtime() - began_ns;
+}
+
+void clients_poll(struct clients *clients)
+{
+    uint64_t closing_ns = 0;
     struct epoll_event ready[READY_MAX];
     int64_t left = clients->wsis;
     bool resumed = false;
     int count;
-    (void)status;
-    (void)events;
     do {
         count = epoll_wait(clients->ready.set, ready, READY_MAX, 0);
-        for (int i = 0; i < count; i++) {
-            struct ws_conn *conn = ready[i].data.ptr; // only serving it can free it
-            if (conn)
-                clients_socket_serve(clients, conn, ready[i].events);
+        for (int i = 0; i < count; i++)
+            if (ready[i].data.ptr)
+                serve_ready(clients, &ready[i], &closing_ns);
             else
                 resumed = true;
-        }
         left -= count;
     } while (count == READY_MAX && left > 0);
     if (resumed)
         serve_held(clients); // after everybody else
+}
+
+static void become_ready(uv_poll_t *poll, int status, int events)
+{
+    (void)status;
+    (void)events;
+    clients_poll(poll->data);
 }
 
 bool clients_ready_open(struct clients *clients)

@@ -171,7 +171,9 @@ static void connection_closed(uv_handle_t *handle)
     if (!connection->responded && !http->destroyed)
         http->config.left(http->config.context, connection);
     free(connection);
-    if (http->destroyed && --http->handles == 0)
+    if (!http->destroyed)
+        loop_yield(http->config.loop);
+    else if (--http->handles == 0)
         free(http);
 }
 
@@ -211,27 +213,32 @@ static void save_ahead(struct http_connection *connection, struct span bytes)
     }
 }
 
-static void received(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
+/// Handles the end of what a client sends.
+/// @param error UV_EOF or another error of libuv.
+static void input_ended(struct http_connection *connection, ssize_t error)
 {
-    struct http_connection *connection = stream->data;
-    if (size > 0) {
-        struct span bytes = {(const uint8_t *)buffer->base, (size_t)size};
-        if (!is_resuming(connection))
-            http_feed(connection, bytes);
-        else
-            save_ahead(connection, bytes); // an earlier request has not been parsed yet
-        return;
-    }
-    if (size == 0)
-        return; // nothing there
     connection->ended = true;
     connection->keep_alive &= connection->ahead.size > 0; // answer the earlier requests
     connection->stopped = true;
-    uv_read_stop(stream);
+    uv_read_stop((uv_stream_t *)&connection->tcp);
     bool response_is_due = connection->state == HTTP_WAITING || connection->state == HTTP_WRITING ||
                            connection->state == HTTP_DOWNLOADING || is_resuming(connection);
-    if (size != UV_EOF || !response_is_due)
+    if (error != UV_EOF || !response_is_due)
         http_close(connection);
+}
+
+static void received(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
+{
+    struct http_connection *connection = stream->data;
+    struct loop *loop = connection->http->config.loop;
+    struct span bytes = {(const uint8_t *)buffer->base, size > 0 ? (size_t)size : 0};
+    if (size < 0)
+        input_ended(connection, size);
+    else if (size > 0 && is_resuming(connection))
+        save_ahead(connection, bytes); // an earlier request has not been parsed yet
+    else if (size > 0)
+        http_feed(connection, bytes);
+    loop_yield(loop);
 }
 
 void http_read_on(struct http_connection *connection)
@@ -296,6 +303,7 @@ static bool work_off_queue(struct http *http)
             return true;
         http_unqueue(connection);
         serve(connection);
+        loop_yield(http->config.loop);
     }
     return false;
 }

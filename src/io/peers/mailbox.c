@@ -19,9 +19,8 @@ static struct mail *take(struct mailbox *mailbox, bool *more_out)
     return mail;
 }
 
-static void wake(uv_async_t *async)
+void mailbox_deliver(struct mailbox *mailbox)
 {
-    struct mailbox *mailbox = async->data;
     bool more = true;
     for (int i = 0; i < TURN_MAILS_MAX && more; i++) {
         struct mail *mail = take(mailbox, &more);
@@ -29,7 +28,12 @@ static void wake(uv_async_t *async)
             mail->deliver(mail, true);
     }
     if (more)
-        uv_async_send(async);
+        uv_async_send(&mailbox->async);
+}
+
+static void wake(uv_async_t *async)
+{
+    mailbox_deliver(async->data);
 }
 
 bool mailbox_init(struct mailbox *mailbox, uv_loop_t *loop)

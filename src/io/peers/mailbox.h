@@ -32,6 +32,8 @@ struct mailbox {
 bool mailbox_init(struct mailbox *mailbox, uv_loop_t *loop);
 /// Posts a mail. Any thread. The mail must not be posted already.
 void mailbox_post(struct mailbox *mailbox, struct mail *mail);
+/// Delivers what has been posted, without waiting for the loop. Only on the loop's thread.
+void mailbox_deliver(struct mailbox *mailbox);
 /// Empties the mailbox without delivering anything. All posters must be gone.
 void mailbox_discard(struct mailbox *mailbox);
 /// Frees the mailbox. `async` must be closed.

@@ -205,6 +205,11 @@ enum weft_status peers_open(struct peers **peers_out, const struct peers_config 
     return WEFT_OK;
 }
 
+void peers_poll(struct peers *peers)
+{
+    mailbox_deliver(&peers->base.mailbox);
+}
+
 // ----------------------------------------------------------------------------------------- closing
 
 static void handle_closed(uv_handle_t *handle)

@@ -75,6 +75,15 @@ static void receive(void *context, const struct node_event *event)
     }
 }
 
+static void poll_typing(void *context)
+{
+    struct serve *serve = context;
+    clients_poll(serve->clients);
+    if (serve->peers)
+        peers_poll(serve->peers);
+    serve_store_woken(&serve->store_wake);
+}
+
 static bool open_loop(struct serve *serve)
 {
     struct loop *loop = &serve->loop;
@@ -416,7 +425,7 @@ static void run(struct serve *serve)
     admin_start(serve->admin);
     open_control(serve);
     serve_open_edges(serve);
-    loop_run(&serve->loop);
+    loop_run(&serve->loop, poll_typing);
 }
 
 /// Closes everything, even if open_all() stopped halfway. If the disk does not respond, the process

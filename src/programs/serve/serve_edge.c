@@ -117,7 +117,7 @@ int serve_run_edge(const struct serve_options *options, struct log *log, char *e
         printf("weft %s: an edge for the node in %s listens on %s\n", options->version,
                options->data_path, text);
         fflush(stdout);
-        loop_run(&process.loop);
+        loop_run(&process.loop, NULL);
         if (edge_refuses(process.edge)) {
             snprintf(error, SERVE_ERROR_BYTES, "%s", REFUSAL);
             code = SERVE_REFUSED;

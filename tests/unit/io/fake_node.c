@@ -372,7 +372,7 @@ static void *run(void *argument)
     struct fake_node *fake = argument;
     clients_start(fake->clients);
     admin_start(fake->admin);
-    loop_run(&fake->loop);
+    loop_run(&fake->loop, NULL);
     clients_close(fake->clients);
     http_api_destroy(fake->api);
     admin_close(fake->admin);

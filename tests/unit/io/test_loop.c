@@ -21,7 +21,7 @@ static void receive(void *context, const struct node_event *event)
 Test(loop, the_last_turn_ends_when_a_timer_stops_the_loop)
 {
     cr_assert(loop_init(&loop, receive, NULL));
-    loop_run(&loop);
+    loop_run(&loop, NULL);
     cr_assert_gt(ticks, 0);
     cr_assert_not(turn_is_open);
     loop_finish(&loop);
@@ -39,8 +39,49 @@ Test(loop, the_last_turn_ends_when_a_closing_handle_stops_the_loop)
     cr_assert(loop_init(&loop, receive, NULL));
     uv_idle_init(&loop.uv, &handle);
     uv_close((uv_handle_t *)&handle, step_when_closed);
-    loop_run(&loop);
+    loop_run(&loop, NULL);
     cr_assert_gt(ticks, 0);
     cr_assert_not(turn_is_open);
     loop_finish(&loop);
+}
+
+static unsigned polls;
+static unsigned turns;
+
+static void count_turns(void *context, const struct node_event *event)
+{
+    (void)context;
+    turns += event->kind == NODE_TURN;
+}
+
+static void poll_edit(void *context)
+{
+    (void)context;
+    polls++;
+    loop_step(&loop, &(struct node_event){.kind = NODE_CLIENT_FRAME});
+}
+
+/// Does three long pieces of work in one iteration.
+static void work(uv_idle_t *idle)
+{
+    for (unsigned piece = 1; piece <= 3; piece++) {
+        for (uint64_t began_ns = uv_hrtime(); uv_hrtime() - began_ns < LOOP_YIELD_NS;) {
+        }
+        loop_yield(&loop);
+        cr_expect_eq(polls, piece);
+        cr_expect_eq(turns, piece);
+    }
+    uv_close((uv_handle_t *)idle, NULL);
+    loop_stop(&loop);
+}
+
+Test(loop, edits_are_served_between_long_pieces_of_other_work)
+{
+    uv_idle_t idle;
+    cr_assert(loop_init(&loop, count_turns, NULL));
+    uv_idle_init(&loop.uv, &idle);
+    uv_idle_start(&idle, work);
+    loop_run(&loop, poll_edit);
+    loop_finish(&loop);
+    cr_assert_eq(polls, 3);
 }
