@@ -12,9 +12,12 @@
 // that holds this branch moves the atoms to the heir, together with everything that refers to them.
 // All other branches leave the document. If there are two heirs, the smaller one wins.
 //
+// Somebody who may only comment must not displace anything in this way. So if a branch begins with
+// something that they can write, every branch survives, each under its own heir.
+//
 // Cuts are encoded as u64 agent, u64 seq, u64 heir, little-endian, by ascending agent. Merging
-// keeps the smaller seq, then the smaller heir; the heir that loses is cut at 0. The order of
-// merging does not matter.
+// keeps the smaller seq, then the smaller heir; the heir that loses is cut at 0, except against
+// WEFT_HEIR_EACH. Replicas that exchange their cuts end with the same set.
 #ifndef WEFT_FORK_H
 #define WEFT_FORK_H
 
@@ -29,13 +32,14 @@ extern "C" {
 #define WEFT_CUTS_MAX 65536 // in one set
 
 #define WEFT_HEIR_NONE 0 // nothing of the removed branch survives
+#define WEFT_HEIR_EACH 1 // each replica moves its own branch to that branch's heir
 #define WEFT_HEIR_UNKNOWN                                                                          \
     UINT64_MAX // the operations arrived after the cut; other replicas may know
 
 struct weft_cut {
     uint64_t agent;
     uint64_t seq;  // of the first atom that is removed
-    uint64_t heir; // the agent that holds the surviving branch, or one of the two constants above
+    uint64_t heir; // the agent that holds the surviving branch, or one of the constants above
 };
 
 /// Checks whether bytes are a valid set of cuts. They may be untrusted.
@@ -94,6 +98,10 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_doc_overlap(struct weft_buffer *out
 /// @param chain The chain over the branch's first seq + 1 atoms.
 WEFT_API uint64_t weft_fork_heir(const struct weft_doc *doc, uint64_t agent, uint64_t seq,
                                  const uint8_t chain[32]);
+
+/// Returns whether a fork at this atom of the document keeps all branches: it is a comment, or the
+/// name with which an agent begins.
+WEFT_API bool weft_fork_keeps_each(const struct weft_doc *doc, struct weft_id atom);
 
 /// What a rebuild removed from a document.
 struct weft_rebuilt {

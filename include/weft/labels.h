@@ -132,6 +132,11 @@ struct weft_mark {
 /// Returns the end of the log. Cost: O(1).
 WEFT_API struct weft_mark weft_doc_mark(const struct weft_doc *doc);
 
+/// Works like weft_doc_visit_runs(), but skips the runs that had begun at a mark.
+WEFT_API void weft_doc_visit_runs_since(const struct weft_doc *doc, struct weft_mark since,
+                                        bool (*visit)(void *context, const struct weft_run *run),
+                                        void *context);
+
 /// A server, as the writer of one document's receipts.
 struct weft_recorder {
     uint64_t agent;  // writes the receipts and nothing else

@@ -362,6 +362,11 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_rich_insert_initial(struct weft_doc
 WEFT_API WEFT_MUST_USE enum weft_status weft_rich_copy_initial(struct weft_doc *doc,
                                                                const struct weft_doc *from);
 
+/// Works like weft_rich_copy_initial(), but leaves out the values and comments that are too large.
+/// @param kinds_out Bit k is set if notes of kind k were left out.
+WEFT_API WEFT_MUST_USE enum weft_status
+weft_rich_copy_trimmed(uint32_t *kinds_out, struct weft_doc *doc, const struct weft_doc *from);
+
 // -------------------------------------------------------------------------------------------- JSON
 
 /// Appends the document as ProseMirror's JSON. The values of the root are the `attrs` of `doc`.
@@ -385,7 +390,8 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_rich_tree_parse(const char **reason
 // ---------------------------------------------------------------------------------------- comments
 
 /// A comment or a reply. To change one, set `body`, `resolved` or `removed` with a writer of kind
-/// WEFT_RUN_COMMENTS. Anybody may set `resolved`; all other values count only if they come from the
+/// WEFT_RUN_COMMENTS. Anybody may set `resolved`. Setting `$shown` to false removes a comment too,
+/// and nodes accept that only from managers. All other values count only if they come from the
 /// person who wrote the comment. Undo and restore do not change comments.
 struct weft_rich_comment {
     struct weft_id id;     // id.agent wrote it; if that is reserved, see $author and $person
@@ -397,7 +403,7 @@ struct weft_rich_comment {
 };
 
 /// Starts a thread about the text in [index, index + length). This works in plain documents, too.
-/// @param values `body`, and any others. $from and $to are added.
+/// @param values `body`, `time` (ms since 1970), and any others. $from and $to are added.
 /// @return As weft_rich_new() and weft_rich_commit(), and WEFT_RANGE, also for an empty range.
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_rich_add_comment(struct weft_id *id_out, struct weft_doc *doc, enum weft_unit unit,

@@ -91,7 +91,8 @@ static enum weft_status add(bool *changed_out, struct weft_buffer *cuts, const s
     struct weft_cut old = cut_at(cuts->data, place);
     bool wins = cut->seq != old.seq ? cut->seq < old.seq : cut->heir < old.heir;
     uint64_t loser = wins ? old.heir : cut->heir;
-    if (old.heir != cut->heir && loser != WEFT_HEIR_UNKNOWN)
+    if (old.heir != cut->heir && loser != WEFT_HEIR_UNKNOWN && old.heir != WEFT_HEIR_EACH &&
+        cut->heir != WEFT_HEIR_EACH)
         *out_of_it = loser;
     if (wins) {
         put_cut(cuts->data + place * WEFT_CUT_SIZE, cut);

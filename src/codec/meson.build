@@ -5,6 +5,7 @@ codec_sources = files(
   'delta.c',
   'delta_writer.c',
   'notes.c',
+  'notes_measure.c',
   'snapshot.c',
   'snapshot_writer.c',
   'version.c',

@@ -21,6 +21,7 @@ enum {
     NOTES_RUN_BYTES_MAX = 16384, // the most that weft writes
     NOTES_JSON_DEPTH_MAX = 100,
     NOTES_TABLE_COUNT = 64,
+    NOTES_PAIR_BYTES = 16, // that limits count for a pair, besides its key and its value
 };
 
 /// The entries of the table that the code refers to.
@@ -105,6 +106,20 @@ bool notes_read_head(struct notes_head *head_out, struct notes_reader *reader);
 /// Reads the next pair of the note.
 /// @return As notes_read_head().
 bool notes_read_pair(struct notes_pair *pair_out, struct notes_reader *reader);
+
+/// What a run of notes amounts to.
+struct notes_extent {
+    uint64_t value_bytes; // of all pairs, with shared strings counted each time
+    bool creates;         // it has a NEW
+    bool sets_shown;      // it has a value for $shown
+};
+
+/// Measures a run, and checks it more strictly than readers do: it has exactly as many notes as
+/// atoms and nothing after them, and all of its strings are valid.
+/// @param run Untrusted.
+/// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY. Cost: O(payload).
+enum weft_status notes_measure(struct notes_extent *extent_out, const struct weft_run *run,
+                               const struct weft_allocator *allocator);
 
 // ----------------------------------------------------------------------------------------- writing
 

@@ -135,16 +135,18 @@ static const struct pack_kind hash = {read_hash, write_hash};
 static const struct pack_field chain_fields[] = {FIELD(chain, agent, pack_kind_u64),
                                                  FIELD(chain, next, pack_kind_u64),
                                                  FIELD(chain, chain, hash),
+                                                 FIELD(chain, keeps_each, pack_kind_u32),
                                                  {NULL, 0}};
 
 static void read_chain(struct pack_reader *reader, void *value)
 {
+    *(struct peer_chain *)value = (struct peer_chain){0};
     pack_read_struct(reader, value, chain_fields, 3);
 }
 
 void peer_put_chain(struct pack_writer *writer, const struct peer_chain *chain)
 {
-    pack_struct(writer, chain, chain_fields, 3);
+    pack_struct(writer, chain, chain_fields, 3 + (chain->keeps_each != 0));
 }
 
 static const struct pack_field person_fields[] = {FIELD(person, who, pack_kind_u64),

@@ -62,6 +62,7 @@ struct peer_chain {
     uint64_t agent;
     uint64_t next;
     uint8_t chain[PEER_CHAIN_SIZE];
+    uint32_t keeps_each; // 1 if weft_fork_keeps_each() holds for the last of these atoms
 };
 
 /// A person in a document.

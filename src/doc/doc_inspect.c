@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Shows the inside of a document: statistics, runs and spans.
+#include <weft/labels.h>
+
 #include "doc/doc_impl.h"
 
 struct weft_doc_stats weft_doc_stats(const struct weft_doc *doc)
@@ -51,8 +53,15 @@ static struct weft_run run_of(const struct rga *rga, const struct op *op)
 void weft_doc_visit_runs(const struct weft_doc *doc,
                          bool (*visit)(void *context, const struct weft_run *run), void *context)
 {
+    weft_doc_visit_runs_since(doc, (struct weft_mark){0, 0}, visit, context);
+}
+
+void weft_doc_visit_runs_since(const struct weft_doc *doc, struct weft_mark since,
+                               bool (*visit)(void *context, const struct weft_run *run),
+                               void *context)
+{
     const struct rga *rga = doc_rga(doc);
-    for (uint32_t row = 0; row < rga->log.ops.count; row++) {
+    for (uint32_t row = since.rows; row < rga->log.ops.count; row++) {
         struct weft_run run = run_of(rga, oplog_at(&rga->log, row));
         if (!visit(context, &run))
             return;

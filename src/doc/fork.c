@@ -93,7 +93,17 @@ uint64_t weft_fork_heir(const struct weft_doc *doc, uint64_t agent, uint64_t seq
     hash_update(&hash, chain, HASH_SIZE);
     hash_finish(&hash, bytes, sizeof(bytes));
     uint64_t heir = endian_get_u64(bytes) & ~WEFT_AGENT_RESERVED_BIT;
-    return heir != 0 ? heir : 1;
+    return heir > WEFT_HEIR_EACH ? heir : WEFT_HEIR_EACH + 1;
+}
+
+bool weft_fork_keeps_each(const struct weft_doc *doc, struct weft_id atom)
+{
+    struct rga *rga = doc_rga(doc);
+    if (atom.seq >= weft_doc_next_seq(doc, atom.agent))
+        return false;
+    uint32_t row = oplog_find(&rga->log, agents_find(&rga->agents, atom.agent), (uint32_t)atom.seq);
+    uint32_t kind = op_kind(oplog_at(&rga->log, row));
+    return kind == WEFT_RUN_COMMENTS || (kind == WEFT_RUN_AUTHOR && atom.seq == 0);
 }
 
 // ------------------------------------------------------------------------------------------ deltas
@@ -273,13 +283,15 @@ enum weft_status weft_doc_find_cut(struct weft_cut *cut_out, struct weft_doc *do
         status = weft_doc_apply(&result, other, WEFT_APPLY_STRICT, delta, delta_size);
     if (status == WEFT_OK)
         status = weft_doc_chain_at(there, other, at.agent, at.seq + 1);
+    bool keeps_each =
+        status == WEFT_OK && (weft_fork_keeps_each(doc, at) || weft_fork_keeps_each(other, at));
     weft_doc_destroy(other);
     weft_buffer_finish(&cuts);
     if (status != WEFT_OK)
         return status;
     uint64_t heirs[2] = {weft_fork_heir(doc, at.agent, at.seq, here),
                          weft_fork_heir(doc, at.agent, at.seq, there)};
-    cut.heir = heirs[0] < heirs[1] ? heirs[0] : heirs[1];
+    cut.heir = keeps_each ? WEFT_HEIR_EACH : heirs[0] < heirs[1] ? heirs[0] : heirs[1];
     *cut_out = cut;
     return WEFT_OK;
 }

@@ -50,16 +50,32 @@ static struct lane *lane_of(const struct rebuild *rebuild, uint64_t agent)
     return index == AGENT_NONE ? NULL : &rebuild->lanes[index];
 }
 
+// Returns the heir of a branch that stays only because it builds on another heir, `via`. The id of
+// `via` is mixed into the new one.
+static uint64_t heir_of(const struct rebuild *rebuild, struct weft_id atom, uint64_t via)
+{
+    uint8_t chain[HASH_SIZE];
+    uint8_t bytes[8];
+    if (weft_doc_chain_at(chain, rebuild->from, atom.agent, atom.seq + 1) != WEFT_OK)
+        return 0;
+    endian_put_u64(bytes, via);
+    for (size_t i = 0; i < sizeof(bytes); i++)
+        chain[i] ^= bytes[i];
+    return weft_fork_heir(rebuild->from, atom.agent, atom.seq, chain);
+}
+
 static void set_cut(const struct rebuild *rebuild, struct lane *lane, const struct weft_cut *cut)
 {
     struct weft_cut own;
     lane->cut = cut->seq;
-    lane->heir = cut->heir;
+    lane->heir = cut->heir == WEFT_HEIR_EACH
+                     ? heir_of(rebuild, (struct weft_id){cut->agent, cut->seq}, 0)
+                     : cut->heir;
     lane->heir_cut = UINT64_MAX;
     lane->issued = 0;
     lane->state = LANE_UNDECIDED;
-    if (cut->heir != 0 &&
-        weft_cuts_find(&own, rebuild->cuts->data, rebuild->cuts->size, cut->heir) == WEFT_OK)
+    if (lane->heir != 0 &&
+        weft_cuts_find(&own, rebuild->cuts->data, rebuild->cuts->size, lane->heir) == WEFT_OK)
         lane->heir_cut = own.seq;
 }
 
@@ -174,20 +190,6 @@ static uint32_t piece_of(const struct rebuild *rebuild, const struct weft_run *r
 }
 
 // ------------------------------------------------------------------------------------------- heirs
-
-// Returns the heir of a branch that stays only because it builds on another heir, `via`. The id of
-// `via` is mixed into the new one.
-static uint64_t heir_of(const struct rebuild *rebuild, struct weft_id atom, uint64_t via)
-{
-    uint8_t chain[HASH_SIZE];
-    uint8_t bytes[8];
-    if (weft_doc_chain_at(chain, rebuild->from, atom.agent, atom.seq + 1) != WEFT_OK)
-        return 0;
-    endian_put_u64(bytes, via);
-    for (size_t i = 0; i < sizeof(bytes); i++)
-        chain[i] ^= bytes[i];
-    return weft_fork_heir(rebuild->from, atom.agent, atom.seq, chain);
-}
 
 // Decides whether the heir continues the branch that begins with this piece, the first past its
 // author's cut.

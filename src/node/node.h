@@ -164,6 +164,7 @@ static inline bool request_filter_allows(enum request_filter filter, bool has_pr
     X(at)           /* a version, a time or a label */                                             \
     X(author)       /* whose edits to take back */                                                 \
     X(base)         /* the token of the version that the request starts from */                    \
+    X(comment)      /* its id */                                                                   \
     X(epoch)        /* in hex */                                                                   \
     X(from)         /* the document whose history is imported */                                   \
     X(label)        /* of a version */                                                             \

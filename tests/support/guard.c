@@ -84,7 +84,7 @@ static enum verdict check(struct guard *self, struct claims *claims_out, struct 
     const char *subject = strsep(&rest, " ");
     if (!rest)
         return VERDICT_INVALID;
-    claims.subject = strcmp(subject, "-") == 0 ? (struct span){0} : span_of_text(subject);
+    claims.subject = subject[0] == '-' ? (struct span){0} : span_of_text(subject);
     claims.name = claims.subject;
     for (const char *word; (word = strsep(&rest, " "));)
         if (*word != '\0' && !read_word(&claims, word))

@@ -49,12 +49,18 @@ enum weft_status weft_rich_add_comment(struct weft_id *id_out, struct weft_doc *
     return add(id_out, doc, values, (struct weft_rich_values){anchors, 2});
 }
 
+// Returns whether its author or a manager has removed a comment.
+static bool is_removed(struct rich_index *index, uint64_t atom)
+{
+    return rich_index_flag(index, atom, NOTES_REMOVED) ||
+           span_equal(rich_index_json(index, atom, NOTES_SHOWN), notes_word(NOTES_FALSE));
+}
+
 // Returns whether a comment begins a thread and was not removed.
 static bool is_thread(struct rich_index *index, uint64_t atom)
 {
     return rich_index_box(index, atom, true) != RICH_NONE &&
-           rich_index_ref(index, atom, NOTES_PARENT) == RICH_NOTHING &&
-           !rich_index_flag(index, atom, NOTES_REMOVED);
+           rich_index_ref(index, atom, NOTES_PARENT) == RICH_NOTHING && !is_removed(index, atom);
 }
 
 enum weft_status weft_rich_add_reply(struct weft_id *id_out, struct weft_doc *doc,
@@ -98,7 +104,7 @@ static enum weft_status list(struct weft_buffer *out, struct rich_index *index)
         uint64_t atom = rich_note_at(index, note)->atom;
         uint64_t parent = rich_index_ref(index, atom, NOTES_PARENT);
         uint64_t thread = parent == RICH_NOTHING ? atom : parent;
-        if (!is_thread(index, thread) || rich_index_flag(index, atom, NOTES_REMOVED))
+        if (!is_thread(index, thread) || is_removed(index, atom))
             continue;
         struct listed listed = {index, note, rich_index_box(index, thread, true)};
         if (weft_buffer_append(out, &listed, sizeof(listed)) != WEFT_OK)

@@ -14,6 +14,12 @@
 #include "doc/rich/rich_values.h"
 #include "doc/rich/rich_writer.h"
 
+enum {
+    // Comments have a budget of their own: twice what a node accepts, and what was spelled out.
+    COMMENTS_BUDGET_BYTES = 8 << 20,
+    SMALL_COMMENT_BYTES = 1024, // these need none, so that large ones cannot crowd them out
+};
+
 // What becomes of a box.
 struct copied_box {
     struct weft_id id; // of its copy; NAMES_NOTHING until that is written
@@ -37,6 +43,8 @@ struct copy {
     struct weft_id thread;   // the copy of the last thread
     enum weft_status status; // of copying comments
     uint64_t budget;         // bytes of values that may still be copied
+    enum weft_run_kind kind; // that is being copied
+    uint32_t left_out;       // a bit for each kind
     struct weft_buffer text;
     struct weft_buffer subjects; // uint64_t each: the root, and each visible "\n" and U+FFFC
     struct weft_buffer boxes;    // struct copied_box for each note
@@ -62,14 +70,33 @@ static enum weft_status load_values(struct copy *copy, uint64_t subject)
     return rich_index_values(&copy->values, NULL, copy->index, subject);
 }
 
-// Takes `values` from the budget. Returns false if they exceed it.
+// Takes `values` from the budget, and removes those that no note can hold. If they exceed the
+// budget, it removes all of them and returns false.
 static bool charge(struct copy *copy)
 {
+    struct weft_rich_value *values = (void *)copy->values.data;
+    size_t count = copy->values.size / sizeof(*values);
+    size_t kept = 0;
     uint64_t cost = rich_values_cost(rich_values_of(&copy->values));
-    if (cost > copy->budget)
-        return false;
-    copy->budget -= cost;
-    return true;
+    if (copy->kind == WEFT_RUN_COMMENTS && cost <= SMALL_COMMENT_BYTES)
+        cost = 0;
+    bool fits = cost <= copy->budget;
+    copy->budget -= fits ? cost : 0;
+    for (size_t i = 0; i < count && fits; i++)
+        if (rich_values_fit((struct weft_rich_values){&values[i], 1}))
+            values[kept++] = values[i];
+    copy->values.size = kept * sizeof(*values);
+    copy->left_out |= (uint32_t)(kept < count) << copy->kind;
+    return fits;
+}
+
+// Turns the refusal of a note into leaving it out. Readers accept more than the writer does.
+static enum weft_status tolerate(struct copy *copy, enum weft_status status)
+{
+    if (status == WEFT_OK || status == WEFT_NO_MEMORY)
+        return status;
+    copy->left_out |= 1U << copy->kind;
+    return WEFT_OK;
 }
 
 // ---------------------------------------------------------------------------- finding what matters
@@ -201,8 +228,7 @@ static enum weft_status write_box(struct copy *copy, uint32_t note)
         (box->order > 0 &&
          put_value(copy, rich_values_make(NOTES_ORDER, span_of_buffer(&copy->scratch))) != WEFT_OK))
         return WEFT_NO_MEMORY;
-    if (!charge(copy))
-        return WEFT_LIMIT;
+    charge(copy);
     bool created = box->incomplete;
     box->incomplete = translate_values(copy);
     if (created)
@@ -214,8 +240,7 @@ static enum weft_status write_subject(struct copy *copy, uint64_t subject)
 {
     if (load_values(copy, subject) != WEFT_OK)
         return WEFT_NO_MEMORY;
-    if (!charge(copy))
-        return WEFT_LIMIT;
+    charge(copy);
     translate_values(copy);
     return rich_writer_set_all(copy->writer, copy_of(copy, rich_index_id(copy->index, subject)),
                                rich_values_of(&copy->values));
@@ -230,8 +255,7 @@ static enum weft_status write_stretch(void *context, const struct rich_stretch *
         if (weft_buffer_append(&copy->values, &mark, sizeof(mark)) != WEFT_OK)
             return WEFT_NO_MEMORY;
     }
-    if (!charge(copy))
-        return WEFT_LIMIT;
+    charge(copy);
     translate_values(copy);
     return rich_paint_range(&copy->paint, stretch->start, stretch->end,
                             (struct weft_rich_values){NULL, 0}, rich_values_of(&copy->values));
@@ -256,12 +280,12 @@ static enum weft_status write_notes(struct copy *copy)
     if (count > 1)
         qsort(needed, count, sizeof(*needed), compare_needed);
     for (size_t i = 0; i < count && status == WEFT_OK; i++)
-        status = write_box(copy, needed[i].note);
+        status = tolerate(copy, write_box(copy, needed[i].note));
     for (size_t i = 0; i < count && status == WEFT_OK; i++)
         if (box_at(copy, needed[i].note)->incomplete)
-            status = write_box(copy, needed[i].note);
+            status = tolerate(copy, write_box(copy, needed[i].note));
     for (size_t i = 0; i < copy->subjects.size / sizeof(*subjects) && status == WEFT_OK; i++)
-        status = write_subject(copy, subjects[i]);
+        status = tolerate(copy, write_subject(copy, subjects[i]));
     if (status != WEFT_OK)
         return status;
     status = rich_marks_visit(copy->from, WEFT_UTF8, 0, copy->text.size, write_stretch, copy);
@@ -318,7 +342,7 @@ static enum weft_status write_comment(struct copy *copy, const struct weft_rich_
     if (weft_buffer_append(&copy->values, comment->values.all,
                            comment->values.count * sizeof(*comment->values.all)) != WEFT_OK)
         return WEFT_NO_MEMORY;
-    if (!charge(copy))
+    if ((reply && names_equal(copy->thread, NAMES_NOTHING)) || !charge(copy))
         return WEFT_LIMIT;
     translate_values(copy);
     if (put_author(copy, comment->id) != WEFT_OK)
@@ -336,7 +360,9 @@ static enum weft_status write_comment(struct copy *copy, const struct weft_rich_
 static bool copy_comment(void *context, const struct weft_rich_comment *comment)
 {
     struct copy *copy = context;
-    copy->status = write_comment(copy, comment);
+    if (names_equal(comment->thread, WEFT_ID_ROOT))
+        copy->thread = NAMES_NOTHING;
+    copy->status = tolerate(copy, write_comment(copy, comment));
     return copy->status == WEFT_OK;
 }
 
@@ -353,7 +379,8 @@ static enum weft_status write_kind(struct copy *copy, enum weft_run_kind kind)
     if (status != WEFT_OK)
         return status;
     rich_paint_init(&copy->paint, copy->doc, copy->writer, &copy->text.allocator);
-    status = kind == WEFT_RUN_NOTES ? write_notes(copy) : write_comments(copy);
+    copy->kind = kind;
+    status = tolerate(copy, kind == WEFT_RUN_NOTES ? write_notes(copy) : write_comments(copy));
     if (status == WEFT_OK)
         status = weft_rich_commit(copy->writer);
     rich_paint_finish(&copy->paint);
@@ -376,10 +403,12 @@ static enum weft_status run(struct copy *copy)
     status = write_kind(copy, WEFT_RUN_NOTES);
     if (status != WEFT_OK)
         return status;
+    copy->budget = COMMENTS_BUDGET_BYTES + copy->index->rga->log.payload_bytes.size;
     return write_kind(copy, WEFT_RUN_COMMENTS);
 }
 
-enum weft_status weft_rich_copy_initial(struct weft_doc *doc, const struct weft_doc *from)
+enum weft_status weft_rich_copy_trimmed(uint32_t *kinds_out, struct weft_doc *doc,
+                                        const struct weft_doc *from)
 {
     struct copy copy = {.doc = doc, .from = from};
     struct weft_buffer *buffers[] = {&copy.text,   &copy.subjects, &copy.boxes,  &copy.needed,
@@ -389,5 +418,14 @@ enum weft_status weft_rich_copy_initial(struct weft_doc *doc, const struct weft_
     enum weft_status status = run(&copy);
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_finish(buffers[i]);
+    if (status == WEFT_OK)
+        *kinds_out = copy.left_out;
     return status;
+}
+
+enum weft_status weft_rich_copy_initial(struct weft_doc *doc, const struct weft_doc *from)
+{
+    uint32_t left_out = 0;
+    enum weft_status status = weft_rich_copy_trimmed(&left_out, doc, from);
+    return left_out ? WEFT_LIMIT : status;
 }

@@ -254,7 +254,8 @@ static bool link_pair(struct rich_index *index, uint64_t subject, uint32_t at)
     pair->older = reg->newest;
     const struct rich_note *note = rich_note_at(index, pair->note);
     reg->newest = at;
-    reg->personal |= note->comment && note->form == WEFT_NOTE_SET && pair->key != NOTES_RESOLVED;
+    reg->personal |= note->comment && note->form == WEFT_NOTE_SET && pair->key != NOTES_RESOLVED &&
+                     pair->key != NOTES_SHOWN;
     offer(index, reg, at);
     return true;
 }

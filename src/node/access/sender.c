@@ -10,6 +10,7 @@
 #include "node/access/principal.h"
 #include "node/basics/basics.h"
 #include "node/rooms/authors.h"
+#include "node/rooms/comment_quota.h"
 #include "node/rooms/heal.h"
 #include "node/storage/documents.h"
 #include "node/storage/journal.h"
@@ -41,6 +42,15 @@ bool sender_is_other(const struct sender *sender, const struct weft_doc *doc, ui
     struct weft_author owner;
     return sender->recorded && weft_doc_find_owner(&owner, doc, agent) == WEFT_OK &&
            memcmp(owner.person, sender->person, PERSON_BYTES) != 0;
+}
+
+enum weft_status sender_check_comments(const char **problem_out, struct node *node,
+                                       struct room *room, const struct sender *sender,
+                                       enum right right, struct comment_usage more)
+{
+    bool has_share = sender->recorded && right < RIGHT_MANAGE;
+    return comment_quota_check(problem_out, node, room, has_share ? sender->person : NULL,
+                               sender->name_size == 0, more);
 }
 
 /// Returns the agent that writes this node's receipts in a document.

@@ -18,6 +18,13 @@ void sender_set_name(struct sender *sender, struct span name);
 /// Returns whether a receipt gives an agent to another person.
 bool sender_is_other(const struct sender *sender, const struct weft_doc *doc, uint64_t agent);
 
+/// Checks whether a sender may add this much to a document's comments. Managers have no share of
+/// their own.
+/// @return As comment_quota_check().
+WEFT_MUST_USE enum weft_status sender_check_comments(const char **problem_out, struct node *node,
+                                                     struct room *room, const struct sender *sender,
+                                                     enum right right, struct comment_usage more);
+
 /// An edit that was just applied, and is not staged yet.
 struct sender_edit {
     struct weft_mark since; // the document before it

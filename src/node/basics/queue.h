@@ -42,7 +42,7 @@ struct queue_item {
     uint64_t subscription;   // serial of the subscription that sent it
     struct request *request; // QUEUE_REQUEST: taken
     struct pull_id pull;     // QUEUE_PULL
-    bool comments_only;      // the sender of the edit has only the right to comment
+    enum right right;        // of the sender of the edit
     struct sender sender;    // of the edit
     uint64_t arrived_ms;
     size_t size; // bytes that follow

@@ -2,8 +2,12 @@
 // Implements node/clients/client_delta.h.
 
 #include "node/clients/client_delta.h"
+
+#include <string.h>
+
 #include "base/endian.h"
 #include "codec/delta.h"
+#include "codec/notes.h"
 #include "node/access/principal.h"
 #include "node/access/sender.h"
 #include "node/access/shard_map.h"
@@ -43,7 +47,10 @@ struct refusal client_delta_refusal(enum weft_status status, const struct weft_a
     return (struct refusal){.code = 0};
 }
 
-struct refusal client_delta_admit(struct node *node, struct room *room, struct span delta)
+/// Returns why a delta may not be applied, whoever sent it.
+/// @param kinds_out Of its runs.
+static struct refusal check_room(uint32_t *kinds_out, struct node *node, struct room *room,
+                                 struct span delta)
 {
     uint32_t code;
     const struct shard *shard = shard_map_redirect(node, document_name(room->document));
@@ -63,47 +70,103 @@ struct refusal client_delta_admit(struct node *node, struct room *room, struct s
         return (struct refusal){.code = code, .reason = METRICS_REJECT_LIMIT};
     if (status == WEFT_OK && !edit_extent_fits(node, room->doc, &extent))
         return (struct refusal){.code = WIRE_TOO_LARGE, .reason = METRICS_REJECT_LIMIT};
+    *kinds_out = status == WEFT_OK ? extent.kinds : 0;
     return client_delta_refusal(status, &(struct weft_apply_result){0});
 }
 
-/// Returns whether a run is a comment, or the name that an agent gives itself.
-static bool is_comment_or_own_name(const struct weft_run *run)
+/// Returns whether somebody who may only comment may write a run: a comment, or the name with which
+/// an agent begins. The agent must be new, or belong to them.
+static bool may_comment(const struct queue_item *item, const struct weft_run *run)
 {
-    if (run->agent & WEFT_AGENT_RESERVED_BIT)
+    const struct weft_doc *doc = item->room->doc;
+    struct weft_author owner;
+    if ((run->agent & WEFT_AGENT_RESERVED_BIT) ||
+        (weft_doc_next_seq(doc, run->agent) > 0 &&
+         (weft_doc_find_owner(&owner, doc, run->agent) != WEFT_OK ||
+          memcmp(owner.person, item->sender.person, PERSON_BYTES) != 0)))
         return false;
-    if (run->kind == WEFT_RUN_AUTHOR)
-        return run->text_size > sizeof(run->agent) && endian_get_u64(run->text) == run->agent;
-    return run->kind == WEFT_RUN_COMMENTS;
+    if (run->kind != WEFT_RUN_AUTHOR)
+        return run->kind == WEFT_RUN_COMMENTS;
+    return run->seq == 0 && run->text_size > sizeof(run->agent) &&
+           endian_get_u64(run->text) == run->agent &&
+           weft_name_is_valid(run->text + sizeof(run->agent), run->text_size - sizeof(run->agent));
 }
 
 /// What the operations of a delta are, if the document lacks them. Clients repeat some that it has.
 struct news {
-    bool passed_on;     // some are receipts, or belong to another person
-    bool only_comments; // all are comments, or the names of their agents
+    bool passed_on; // some are receipts, or belong to another person
+    bool creates_comments;
+    struct comment_usage comments;
+    uint64_t checked; // the last agent whose owner was looked up
 };
 
-static enum weft_status survey(struct news *news_out, struct node *node,
-                               const struct queue_item *item, struct span delta)
+static struct refusal invalid(const char *detail)
 {
-    const struct weft_doc *doc = item->room->doc;
+    return (struct refusal){
+        .code = WIRE_INVALID_EDIT, .reason = METRICS_REJECT_INVALID, .detail = detail};
+}
+
+/// Adds a run to the news, or says why it is refused.
+static struct refusal survey_run(struct news *news, struct node *node,
+                                 const struct queue_item *item, const struct weft_run *run)
+{
+    static const struct refusal forbidden = {.code = WIRE_FORBIDDEN,
+                                             .reason = METRICS_REJECT_FORBIDDEN};
+    struct notes_extent extent;
+    if (item->right < RIGHT_WRITE && !may_comment(item, run))
+        return forbidden;
+    if (!(CLIENT_KINDS >> run->kind & 1))
+        return invalid("this node does not know that kind of operation");
+    if (run->kind >= WEFT_RUN_LABEL && run->kind <= WEFT_RUN_RECEIPT && run->length != 1)
+        return invalid("a label, a name or a receipt must be one operation");
+    news->passed_on |= item->sender.recorded && run->kind == WEFT_RUN_RECEIPT;
+    if (!news->passed_on && run->agent != news->checked)
+        news->passed_on = sender_is_other(&item->sender, item->room->doc, run->agent);
+    news->checked = run->agent;
+    news->comments.agents += run->kind == WEFT_RUN_AUTHOR && item->right < RIGHT_WRITE;
+    if (!(WEFT_RICH_KINDS >> run->kind & 1))
+        return (struct refusal){0};
+    enum weft_status status = notes_measure(&extent, run, &node->allocator);
+    if (status == WEFT_MALFORMED)
+        return invalid("a run of notes is malformed");
+    if (status || run->kind != WEFT_RUN_COMMENTS)
+        return client_delta_refusal(status, &(struct weft_apply_result){0});
+    news->creates_comments |= extent.creates;
+    news->comments.notes += run->length;
+    news->comments.value_bytes += extent.value_bytes;
+    return extent.sets_shown && item->right < RIGHT_MANAGE ? forbidden : (struct refusal){0};
+}
+
+static struct refusal survey(struct news *news_out, struct node *node,
+                             const struct queue_item *item, struct span delta)
+{
     struct delta_reader reader;
     struct weft_run run;
-    uint64_t checked = 0;
+    struct refusal refusal = {0};
+    *news_out = (struct news){0};
     enum weft_status status = delta_reader_init(&reader, &node->allocator, delta);
     if (status)
-        return status;
-    *news_out = (struct news){.only_comments = true};
-    while (!news_out->passed_on && delta_reader_next(&reader, &run) == WEFT_OK) {
-        if (run.seq + run.length <= weft_doc_next_seq(doc, run.agent))
-            continue;
-        news_out->only_comments &= is_comment_or_own_name(&run);
-        news_out->passed_on =
-            run.kind == WEFT_RUN_RECEIPT ||
-            (run.agent != checked && sender_is_other(&item->sender, doc, run.agent));
-        checked = run.agent;
-    }
+        return client_delta_refusal(status, &(struct weft_apply_result){0});
+    while (!refusal.code && delta_reader_next(&reader, &run) == WEFT_OK)
+        if (run.seq + run.length > weft_doc_next_seq(item->room->doc, run.agent))
+            refusal = survey_run(news_out, node, item, &run);
     delta_reader_finish(&reader);
-    return WEFT_OK;
+    return refusal;
+}
+
+static struct refusal check_comments(struct node *node, const struct queue_item *item,
+                                     const struct news *news)
+{
+    const char *problem = NULL;
+    bool moderates = item->right >= RIGHT_MANAGE && !news->creates_comments;
+    if (moderates || (news->comments.notes == 0 && news->comments.agents == 0))
+        return (struct refusal){0};
+    struct refusal refusal =
+        client_delta_refusal(sender_check_comments(&problem, node, item->room, &item->sender,
+                                                   item->right, news->comments),
+                             &(struct weft_apply_result){0});
+    refusal.detail = problem;
+    return refusal;
 }
 
 /// Returns whether edits that a client passes on must wait. Usually this node is only a little
@@ -120,20 +183,23 @@ static bool await_members(struct node *node, struct subscription *subscription)
     return node->now_ms < subscription->passing_ms;
 }
 
-struct refusal client_delta_check_sender(struct node *node, const struct queue_item *item,
-                                         struct subscription *subscription, struct span delta)
+struct refusal client_delta_admit(struct node *node, const struct queue_item *item,
+                                  struct subscription *subscription, struct span delta)
 {
     static const struct refusal missing = {.code = WIRE_MISSING, .reason = METRICS_REJECT_MISSING};
     struct news news;
-    if (!item->sender.recorded && !item->comments_only)
-        return (struct refusal){0};
-    if (item->comments_only && weft_doc_stats(item->room->doc).atoms == 0)
+    uint32_t kinds = 0;
+    struct refusal refusal = check_room(&kinds, node, item->room, delta);
+    bool only_text = kinds < 1U << WEFT_RUN_NOTES;
+    if (refusal.code || (only_text && !item->sender.recorded && item->right >= RIGHT_WRITE))
+        return refusal;
+    if (item->right < RIGHT_WRITE && weft_doc_stats(item->room->doc).atoms == 0)
         return missing; // a name alone would create the document
-    enum weft_status status = survey(&news, node, item, delta);
-    if (status)
-        return client_delta_refusal(status, &(struct weft_apply_result){0});
-    if (item->comments_only && (news.passed_on || !news.only_comments))
-        return (struct refusal){.code = WIRE_FORBIDDEN, .reason = METRICS_REJECT_FORBIDDEN};
+    refusal = survey(&news, node, item, delta);
+    if (!refusal.code)
+        refusal = check_comments(node, item, &news);
+    if (refusal.code)
+        return refusal;
     return news.passed_on && await_members(node, subscription) ? missing : (struct refusal){0};
 }
 

@@ -14,12 +14,11 @@ struct refusal {
     const char *detail; // NULL: none
 };
 
-/// Returns why a delta may not be applied, whoever sent it. Loads the room's document if necessary.
-struct refusal client_delta_admit(struct node *node, struct room *room, struct span delta);
-/// Returns why this sender may not send a delta, or not yet.
+/// Returns why this sender may not send a delta, or not yet. Loads the room's document if
+/// necessary.
 /// @param subscription NULL if the client has left.
-struct refusal client_delta_check_sender(struct node *node, const struct queue_item *item,
-                                         struct subscription *subscription, struct span delta);
+struct refusal client_delta_admit(struct node *node, const struct queue_item *item,
+                                  struct subscription *subscription, struct span delta);
 /// Returns what to tell a client about a delta that was not applied completely.
 struct refusal client_delta_refusal(enum weft_status status,
                                     const struct weft_apply_result *result);

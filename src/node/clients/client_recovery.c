@@ -24,7 +24,7 @@ struct refusal client_recovery_fork(struct node *node, const struct queue_item *
                                     struct span delta)
 {
     struct room *room = item->room;
-    if (item->comments_only)
+    if (item->right < RIGHT_WRITE)
         return (struct refusal){.code = WIRE_AGENT_CONFLICT, .reason = METRICS_REJECT_CONFLICT};
     struct refusal refusal = {
         .code = WIRE_AGENT_CONFLICT, .reason = METRICS_REJECT_CONFLICT, .saved = true};
@@ -66,7 +66,7 @@ static uint32_t apply_orphan(struct node *node, const struct queue_item *item, s
     struct weft_apply_result result = {0};
     struct weft_id at;
     uint32_t runs_cut = 0;
-    struct refusal refusal = client_delta_admit(node, room, delta);
+    struct refusal refusal = client_delta_admit(node, item, NULL, delta);
     if (refusal.code)
         return refusal.code;
     // With an undiscovered fork, no part of the delta may count as known.
@@ -87,7 +87,7 @@ void client_recovery_late(struct node *node, const struct queue_item *item, stru
 {
     struct room *room = item->room;
     bool healed = weft_epoch_compare(&room->epoch_before, &room->head.epoch) == 0;
-    bool accepted = item->room_number == room->number_before && !item->comments_only &&
+    bool accepted = item->room_number == room->number_before && item->right >= RIGHT_WRITE &&
                     !shard_map_redirect(node, document_name(room->document));
     // If it is refused, the client hands it in again.
     if (accepted && healed)
@@ -120,6 +120,7 @@ static uint32_t take_orphans(struct node *node, struct client_id client,
     if (order == 0 && room->cuts.size > 0) { // its branch was removed
         struct queue_item item = {.client = client,
                                   .room = room,
+                                  .right = RIGHT_WRITE,
                                   .sender = sender_of(node, client_find(node, client)->principal)};
         return apply_orphan(node, &item, message->deltas[0]);
     }

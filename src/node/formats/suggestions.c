@@ -91,7 +91,10 @@ out:
 static enum weft_status reject(struct weft_doc *copy, const struct weft_doc *doc,
                                struct suggested *parts, size_t count)
 {
-    enum weft_status status = weft_rich_copy_initial(copy, doc);
+    uint32_t left_out = 0;
+    enum weft_status status = weft_rich_copy_trimmed(&left_out, copy, doc);
+    if (left_out & 1U << WEFT_RUN_NOTES)
+        return WEFT_LIMIT; // suggested text might have lost its mark
     if (status)
         return status;
     status = weft_doc_set_agent(copy, SCRATCH_AGENT);

@@ -156,6 +156,7 @@ struct fork_search {
     uint64_t high;
     uint64_t middle;   // where to compare next; 0: the first different atom is `low`
     uint8_t chain[32]; // the other node's chain over `high` atoms
+    bool keeps_each;   // the last of them is one at which a fork keeps all branches
 };
 
 /// A place in another node's journal.

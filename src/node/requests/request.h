@@ -23,6 +23,8 @@
 #ifndef WEFT_NODE_REQUEST_H
 #define WEFT_NODE_REQUEST_H
 
+#include <weft/labels.h>
+
 #include "node/endpoints.h"
 #include "node/state.h"
 
@@ -196,6 +198,8 @@ WEFT_MUST_USE enum weft_status
 request_create_rich(struct node *node, const struct request_params *params, struct room *room);
 /// Adds the member "id" of a comment.
 void request_put_comment_id(struct json *json, struct weft_id id);
+/// Adds an author twice: as text in "author", and as a structure in "by".
+void request_put_author(struct json *json, const struct weft_author *author);
 
 /// Responds to an error of restoring a recovery copy.
 void request_refuse_recovery(struct node *node, struct request_id id, enum weft_status status);
@@ -230,7 +234,9 @@ void request_audit(struct node *node, const struct request_params *params, struc
 struct grant request_watch_needs(struct node *node, const struct request_params *params);
 struct grant request_grant_needs(struct node *node, const struct request_params *params);
 struct grant request_revoke_needs(struct node *node, const struct request_params *params);
-// What the audit log says about changes of the access list.
+// What the audit log says about comments, and about changes of the access list.
+void request_describe_comment(struct audit_event *event, struct node *node,
+                              const struct request_params *params);
 void request_describe_grant(struct audit_event *event, struct node *node,
                             const struct request_params *params);
 void request_describe_revoke(struct audit_event *event, struct node *node,

@@ -220,6 +220,7 @@ static void make_edit(struct node *node, struct request *request, struct room *r
                                      (struct base_edit){.version = base, .agent = agent})
                       : params->endpoint->handler.edit(node, params, room, agent);
     request->comment = node->requests.outcome.comment;
+    request->left_out = node->requests.outcome.left_out;
     if (status == WEFT_OK && ends) {
         before = 0; // all atoms of the next epoch are new
         agent = agent_for(node, room, by, base);

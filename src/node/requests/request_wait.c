@@ -3,6 +3,8 @@
 #include <assert.h>
 #include <stdio.h>
 
+#include <stdio.h>
+
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
 #include "node/basics/json.h"
@@ -10,6 +12,7 @@
 #include "node/members/replicas.h"
 #include "node/requests/changes.h"
 #include "node/requests/request.h"
+#include "node/rooms/epoch.h"
 #include "node/rooms/room.h"
 #include "node/storage/journal.h"
 
@@ -33,16 +36,20 @@ static void finish(struct node *node, struct request *request, const char *durab
     } else if (!request->gone && request->params.file.size > 0) {
         request_respond(node, request->id, request->status, "application/json",
                         span_of_text("{}\n"), NULL, durability);
-    } else if (!request->gone && room_clean(request->room)) {
+    } else if (!request->gone && room_clean(request->room) && !request->left_out) {
         request_respond_state(node, request->id, request->status, request->room,
                               EDIT_RESPONSE_AGENTS_MAX, request, durability);
     } else if (!request->gone) {
-        // Later edits are being written, so its present state must not be shown yet.
+        // Later edits may be being written, so its present state must not be shown yet.
+        char body[64] = "{}\n";
+        if (request->left_out)
+            snprintf(body, sizeof(body), "{\"left_out\":\"%s\"}\n",
+                     epoch_left_out_text(request->left_out));
         struct request_head head = {.version = span_of_buffer(&request->token),
                                     .conflicts = request->conflicts};
         epoch_hex(head.epoch, &request->epoch);
-        request_respond(node, request->id, request->status, "application/json",
-                        span_of_text("{}\n"), &head, durability);
+        request_respond(node, request->id, request->status, "application/json", span_of_text(body),
+                        &head, durability);
     }
     request_destroy(node, request);
 }

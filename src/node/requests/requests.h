@@ -35,6 +35,7 @@ struct request {
     size_t text_size;
     struct room *room;        // pinned while committing, watching or downloading
     struct weft_id comment;   // that it created; agent 0: none
+    uint32_t left_out;        // see struct request_outcome
     struct weft_buffer token; // of the version after its edit; may be empty
     uint32_t conflicts;       // in the merge of its text
     bool created;             // the document did not exist before
@@ -74,7 +75,9 @@ struct request_batch {
 /// What the handler of an edit reports besides its status.
 struct request_outcome {
     const char *problem;    // a static sentence about its error; NULL: the usual one
+    uint32_t code;          // of its error; 0: the usual one
     struct weft_id comment; // that it created; agent 0: none
+    uint32_t left_out;      // the kinds of notes that a renewal could not keep
 };
 
 /// What the search index lacked after the last round.

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/hex.h"
+#include "base/spans.h"
 #include "node/access/shard_map.h"
 #include "node/basics/epoch_hex.h"
 #include "node/basics/json.h"
@@ -263,7 +264,9 @@ void request_refuse_edit(struct node *node, struct request_id id, enum weft_stat
 {
     const char *problem = node->requests.outcome.problem;
     assert(status != WEFT_OK);
-    if (status == WEFT_CONFLICT && problem)
+    if (node->requests.outcome.code)
+        request_refuse(node, id, node->requests.outcome.code, problem);
+    else if (status == WEFT_CONFLICT && problem)
         request_refuse(node, id, WIRE_AGENT_CONFLICT, problem);
     else if (status == WEFT_CONFLICT)
         request_refuse_condition(node, id, "exists",
@@ -281,4 +284,25 @@ void request_put_comment_id(struct json *json, struct weft_id id)
     char text[40];
     snprintf(text, sizeof(text), "%" PRIx64 ".%" PRIu64, id.agent, id.seq);
     json_add_string(json, "id", span_of_text(text));
+}
+
+void request_put_author(struct json *json, const struct weft_author *author)
+{
+    static const char *const statuses[] = {"unverified", "verified",  "guest",
+                                           "on_behalf",  "passed_on", "initial"};
+    static const uint8_t anonymous[WEFT_PERSON_BYTES];
+    uint8_t text[WEFT_AUTHOR_BYTES_MAX];
+    size_t size = weft_author_format(text, author);
+    json_name(json, "author");
+    if (size > 0)
+        json_put_string(json, (struct span){text, size});
+    else
+        json_raw(json, "null");
+    json_raw(json, ",\"by\":{");
+    json_add_string(json, "name", (struct span){author->name, author->name_size});
+    json_add_string(json, "status", span_of_text(statuses[author->status]));
+    json_add_optional(json, "via", (struct span){author->via, author->via_size});
+    if (memcmp(author->person, anonymous, sizeof(anonymous)) != 0)
+        json_add_hex(json, "id", author->person, sizeof(author->person));
+    json_raw(json, "}");
 }

@@ -205,8 +205,9 @@ fail:
 
 /// Appends the delta with which an epoch begins if it continues `source`: its text,
 /// formatting, data and comments. Appends nothing if it has none of these.
-static enum weft_status append_renewed(struct weft_buffer *out, struct node *node,
-                                       const struct room *room, const struct weft_doc *source,
+static enum weft_status append_renewed(struct weft_buffer *out, uint32_t *left_out,
+                                       struct node *node, const struct room *room,
+                                       const struct weft_doc *source,
                                        const struct weft_epoch *epoch)
 {
     struct weft_doc_options options =
@@ -215,14 +216,22 @@ static enum weft_status append_renewed(struct weft_buffer *out, struct node *nod
     enum weft_status status = weft_doc_create(&doc, &options);
     if (status)
         return status;
-    status = weft_rich_copy_initial(doc, source);
+    status = weft_rich_copy_trimmed(left_out, doc, source);
     if (status == WEFT_OK)
         status = weft_doc_delta_since(out, doc, NULL, 0);
     weft_doc_destroy(doc);
     return status;
 }
 
-enum weft_status epoch_renew(struct node *node, struct room *room, const struct weft_doc *source)
+const char *epoch_left_out_text(uint32_t kinds)
+{
+    if (!(kinds & 1U << WEFT_RUN_NOTES))
+        return "some comments";
+    return kinds & 1U << WEFT_RUN_COMMENTS ? "some formatting and comments" : "some formatting";
+}
+
+enum weft_status epoch_renew(uint32_t *left_out, struct node *node, struct room *room,
+                             const struct weft_doc *source)
 {
     struct weft_epoch next = epoch_next(node, room, false);
     erasure_set_renewed(&next);
@@ -230,10 +239,12 @@ enum weft_status epoch_renew(struct node *node, struct room *room, const struct 
     struct weft_buffer content; // a delta if the document has notes, otherwise just the text
     struct weft_buffer version;
     struct weft_apply_result result;
+    *left_out = 0;
     weft_buffer_init(&content, &node->allocator);
     weft_buffer_init(&version, &node->allocator);
-    enum weft_status status = has_notes ? append_renewed(&content, node, room, source, &next)
-                                        : weft_doc_text(&content, source);
+    enum weft_status status = has_notes
+                                  ? append_renewed(&content, left_out, node, room, source, &next)
+                                  : weft_doc_text(&content, source);
     if (status)
         goto out;
     status = weft_doc_version(&version, source);
@@ -241,6 +252,9 @@ enum weft_status epoch_renew(struct node *node, struct room *room, const struct 
         goto out;
     if (version.size > ENTRY_DELTA_BYTES)
         version.size = 0;
+    if (*left_out)
+        node_log_document(node, NODE_LOG_WARNING, "renewed_without", document_name(room->document),
+                          "left_out=\"%s\"", epoch_left_out_text(*left_out));
     status = epoch_begin(node, room, &next, true, span_of_buffer(&version));
     if (status || content.size == 0)
         goto out;

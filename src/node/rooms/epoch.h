@@ -23,8 +23,11 @@ WEFT_MUST_USE enum weft_status epoch_begin(struct node *node, struct room *room,
 /// Starts the next epoch with the content of `source`, and leaves it to the caller to stage that
 /// content. If there is none, the document has no operations afterwards.
 /// @param source Borrowed; usually the room's document, which this call replaces.
-WEFT_MUST_USE enum weft_status epoch_renew(struct node *node, struct room *room,
+/// @param left_out As `kinds_out` of weft_rich_copy_trimmed().
+WEFT_MUST_USE enum weft_status epoch_renew(uint32_t *left_out, struct node *node, struct room *room,
                                            const struct weft_doc *source);
+/// Names the kinds of notes that a renewal has left out. The string is static.
+const char *epoch_left_out_text(uint32_t kinds);
 /// Works like epoch_begin(), for an epoch that began earlier at another node.
 /// @param wall_ms The date of the recovery copy, in Unix time.
 WEFT_MUST_USE enum weft_status epoch_begin_at(struct node *node, struct room *room,

@@ -3,6 +3,7 @@ node_sources += files(
   'authors.c',
   'catalog.c',
   'checkpoint.c',
+  'comment_quota.c',
   'edit.c',
   'edit_admit.c',
   'epoch.c',

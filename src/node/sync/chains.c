@@ -133,6 +133,8 @@ static bool put_chain(void *context, uint64_t agent, uint64_t next)
         return true;
     if (weft_doc_chain_at(item.chain, chains_response->room->doc, agent, item.next))
         item = (struct peer_chain){.agent = agent}; // says nothing
+    item.keeps_each =
+        weft_fork_keeps_each(chains_response->room->doc, (struct weft_id){agent, item.next - 1});
     peer_put_chain(chains_response->writer, &item);
     return true;
 }
@@ -161,7 +163,8 @@ static void halve(struct fork_search *search)
 /// Starts the search for the first difference in an agent's history.
 static enum weft_status begin_search(struct fetch *fetch, const struct peer_chain *item)
 {
-    struct fork_search search = {.agent = item->agent, .low = 0, .high = item->next};
+    struct fork_search search = {
+        .agent = item->agent, .low = 0, .high = item->next, .keeps_each = item->keeps_each};
     memcpy(search.chain, item->chain, sizeof(search.chain));
     halve(&search);
     return weft_buffer_append(&fetch->forks, &search, sizeof(search));
@@ -179,6 +182,7 @@ static enum weft_status narrow(struct fetch *fetch, const struct peer_chain *ite
             search->low = item->next;
         } else {
             search->high = item->next;
+            search->keeps_each = item->keeps_each;
             memcpy(search->chain, item->chain, sizeof(search->chain));
         }
         halve(search);
@@ -195,7 +199,7 @@ static bool all_found(const struct fetch *fetch)
     return fetch->forks.size > 0;
 }
 
-/// Adds the cut at the first atom that differs. One of the two branches gets an heir.
+/// Adds the cut at the first atom that differs. One branch gets an heir, or each does.
 static enum weft_status add_cut(struct weft_buffer *cuts, const struct fork_search *search,
                                 struct room *room)
 {
@@ -207,6 +211,8 @@ static enum weft_status add_cut(struct weft_buffer *cuts, const struct fork_sear
     uint64_t here = weft_fork_heir(room->doc, search->agent, search->low, chain);
     uint64_t there = weft_fork_heir(room->doc, search->agent, search->low, search->chain);
     struct weft_cut cut = {search->agent, search->low, here < there ? here : there};
+    if (search->keeps_each || weft_fork_keeps_each(room->doc, (struct weft_id){cut.agent, cut.seq}))
+        cut.heir = WEFT_HEIR_EACH;
     return weft_cuts_add(&changed, cuts, &cut);
 }
 

@@ -414,7 +414,7 @@ void rebuild_text(struct node *node, struct room *room)
     enum weft_status status = doc_store_recovery_document(
         &last, NULL, NULL, &node->storage.doc_store, name, &copy, RECOVERY_READ_BYTES);
     if (status == WEFT_OK && weft_doc_length(last, WEFT_SCALARS) > 0) {
-        status = epoch_renew(node, room, last);
+        status = epoch_renew(&(uint32_t){0}, node, room, last);
     } else if (status != WEFT_NO_MEMORY && status != WEFT_STORAGE) {
         struct weft_epoch next = epoch_next(node, room, false); // there is no text to be had
         status = epoch_begin(node, room, &next, true, (struct span){0});

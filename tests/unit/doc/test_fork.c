@@ -216,7 +216,7 @@ Test(fork, a_document_keeps_its_initial_text)
     insert(a, FORKED, 3, "lost");
     struct weft_buffer cuts;
     bool changed = false;
-    struct weft_cut cut = {FORKED, 0, 1};
+    struct weft_cut cut = {FORKED, 0, 77};
     weft_buffer_init(&cuts, NULL);
     cr_assert_eq(weft_cuts_add(&changed, &cuts, &cut), WEFT_OK);
     rebuild(&a, &cuts);

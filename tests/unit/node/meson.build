@@ -9,7 +9,8 @@ foreach name : ['client_edit_arrived', 'edit_admit', 'edit_stage_new', 'fanout_p
 endforeach
 test('node',
   executable('test_node', 'rig.c', 'rig_use.c', 'test_access.c', 'test_access_cluster.c',
-    'test_authorship.c', 'test_endpoints.c', 'test_revocations.c',
+    'test_authorship.c',
+  'test_comments.c', 'test_endpoints.c', 'test_revocations.c',
     'test_catch_up.c', 'test_cluster.c', 'test_cluster_id.c', 'test_unsupported.c',
     'test_compare.c', 'test_damage.c', 'test_disks.c', 'test_edit_path.c', 'test_forks.c', 'test_hostile.c',
     'test_join.c', 'test_journal.c', 'test_lists.c', 'test_members.c', 'test_past.c', 'test_presence.c',

@@ -9,8 +9,13 @@
 #include <weft/labels.h>
 #include <weft/rich.h>
 
+#include "base/hex.h"
 #include "base/json_scan.h"
 #include "base/spans.h"
+#include "codec/notes.h"
+#include "node/access/audit.h"
+#include "node/access/principal.h"
+#include "node/access/sender.h"
 #include "node/basics/json.h"
 #include "node/formats/format.h"
 #include "node/requests/request.h"
@@ -21,8 +26,9 @@
 
 // A node does nothing else while it converts a document. These limits keep that pause short.
 #define FORMAT_TEXT_BYTES_MAX (8U << 20)
-#define FORMAT_LINES_MAX 200000U       // lines and embeds
-#define RESPONSE_BYTES_MAX (32U << 20) // a few notes can repeat a long value many times
+#define FORMAT_LINES_MAX 200000U            // lines and embeds
+#define RESPONSE_BYTES_MAX (32U << 20)      // a few notes can repeat a long value many times
+#define COMMENT_TEXTS_BYTES_MAX (16U << 20) // beyond this, a list has no bodies and quotes
 // Finding the beginning of a rich text takes time for all of it, and the page works without.
 #define BEGINNING_TEXT_BYTES_MAX (1U << 20)
 #define BEGINNING_BYTES_MAX (256U << 10)
@@ -78,15 +84,14 @@ void request_respond_format(struct node *node, struct request_id id, const struc
         return;
     }
     struct weft_doc *copy = NULL; // JSON has the suggestions, but viewers do not see them
-    if (format == DOC_FORMAT_RICH_JSON && request_only_views(node, params) &&
-        format_reject_suggestions(&copy, doc, &node->allocator)) {
-        request_refuse_memory(node, id);
-        return;
-    }
+    enum weft_status status = WEFT_OK;
+    if (format == DOC_FORMAT_RICH_JSON && request_only_views(node, params))
+        status = format_reject_suggestions(&copy, doc, &node->allocator);
     struct weft_buffer body;
     weft_buffer_init(&body, &node->allocator);
-    enum weft_status status = format_write_response(&body, copy ? copy : doc, params->document,
-                                                    format, RESPONSE_BYTES_MAX);
+    if (status == WEFT_OK)
+        status = format_write_response(&body, copy ? copy : doc, params->document, format,
+                                       RESPONSE_BYTES_MAX);
     if (status == WEFT_LIMIT)
         request_refuse(node, id, WIRE_TOO_LARGE, "the document is too large in this format");
     else if (status)
@@ -348,80 +353,31 @@ enum weft_status handle_patch_data(struct node *node, const struct request_param
 
 // -------------------------------------------------------------------------------- listing comments
 
-struct comment_list {
-    struct json json;
-    const struct weft_doc *doc;
-    struct weft_buffer quote;
-    bool in_thread; // the replies of a thread have not been closed
-};
-
-static void put_author(struct comment_list *list, const struct weft_rich_comment *comment)
+/// Finds the author of a comment. One that was written before a renewal names its own.
+/// @param scratch Overwritten; the author may borrow from it.
+static enum weft_status find_author(struct weft_author *author_out, struct weft_buffer *scratch,
+                                    const struct weft_doc *doc,
+                                    const struct weft_rich_comment *comment)
 {
-    struct weft_author author;
-    uint8_t text[WEFT_AUTHOR_BYTES_MAX];
-    json_name(&list->json, "author");
-    if (weft_doc_find_author(&author, list->doc, comment->id))
-        list->json.failed = true;
-    else if (author.name_size > 0 || author.status == WEFT_AUTHOR_PASSED_ON)
-        json_put_string(&list->json, (struct span){text, weft_author_format(text, &author)});
-    else // a comment that was written before a renewal names its own author
-        put_json(&list->json, json_of(weft_rich_values_find(comment->values, "$author")));
+    struct span text = json_of(weft_rich_values_find(comment->values, "$author"));
+    struct span person = json_of(weft_rich_values_find(comment->values, "$person"));
+    enum weft_status status = weft_doc_find_author(author_out, doc, comment->id);
+    if (status || author_out->status != WEFT_AUTHOR_UNVERIFIED || author_out->name_size > 0)
+        return status;
+    if (person.size == 2 * WEFT_PERSON_BYTES + 2 &&
+        hex_decode(author_out->person, person.data + 1, WEFT_PERSON_BYTES))
+        author_out->status = WEFT_AUTHOR_VERIFIED;
+    scratch->size = 0;
+    if (text.data[0] != '"')
+        return WEFT_OK;
+    if (json_scan_unquote(scratch, text))
+        return WEFT_NO_MEMORY;
+    if (scratch->size > 0)
+        weft_author_parse(author_out, scratch->data, scratch->size);
+    if (author_out->name_size > WEFT_NAME_BYTES_MAX || author_out->via_size > WEFT_NAME_BYTES_MAX)
+        author_out->name_size = author_out->via_size = 0;
+    return WEFT_OK;
 }
-
-static void add_to_quote(void *context, const uint8_t *text, size_t size)
-{
-    struct comment_list *list = context;
-    list->json.failed |= weft_buffer_append(&list->quote, text, size) != WEFT_OK;
-}
-
-static bool put_comment(void *context, const struct weft_rich_comment *comment)
-{
-    struct comment_list *list = context;
-    struct json *json = &list->json;
-    bool is_reply = comment->thread.agent != WEFT_ID_ROOT.agent;
-    if (json->out->size > RESPONSE_BYTES_MAX)
-        return false;
-    if (!is_reply && list->in_thread)
-        json_raw(json, "]}");
-    json_raw(json, json->out->size > 0 && json->out->data[json->out->size - 1] == '[' ? "{" : ",{");
-    request_put_comment_id(json, comment->id);
-    json_name(json, "body");
-    put_json(json, json_of(weft_rich_values_find(comment->values, "body")));
-    put_author(list, comment);
-    if (is_reply) {
-        json_raw(json, "}");
-        return !json->failed;
-    }
-    uint64_t quoted = comment->length < QUOTE_LENGTH_MAX ? comment->length : QUOTE_LENGTH_MAX;
-    list->quote.size = 0;
-    if (weft_doc_read(list->doc, WEFT_SCALARS, comment->index, quoted, add_to_quote, list))
-        json->failed = true;
-    json_raw(json, comment->resolved ? ",\"resolved\":true" : ",\"resolved\":false");
-    json_add_u64(json, "from", comment->index);
-    json_add_u64(json, "to", comment->index + comment->length);
-    json_add_string(json, "quote", span_of_buffer(&list->quote));
-    json_raw(json, ",\"replies\":[");
-    list->in_thread = true;
-    return !json->failed;
-}
-
-void handle_list_comments(struct node *node, struct request_id id,
-                          const struct request_params *params, struct room *room)
-{
-    (void)params;
-    struct weft_buffer body;
-    struct comment_list list = {.json = {&body, false}, .doc = room->doc};
-    weft_buffer_init(&body, &node->allocator);
-    weft_buffer_init(&list.quote, &node->allocator);
-    json_raw(&list.json, "{\"comments\":[");
-    if (weft_rich_comments(room->doc, WEFT_SCALARS, put_comment, &list))
-        list.json.failed = true;
-    json_raw(&list.json, list.in_thread ? "]}]}" : "]}");
-    weft_buffer_finish(&list.quote);
-    respond(node, id, &list.json, room);
-}
-
-// -------------------------------------------------------------------------------- writing comments
 
 static bool read_number(uint64_t *number_out, struct span digits)
 {
@@ -434,14 +390,106 @@ static bool read_number(uint64_t *number_out, struct span digits)
     return digits.size > 0 && digits.size <= 15;
 }
 
-/// Reads the JSON string "AGENT.SEQ", with the agent in hex, as the JavaScript client writes it.
-static bool read_comment_id(struct weft_id *id_out, struct span json)
+struct comment_list {
+    struct json json;
+    const struct room *room;
+    struct weft_buffer scratch;
+    bool in_thread;  // the replies of a thread have not been closed
+    bool incomplete; // something was left out
+};
+
+static void put_author(struct comment_list *list, const struct weft_rich_comment *comment)
+{
+    struct weft_author author;
+    if (find_author(&author, &list->scratch, list->room->doc, comment))
+        list->json.failed = true;
+    else
+        request_put_author(&list->json, &author);
+}
+
+/// Adds the time that a comment gives, or else the time at which it arrived.
+static void put_time(struct comment_list *list, const struct weft_rich_comment *comment)
+{
+    uint64_t ms;
+    if (!read_number(&ms, json_of(weft_rich_values_find(comment->values, "time"))))
+        ms = 1000 * times_of(&list->room->times, comment->id.agent, comment->id.seq);
+    if (ms > 0)
+        json_add_u64(&list->json, "time", ms);
+}
+
+static void add_to_quote(void *context, const uint8_t *text, size_t size)
+{
+    struct comment_list *list = context;
+    list->json.failed |= weft_buffer_append(&list->scratch, text, size) != WEFT_OK;
+}
+
+static void put_quote(struct comment_list *list, const struct weft_rich_comment *comment)
+{
+    uint64_t quoted = comment->length < QUOTE_LENGTH_MAX ? comment->length : QUOTE_LENGTH_MAX;
+    list->scratch.size = 0;
+    if (weft_doc_read(list->room->doc, WEFT_SCALARS, comment->index, quoted, add_to_quote, list))
+        list->json.failed = true;
+    json_add_string(&list->json, "quote", span_of_buffer(&list->scratch));
+}
+
+static bool put_comment(void *context, const struct weft_rich_comment *comment)
+{
+    struct comment_list *list = context;
+    struct json *json = &list->json;
+    bool is_reply = comment->thread.agent != WEFT_ID_ROOT.agent;
+    list->incomplete = json->out->size > COMMENT_TEXTS_BYTES_MAX;
+    if (json->out->size > RESPONSE_BYTES_MAX - (1U << 20))
+        return false;
+    if (!is_reply && list->in_thread)
+        json_raw(json, "]}");
+    json_raw(json, json->out->size > 0 && json->out->data[json->out->size - 1] == '[' ? "{" : ",{");
+    request_put_comment_id(json, comment->id);
+    if (!list->incomplete) {
+        json_name(json, "body");
+        put_json(json, json_of(weft_rich_values_find(comment->values, "body")));
+    }
+    put_author(list, comment);
+    put_time(list, comment);
+    if (is_reply) {
+        json_raw(json, "}");
+        return !json->failed;
+    }
+    json_raw(json, comment->resolved ? ",\"resolved\":true" : ",\"resolved\":false");
+    json_add_u64(json, "from", comment->index);
+    json_add_u64(json, "to", comment->index + comment->length);
+    if (!list->incomplete)
+        put_quote(list, comment);
+    json_raw(json, ",\"replies\":[");
+    list->in_thread = true;
+    return !json->failed;
+}
+
+void handle_list_comments(struct node *node, struct request_id id,
+                          const struct request_params *params, struct room *room)
+{
+    (void)params;
+    struct weft_buffer body;
+    struct comment_list list = {.json = {&body, false}, .room = room};
+    weft_buffer_init(&body, &node->allocator);
+    weft_buffer_init(&list.scratch, &node->allocator);
+    json_raw(&list.json, "{\"comments\":[");
+    if (weft_rich_comments(room->doc, WEFT_SCALARS, put_comment, &list))
+        list.json.failed = true;
+    json_raw(&list.json, list.in_thread ? "]}]" : "]");
+    json_raw(&list.json, list.incomplete ? ",\"incomplete\":true}" : "}");
+    weft_buffer_finish(&list.scratch);
+    respond(node, id, &list.json, room);
+}
+
+// -------------------------------------------------------------------------------- writing comments
+
+#define COMMENT_TOO_LARGE "a comment may have at most 15,000 bytes"
+
+/// Reads "AGENT.SEQ", with the agent in hex, as the JavaScript client writes it.
+static bool read_comment_id(struct weft_id *id_out, struct span text)
 {
     static const char hex_digits[] = "0123456789abcdef";
-    if (json.size < 2 || json.data[0] != '"')
-        return false;
-    struct span seq = {json.data + 1, json.size - 2};
-    struct span agent = span_split(&seq, '.');
+    struct span agent = span_split(&text, '.');
     id_out->agent = 0;
     for (size_t i = 0; i < agent.size; i++) {
         const char *digit = memchr(hex_digits, agent.data[i], 16);
@@ -449,88 +497,212 @@ static bool read_comment_id(struct weft_id *id_out, struct span json)
             return false;
         id_out->agent = id_out->agent << 4 | (uint64_t)(digit - hex_digits);
     }
-    return agent.size <= 16 && id_out->agent != 0 && read_number(&id_out->seq, seq);
+    return agent.size <= 16 && id_out->agent != 0 && read_number(&id_out->seq, text);
 }
 
-struct thread_search {
+/// A request that writes one note about comments.
+struct commenting {
+    struct node *node;
+    const struct request_params *params;
+    struct room *room;
+    uint64_t agent;
+    struct sender sender;
+    enum right right;
+    // The comment that find_comment() looked for:
     struct weft_id id;
-    bool found;
+    enum weft_status found;
+    bool is_thread;
+    bool is_own;
 };
 
-static bool find_thread(void *context, const struct weft_rich_comment *comment)
+static enum weft_status begin_commenting(struct commenting *commenting, struct node *node,
+                                         const struct request_params *params, struct room *room,
+                                         uint64_t agent)
 {
-    struct thread_search *search = context;
-    search->found = comment->id.agent == search->id.agent && comment->id.seq == search->id.seq &&
-                    comment->thread.agent == WEFT_ID_ROOT.agent;
-    return !search->found;
+    *commenting = (struct commenting){
+        .node = node,
+        .params = params,
+        .room = room,
+        .agent = agent,
+        .sender = sender_of(node, params->principal),
+        .right = node->guard ? principal_right(node, params->principal, params->document)
+                             : RIGHT_MANAGE};
+    if (weft_doc_stats(room->doc).atoms == 0)
+        return WEFT_NOT_FOUND;
+    return weft_doc_set_agent(room->doc, agent);
 }
 
-static enum weft_status resolve(struct weft_doc *doc, struct weft_id thread, struct span resolved)
+/// Returns whether the requester's changes of a comment count. Without receipts, names decide.
+static bool is_own(const struct commenting *commenting, const struct weft_author *author)
 {
-    struct weft_rich_value value = value_of(span_of_text("resolved"), resolved);
-    struct thread_search search = {.id = thread};
+    static const uint8_t anonymous[PERSON_BYTES];
+    struct span name = commenting->params->display_name;
+    if (author->agent == commenting->agent)
+        return true;
+    if (!commenting->sender.recorded)
+        return name.size > 0 && span_equal(name, (struct span){author->name, author->name_size});
+    return memcmp(author->person, anonymous, PERSON_BYTES) != 0 &&
+           memcmp(author->person, commenting->sender.person, PERSON_BYTES) == 0;
+}
+
+static bool visit_wanted(void *context, const struct weft_rich_comment *comment)
+{
+    struct commenting *commenting = context;
+    struct weft_author author;
+    if (!names_equal(comment->id, commenting->id))
+        return true;
+    commenting->found =
+        find_author(&author, &commenting->node->scratch, commenting->room->doc, comment);
+    commenting->is_thread = comment->thread.agent == WEFT_ID_ROOT.agent;
+    commenting->is_own = commenting->found == WEFT_OK && is_own(commenting, &author);
+    return false;
+}
+
+static enum weft_status find_comment(struct commenting *commenting, struct span id)
+{
+    enum weft_status status = WEFT_OK;
+    commenting->found = WEFT_NOT_FOUND;
+    if (read_comment_id(&commenting->id, id))
+        status = weft_rich_comments(commenting->room->doc, WEFT_SCALARS, visit_wanted, commenting);
+    if (status == WEFT_OK && commenting->found == WEFT_NOT_FOUND)
+        return refuse(commenting->node, WEFT_NOT_FOUND, "this document has no such comment");
+    return status ? status : commenting->found;
+}
+
+/// Checks that the document has room for a note with the request's body.
+static enum weft_status check_quota(struct commenting *commenting)
+{
+    struct node *node = commenting->node;
+    // The other pairs of a new comment take less than eight empty ones.
+    struct comment_usage more = {
+        .notes = 1, .value_bytes = commenting->params->body.size + 8 * NOTES_PAIR_BYTES};
+    return sender_check_comments(&node->requests.outcome.problem, node, commenting->room,
+                                 &commenting->sender, commenting->right, more);
+}
+
+/// Sets a value of the comment that was found.
+static enum weft_status set_value(struct commenting *commenting, enum notes_word key,
+                                  struct span json)
+{
+    struct weft_rich_value value = value_of(notes_word(key), json);
     struct weft_rich_writer *writer;
-    enum weft_status status = weft_rich_comments(doc, WEFT_SCALARS, find_thread, &search);
+    enum weft_status status = commenting->right < RIGHT_MANAGE ? check_quota(commenting) : WEFT_OK;
+    if (status == WEFT_OK)
+        status = weft_rich_writer_create(&writer, commenting->room->doc, WEFT_RUN_COMMENTS);
     if (status)
         return status;
-    if (!search.found)
-        return WEFT_NOT_FOUND;
-    status = weft_rich_writer_create(&writer, doc, WEFT_RUN_COMMENTS);
-    if (status)
-        return status;
-    status = weft_rich_set(writer, thread, (struct weft_rich_values){&value, 1});
+    status = weft_rich_set(writer, commenting->id, (struct weft_rich_values){&value, 1});
     if (status == WEFT_OK)
         status = weft_rich_commit(writer);
     weft_rich_writer_destroy(writer);
-    return status;
+    return refuse(commenting->node, status, status == WEFT_LIMIT ? COMMENT_TOO_LARGE : NULL);
 }
 
-static enum weft_status write_comment(struct node *node, struct weft_doc *doc, struct span request)
+/// Adds a reply to the thread that was found, or else a comment about [from, to).
+static enum weft_status add_comment(struct commenting *commenting, struct span body, uint64_t from,
+                                    uint64_t to)
 {
+    struct node *node = commenting->node;
+    struct weft_doc *doc = commenting->room->doc;
     struct weft_id *created = &node->requests.outcome.comment;
-    struct span body = member_of(request, "\"body\"");
-    struct span resolved = member_of(request, "\"resolved\"");
-    struct weft_rich_value value = value_of(span_of_text("body"), body);
-    struct weft_rich_values values = {&value, 1};
-    bool has_body = body.size > 2 && body.data[0] == '"' && resolved.size == 0;
-    struct weft_id thread;
-    uint64_t from;
-    uint64_t to;
-    if (read_comment_id(&thread, member_of(request, "\"thread\""))) {
-        if (has_body)
-            return weft_rich_add_reply(created, doc, thread, values);
-        if (body.size == 0 && (span_is(resolved, "true") || span_is(resolved, "false")))
-            return resolve(doc, thread, resolved);
-    } else if (has_body && read_number(&from, member_of(request, "\"from\"")) &&
-               read_number(&to, member_of(request, "\"to\""))) {
-        if (to <= from)
-            return WEFT_RANGE;
-        return weft_rich_add_comment(created, doc, WEFT_SCALARS, from, to - from, values);
-    }
-    return WEFT_MALFORMED;
+    char time[24];
+    snprintf(time, sizeof(time), "%" PRIu64, node->clock->wall_ms(node->clock));
+    struct weft_rich_value all[] = {value_of(notes_word(NOTES_BODY), body),
+                                    value_of(span_of_text("time"), span_of_text(time))};
+    struct weft_rich_values values = {all, 2};
+    enum weft_status status = check_quota(commenting);
+    if (status)
+        return status;
+    if (commenting->is_thread)
+        status = weft_rich_add_reply(created, doc, commenting->id, values);
+    else
+        status = to > from
+                     ? weft_rich_add_comment(created, doc, WEFT_SCALARS, from, to - from, values)
+                     : WEFT_RANGE;
+    if (status == WEFT_RANGE)
+        return refuse(node, status, "from and to must enclose some of the text");
+    return refuse(node, status, status == WEFT_LIMIT ? COMMENT_TOO_LARGE : NULL);
+}
+
+static bool is_text(struct span json)
+{
+    return json.size > 2 && json.data[0] == '"';
 }
 
 enum weft_status handle_add_comment(struct node *node, const struct request_params *params,
                                     struct room *room, uint64_t agent)
 {
-    if (weft_doc_stats(room->doc).atoms == 0)
-        return WEFT_NOT_FOUND;
-    enum weft_status status = weft_doc_set_agent(room->doc, agent);
+    struct commenting commenting;
+    struct span request = is_object(params->body) ? params->body : span_of_text("{}");
+    struct span body = member_of(request, "\"body\"");
+    struct span resolved = member_of(request, "\"resolved\"");
+    struct span thread = member_of(request, "\"thread\"");
+    bool adds = is_text(body) && resolved.size == 0;
+    bool resolves = body.size == 0 && (span_is(resolved, "true") || span_is(resolved, "false"));
+    struct span id =
+        is_text(thread) ? (struct span){thread.data + 1, thread.size - 2} : span_of_text("");
+    uint64_t from;
+    uint64_t to;
+    enum weft_status status = begin_commenting(&commenting, node, params, room, agent);
     if (status)
         return status;
-    status =
-        is_object(params->body) ? write_comment(node, room->doc, params->body) : WEFT_MALFORMED;
-    switch (status) {
-    case WEFT_MALFORMED:
-        return refuse(node, status,
-                      "the body must be {from, to, body}, {thread, body} or {thread, resolved}");
-    case WEFT_RANGE:
-        return refuse(node, status, "from and to must enclose some of the text");
-    case WEFT_NOT_FOUND:
-        return refuse(node, status, "this document has no such thread");
-    case WEFT_LIMIT:
-        return refuse(node, status, "a comment may have at most 15,000 bytes");
-    default:
-        return status;
+    if (read_comment_id(&commenting.id, id) && (adds || resolves)) {
+        status = find_comment(&commenting, id);
+        if (status == WEFT_NOT_FOUND || (status == WEFT_OK && !commenting.is_thread))
+            return refuse(node, WEFT_NOT_FOUND, "this document has no such thread");
+        if (status)
+            return status;
+        return adds ? add_comment(&commenting, body, 0, 0)
+                    : set_value(&commenting, NOTES_RESOLVED, resolved);
     }
+    if (adds && read_number(&from, member_of(request, "\"from\"")) &&
+        read_number(&to, member_of(request, "\"to\"")))
+        return add_comment(&commenting, body, from, to);
+    return refuse(node, WEFT_MALFORMED,
+                  "the body must be {from, to, body}, {thread, body} or {thread, resolved}");
+}
+
+static enum weft_status forbid(struct node *node, const char *problem)
+{
+    node->requests.outcome.code = WIRE_FORBIDDEN;
+    return refuse(node, WEFT_INVALID, problem);
+}
+
+enum weft_status handle_edit_comment(struct node *node, const struct request_params *params,
+                                     struct room *room, uint64_t agent)
+{
+    struct commenting commenting;
+    enum weft_status status = begin_commenting(&commenting, node, params, room, agent);
+    if (status == WEFT_OK)
+        status = find_comment(&commenting, params->comment);
+    if (status)
+        return status;
+    if (!is_object(params->body) || !is_text(member_of(params->body, "\"body\"")))
+        return refuse(node, WEFT_MALFORMED, "the body must be {body}");
+    if (!commenting.is_own)
+        return forbid(node, "only the author of a comment can edit it");
+    return set_value(&commenting, NOTES_BODY, member_of(params->body, "\"body\""));
+}
+
+enum weft_status handle_remove_comment(struct node *node, const struct request_params *params,
+                                       struct room *room, uint64_t agent)
+{
+    struct commenting commenting;
+    enum weft_status status = begin_commenting(&commenting, node, params, room, agent);
+    if (status == WEFT_OK)
+        status = find_comment(&commenting, params->comment);
+    if (status)
+        return status;
+    if (commenting.right >= RIGHT_MANAGE)
+        return set_value(&commenting, NOTES_SHOWN, notes_word(NOTES_FALSE));
+    if (!commenting.is_own)
+        return forbid(node, "only the author of a comment or a manager can remove it");
+    return set_value(&commenting, NOTES_REMOVED, notes_word(NOTES_TRUE));
+}
+
+void request_describe_comment(struct audit_event *event, struct node *node,
+                              const struct request_params *params)
+{
+    (void)node;
+    event->detail = params->comment;
 }

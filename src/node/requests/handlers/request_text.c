@@ -178,9 +178,7 @@ enum weft_status handle_renew_document(struct node *node, const struct request_p
     (void)agent; // belongs to the epoch that ends
     if (weft_doc_stats(room->doc).atoms == 0)
         return WEFT_NOT_FOUND;
-    enum weft_status status = epoch_renew(node, room, room->doc);
-    if (status == WEFT_LIMIT)
-        node->requests.outcome.problem = "the formatting or the comments are too large to renew";
+    enum weft_status status = epoch_renew(&node->requests.outcome.left_out, node, room, room->doc);
     if (status || weft_doc_stats(room->doc).atoms > 0)
         return status;
     status = create_text(node, room, (struct span){0},

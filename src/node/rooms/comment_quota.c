@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: MIT
+// Implements node/rooms/comment_quota.h.
+#include "node/rooms/comment_quota.h"
+
+#include "base/endian.h"
+#include "base/ordmap.h"
+#include "codec/notes.h"
+#include "node/basics/basics.h"
+
+/// What a document has used. It is counted from the log when somebody first comments.
+struct comment_quota {
+    struct weft_mark counted;
+    struct comment_usage all;
+    struct comment_usage guests; // together, because a link gives anybody many ids
+    struct ordmap by_person;     // the start of a person's id -> index in `people`
+    struct weft_buffer people;   // struct comment_usage each
+};
+
+static void add(struct comment_usage *usage, struct comment_usage more)
+{
+    usage->notes += more.notes;
+    usage->value_bytes += more.value_bytes;
+    usage->agents += more.agents;
+}
+
+/// Returns what a person has used; NULL if memory runs out.
+static struct comment_usage *usage_of(struct comment_quota *quota, const uint8_t *person)
+{
+    struct comment_usage none = {0};
+    uint32_t at = ordmap_find(&quota->by_person, endian_get_u64(person));
+    if (at == ORDMAP_NONE) {
+        at = (uint32_t)(quota->people.size / sizeof(none));
+        if (!ordmap_reserve(&quota->by_person, 1) ||
+            weft_buffer_append(&quota->people, &none, sizeof(none)))
+            return NULL;
+        ordmap_put(&quota->by_person, endian_get_u64(person), at);
+    }
+    return (struct comment_usage *)(void *)quota->people.data + at;
+}
+
+struct counting {
+    struct comment_quota *quota;
+    const struct weft_doc *doc;
+    bool failed;
+};
+
+static bool count_run(void *context, const struct weft_run *run)
+{
+    struct counting *counting = context;
+    struct comment_quota *quota = counting->quota;
+    struct comment_usage more = {.agents = run->kind == WEFT_RUN_AUTHOR};
+    struct notes_extent extent = {.value_bytes = run->text_size};
+    struct weft_author owner;
+    if (run->kind == WEFT_RUN_COMMENTS) {
+        counting->failed = notes_measure(&extent, run, &quota->people.allocator) == WEFT_NO_MEMORY;
+        more = (struct comment_usage){.notes = run->length, .value_bytes = extent.value_bytes};
+    } else if (more.agents == 0) {
+        return true;
+    }
+    add(&quota->all, more);
+    enum weft_status status = weft_doc_find_owner(&owner, counting->doc, run->agent);
+    struct comment_usage *own = status == WEFT_OK ? usage_of(quota, owner.person) : NULL;
+    if (own)
+        add(own, more);
+    if (own && owner.status == WEFT_AUTHOR_GUEST)
+        add(&quota->guests, more);
+    counting->failed |= !own && status != WEFT_NOT_FOUND;
+    return !counting->failed;
+}
+
+static enum weft_status count(struct node *node, struct room *room)
+{
+    if (!room->comment_quota) {
+        room->comment_quota = node_alloc(node, sizeof(*room->comment_quota));
+        if (!room->comment_quota)
+            return WEFT_NO_MEMORY;
+        *room->comment_quota = (struct comment_quota){0};
+        ordmap_init(&room->comment_quota->by_person, &node->allocator);
+        weft_buffer_init(&room->comment_quota->people, &node->allocator);
+    }
+    struct counting counting = {room->comment_quota, room->doc, false};
+    weft_doc_visit_runs_since(room->doc, counting.quota->counted, count_run, &counting);
+    counting.quota->counted = weft_doc_mark(room->doc);
+    if (counting.failed)
+        comment_quota_drop(node, room);
+    return counting.failed ? WEFT_NO_MEMORY : WEFT_OK;
+}
+
+/// Returns whether more fits into one part of a document's limits.
+static bool fits(const struct node *node, struct comment_usage usage, struct comment_usage more,
+                 uint32_t parts)
+{
+    uint64_t bytes_max = node->limits.document_bytes_max / COMMENT_BYTES_SHARE;
+    bytes_max = bytes_max < COMMENT_BYTES_MAX ? bytes_max : COMMENT_BYTES_MAX;
+    add(&usage, more);
+    return (more.notes == 0 ||
+            (usage.notes <= COMMENT_NOTES_MAX / parts && usage.value_bytes <= bytes_max / parts)) &&
+           (more.agents == 0 || parts == 1 || usage.agents <= COMMENT_AGENTS_MAX / parts);
+}
+
+enum weft_status comment_quota_check(const char **problem_out, struct node *node, struct room *room,
+                                     const uint8_t *person, bool is_guest,
+                                     struct comment_usage more)
+{
+    if (count(node, room))
+        return WEFT_NO_MEMORY;
+    struct comment_quota *quota = room->comment_quota;
+    const struct comment_usage *own = person ? usage_of(quota, person) : NULL;
+    if (person && !own)
+        return WEFT_NO_MEMORY;
+    if (!fits(node, quota->all, more, 1))
+        *problem_out = "this document has too many comments; remove some, and then renew it";
+    else if (own && !fits(node, *own, more, COMMENT_PERSON_SHARE))
+        *problem_out = "you have written too many comments in this document";
+    else if (own && is_guest && !fits(node, quota->guests, more, COMMENT_GUESTS_SHARE))
+        *problem_out = "guests have written too many comments in this document";
+    else
+        return WEFT_OK;
+    return WEFT_LIMIT;
+}
+
+void comment_quota_drop(struct node *node, struct room *room)
+{
+    if (!room->comment_quota)
+        return;
+    weft_buffer_finish(&room->comment_quota->people);
+    ordmap_finish(&room->comment_quota->by_person);
+    node_free(node, room->comment_quota, sizeof(*room->comment_quota));
+    room->comment_quota = NULL;
+}

@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: MIT
+// What a node accepts from people who comment, and how comments are moderated.
+#include <criterion/criterion.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <weft/weft.h>
+
+#include "base/varint.h"
+#include "node/rooms/room.h"
+#include "rig_access.h"
+#include "tests/support/deltas.h"
+
+TestSuite(comments, .fini = rig_finish_all);
+
+#define ADA "Ada write:notes"
+#define CLEO "Cleo comment:notes"
+#define BYTES(text) ((struct span){(const uint8_t *)text, sizeof(text) - 1})
+#define COMMENT BYTES("\0\0\1\x25\2\6\"a\"") // no names; NEW with a body
+
+static struct weft_doc *doc_at(struct rig *rig)
+{
+    struct room *room;
+    cr_assert_eq(room_open(rig->node, rig_text(document), &room), WEFT_OK);
+    return room->doc;
+}
+
+static uint16_t call(struct rig *rig, const char *credential, const struct endpoint *endpoint,
+                     const char *comment, const char *body)
+{
+    return submit_as(rig, credential,
+                     (struct request_params){.endpoint = endpoint,
+                                             .document = rig_text(document),
+                                             .comment = rig_text(comment),
+                                             .body = rig_text(body)});
+}
+
+static struct rig *start(void)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    cr_assert_eq(call(rig, MANAGER, &endpoint_put_text, "", "Offer"), 201);
+    return rig;
+}
+
+/// Completes a run as the next one of its agent, and makes a delta of it.
+static void encode(struct weft_buffer *delta, const struct weft_doc *doc, struct weft_run run,
+                   struct span payload)
+{
+    run.seq = weft_doc_next_seq(doc, run.agent);
+    run.lamport = weft_doc_stats(doc).atoms + 1;
+    run.target = WEFT_ID_ROOT;
+    run.text = payload.data;
+    run.text_size = payload.size;
+    weft_buffer_init(delta, NULL);
+    delta_of_runs(delta, &run, 1);
+}
+
+/// Sends one run from a new client. Returns the code of the error, or 0.
+static uint32_t send_run(struct rig *rig, const char *credential, uint64_t agent, uint8_t kind,
+                         uint32_t length, struct span payload)
+{
+    struct weft_buffer delta;
+    rig_sign_in(rig, 0, credential);
+    uint32_t room = rig_join(rig, 0, document);
+    encode(&delta, doc_at(rig), (struct weft_run){.kind = kind, .length = length, .agent = agent},
+           payload);
+    rig_send(
+        rig, 0,
+        &(struct wire_message){
+            .type = WIRE_DELTA, .room = room, .number = 1, .deltas = {span_of_buffer(&delta)}});
+    rig_settle(rig);
+    const struct wire_message *error = rig_find(rig, 0, WIRE_ERROR);
+    uint32_t code = error ? error->code : 0;
+    rig_step(rig,
+             &(struct node_event){.kind = NODE_CLIENT_CLOSED, .client = {0, rig->generation[0]}});
+    while (rig_find(rig, 0, 0))
+        continue;
+    weft_buffer_finish(&delta);
+    return code;
+}
+
+/// Returns a run of comments that all share one body. Valid until the next call.
+static struct span sharing(uint32_t count, size_t body_size)
+{
+    static uint8_t bytes[48 << 10];
+    size_t size = 5;
+    memcpy(bytes, "\0\0\1\x25\2", size);
+    size += varint_put(bytes + size, body_size << 1);
+    memset(bytes + size, '1', body_size);
+    size += body_size;
+    for (uint32_t i = 1; i < count; i++, size += 6)
+        memcpy(bytes + size, "\0\1\x25\2\x81\1", 6);
+    return (struct span){bytes, size};
+}
+
+static bool count_comment(void *context, const struct weft_rich_comment *comment)
+{
+    (void)comment;
+    ++*(uint32_t *)context;
+    return true;
+}
+
+static uint32_t comments_at(struct rig *rig)
+{
+    uint32_t count = 0;
+    cr_assert_eq(weft_rich_comments(doc_at(rig), WEFT_SCALARS, count_comment, &count), WEFT_OK);
+    return count;
+}
+
+Test(comments, malformed_notes_and_unknown_kinds_are_refused_from_everybody)
+{
+    struct rig *rig = start();
+    const struct span bad[] = {BYTES(""),
+                               BYTES("\0"),
+                               BYTES("\0\0\0\0"),
+                               BYTES("\0\0\1\x25\2\2x"),
+                               BYTES("\0\0\1\2\xff\0"),
+                               BYTES("\x09\0\0")};
+    uint64_t atoms = weft_doc_stats(doc_at(rig)).atoms;
+    for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++) {
+        cr_expect_eq(send_run(rig, CLEO, 5, WEFT_RUN_COMMENTS, 1, bad[i]), WIRE_INVALID_EDIT, "%zu",
+                     i);
+        cr_expect_eq(send_run(rig, MANAGER, 5, WEFT_RUN_NOTES, 1, bad[i]), WIRE_INVALID_EDIT, "%zu",
+                     i);
+    }
+    cr_expect_eq(send_run(rig, CLEO, 5, WEFT_RUN_COMMENTS, 1 << 24, COMMENT), WIRE_INVALID_EDIT);
+    cr_expect_eq(send_run(rig, CLEO, 5, WEFT_RUN_AUTHOR, 1 << 24, BYTES("\5\0\0\0\0\0\0\0Cleo")),
+                 WIRE_INVALID_EDIT);
+    cr_expect_eq(send_run(rig, MANAGER, 5, 9, 1, BYTES("\0")), WIRE_INVALID_EDIT);
+    cr_expect_eq(weft_doc_stats(doc_at(rig)).atoms, atoms);
+    cr_expect_eq(send_run(rig, CLEO, 5, WEFT_RUN_COMMENTS, 1, COMMENT), 0);
+    cr_expect_eq(send_run(rig, CLEO, 5, WEFT_RUN_AUTHOR, 1, BYTES("\5\0\0\0\0\0\0\0Cleo")),
+                 WIRE_FORBIDDEN, "a commenter names an agent only once");
+}
+
+Test(comments, neither_one_person_nor_all_guests_can_use_up_the_room_for_comments)
+{
+    struct rig *rig = start();
+    uint32_t codes[] = {0, 0, WIRE_TOO_LARGE};
+    cr_expect_eq(send_run(rig, CLEO, 5, WEFT_RUN_COMMENTS, 100, sharing(100, 14000)),
+                 WIRE_TOO_LARGE);
+    cr_expect_eq(send_run(rig, CLEO, 5, WEFT_RUN_COMMENTS, 5000, sharing(5000, 1)), 0);
+    cr_expect_eq(send_run(rig, CLEO, 6, WEFT_RUN_COMMENTS, 1, COMMENT), WIRE_TOO_LARGE);
+    cr_expect_eq(call(rig, CLEO, &endpoint_add_comment, "", "{\"from\":0,\"to\":1,\"body\":\"a\"}"),
+                 413);
+    for (uint32_t i = 0; i < 3; i++) {
+        char guest[64];
+        snprintf(guest, sizeof(guest), "-%u comment:notes", i);
+        cr_expect_eq(send_run(rig, guest, 10 + i, WEFT_RUN_COMMENTS, 4000, sharing(4000, 1)),
+                     codes[i], "%u", i);
+    }
+    cr_expect_eq(send_run(rig, ADA, 7, WEFT_RUN_COMMENTS, 5000, sharing(5000, 1)), 0);
+    cr_expect_eq(send_run(rig, MANAGER, 8, WEFT_RUN_COMMENTS, 2000, sharing(2000, 1)), 0);
+    cr_expect_eq(send_run(rig, MANAGER, 8, WEFT_RUN_COMMENTS, 1, COMMENT), WIRE_TOO_LARGE);
+    cr_expect_eq(call(rig, MANAGER, &endpoint_remove_comment, "5.0", ""), 200);
+    cr_expect_eq(call(rig, MANAGER, &endpoint_renew_document, "", ""), 200);
+    cr_expect_eq(send_run(rig, CLEO, 6, WEFT_RUN_COMMENTS, 1, COMMENT), 0);
+}
+
+Test(comments, authors_change_their_own_and_a_manager_removes_any)
+{
+    struct rig *rig = start();
+    struct span hide = BYTES("\1\2\5\0\0\0\0\0\0\0\0\1\0\1\x09\2\x31"); // SET 5.0 $shown false
+    cr_assert_eq(send_run(rig, CLEO, 5, WEFT_RUN_COMMENTS, 3, sharing(3, 1)), 0);
+    cr_expect_eq(call(rig, ADA, &endpoint_edit_comment, "5.1", "{\"body\":\"Ada's\"}"), 403);
+    cr_expect_eq(call(rig, MANAGER, &endpoint_edit_comment, "5.1", "{\"body\":\"Anna's\"}"), 403);
+    cr_expect_eq(call(rig, ADA, &endpoint_remove_comment, "5.1", ""), 403);
+    cr_expect_eq(send_run(rig, ADA, 6, WEFT_RUN_COMMENTS, 1, hide), WIRE_FORBIDDEN);
+    cr_expect_eq(call(rig, CLEO, &endpoint_edit_comment, "5.1", "{\"body\":\"Cleo's\"}"), 200);
+    cr_expect_eq(call(rig, CLEO, &endpoint_remove_comment, "5.2", ""), 200);
+    cr_expect_eq(call(rig, CLEO, &endpoint_remove_comment, "5.2", ""), 404);
+    cr_expect_eq(send_run(rig, MANAGER, 6, WEFT_RUN_COMMENTS, 1, hide), 0);
+    cr_assert_eq(call(rig, MANAGER, &endpoint_renew_document, "", ""), 200);
+    cr_assert_eq(comments_at(rig), 1);
+    cr_assert_eq(call(rig, CLEO, &endpoint_list_comments, "", ""), 200);
+    cr_expect_not_null(strstr(rig->response.body,
+                              "\"body\":\"Cleo's\",\"author\":\"Cleo\",\"by\":{\"name\":"
+                              "\"Cleo\",\"status\":\"verified\",\"id\":\""),
+                       "%s", rig->response.body);
+    char id[40];
+    cr_assert_eq(sscanf(rig->response.body, "{\"comments\":[{\"id\":\"%39[^\"]", id), 1);
+    cr_expect_eq(call(rig, ADA, &endpoint_remove_comment, id, ""), 403);
+    cr_expect_eq(call(rig, CLEO, &endpoint_remove_comment, id, ""), 200);
+    cr_expect_eq(comments_at(rig), 0);
+}
+
+Test(comments, renewing_leaves_out_what_is_too_large_and_says_so)
+{
+    struct rig *rig = start();
+    const uint32_t counts[] = {4000, 1, 2};
+    const size_t sizes[] = {14000, 20000, 1};
+    for (size_t i = 0; i < 3; i++) { // as 0.10 has accepted them
+        struct weft_buffer delta;
+        struct weft_apply_result result;
+        encode(&delta, doc_at(rig),
+               (struct weft_run){.kind = WEFT_RUN_COMMENTS, .length = counts[i], .agent = 5},
+               sharing(counts[i], sizes[i]));
+        cr_assert_eq(
+            weft_doc_apply(&result, doc_at(rig), WEFT_APPLY_STRICT, delta.data, delta.size),
+            WEFT_OK);
+        weft_buffer_finish(&delta);
+    }
+    cr_assert_eq(call(rig, MANAGER, &endpoint_renew_document, "", ""), 200);
+    cr_expect_str_eq(rig->response.body, "{\"left_out\":\"some comments\"}\n");
+    cr_expect(comments_at(rig) > 500 && comments_at(rig) < 700);
+}
+
+static void part(struct rig *a, struct rig *b, bool parted)
+{
+    a->parted[b->index] = b->parted[a->index] = parted;
+    a->linked[b->index] = b->linked[a->index] = !parted;
+    rig_mesh(parted ? 100 : 20000);
+}
+
+Test(comments, a_commenter_who_forks_an_agent_displaces_neither_text_nor_comments)
+{
+    for (uint64_t agent = 5; agent < 13; agent++) { // a hash used to decide
+        struct rig *a = start();
+        struct rig *b = rig_start_guarded("b", "a");
+        uint8_t name[] = {(uint8_t)agent, 0, 0, 0, 0, 0, 0, 0, 'A'};
+        rig_mesh(8000);
+        part(a, b, true);
+        cr_assert_eq(send_run(a, ADA, agent, WEFT_RUN_AUTHOR, 1, (struct span){name, 9}), 0);
+        if (agent & 1)
+            cr_assert_eq(send_run(a, ADA, agent, WEFT_RUN_INSERT, 1, BYTES("x")), 0);
+        cr_assert_eq(send_run(a, ADA, agent, WEFT_RUN_COMMENTS, 1, COMMENT), 0);
+        name[8] += agent & 2; // the branches differ in the name, or after it
+        cr_assert_eq(send_run(b, CLEO, agent, WEFT_RUN_AUTHOR, 1, (struct span){name, 9}), 0);
+        cr_assert_eq(send_run(b, CLEO, agent, WEFT_RUN_COMMENTS, 2, sharing(2, 1)), 0);
+        part(a, b, false);
+        for (size_t i = 0; i < 2; i++) {
+            cr_expect_eq(weft_doc_length(doc_at(i ? a : b), WEFT_SCALARS), 5 + (agent & 1));
+            cr_expect_eq(comments_at(i ? a : b), 3);
+        }
+        rig_finish_all();
+    }
+}
