@@ -168,7 +168,7 @@ def page_of(name, its, names, version):
     first = function or its[0]
     callback = not first.is_function and first.code.startswith("typedef")
     types, arguments = first.signature() if function or callback else ("", [])
-    known = {(re.search(r"\(\*(\w+)\)", each) or re.search(r"(\w+)(?:\[\d*\])?$", each)).group(1)
+    known = {(re.search(r"\(\*(\w+)\)", each) or re.search(r"(\w+)(?:\[\w*\])?$", each)).group(1)
              for each in arguments}
     for asked, _ in first.parameters:
         if not set(asked) <= known:
