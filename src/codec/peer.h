@@ -20,6 +20,8 @@
 #include "codec/pack.h"
 
 #define PEER_VERSION 0
+#define PEER_OUTDATED_TEXT                                                                         \
+    "a version of weft that cannot join this cluster; upgrade all nodes together"
 #define PEER_NAME_BYTES_MAX 255   // of a node's name or an address
 #define PEER_MEMBERS_MAX 256      // in one heartbeat
 #define PEER_FEEDS_MAX 16384      // in one list

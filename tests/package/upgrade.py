@@ -16,7 +16,7 @@ BROWSERS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "upgrade_bro
 
 
 @contextlib.contextmanager
-def released_cluster():
+def released_cluster(has_key=True):
     """Three nodes of the last release. In the end, their data must be sound and their logs free of errors."""
     if not os.path.exists(RELEASE):
         raise Skip("the last release is not built; ./dev test release builds it")
@@ -26,7 +26,7 @@ def released_cluster():
             file.write(secrets.token_hex(32) + "\n")
         for node in cluster:
             node.binary = RELEASE
-            node.options = ["--cluster-key", key]
+            node.options = ["--cluster-key", key] if has_key else []
         yield cluster.start()
         cluster.verify()
         for node in cluster:
@@ -80,9 +80,8 @@ def upgrade_under_load():
             raise Failed(f"the last release reads the directory: {check.stderr}")
 
 
-def versions_do_not_mix():
-    """a node that is upgraded alone and the others refuse each other, and say why"""
-    with released_cluster() as cluster:
+def check_refusal(has_key):
+    with released_cluster(has_key) as cluster:
         def has_logged(node, words):
             with open(node.log, encoding="utf-8") as log:
                 return words in log.read()
@@ -93,6 +92,12 @@ def versions_do_not_mix():
         wait_until(lambda: has_logged(cluster[0], "upgrade all nodes together") and
                    any(has_logged(node, "newer weft") for node in cluster), 30, "both versions say why")
         upgrade(cluster, [])
+
+
+def versions_do_not_mix():
+    """a node that is upgraded alone and the others refuse each other, and say why"""
+    check_refusal(has_key=True)
+    check_refusal(has_key=False)
 
 
 def upgrade_with_browsers():

@@ -13,8 +13,9 @@
 #include <sodium.h>
 
 #include "base/endian.h"
+#include "codec/peer.h"
 
-#define VERSION 1 // weft 0.10 has 0, so each of the two refuses the other
+#define VERSION 1 // weft 0.10 refuses it
 #define FORM_SEALED 0x08
 #define FORM_KIND 0x07
 #define FORM_AT 3
@@ -212,7 +213,8 @@ static enum seal_verdict inspect(const struct seal_keys *keys, enum seal_kind ki
     if (size < SEAL_HEADER_BYTES || memcmp(envelope, magic, sizeof(magic)) != 0)
         return SEAL_FOREIGN;
     uint8_t form = envelope[FORM_AT];
-    if (form >> 4 != VERSION)
+    bool is_plain_0 = form >> 4 == 0 && !(form & FORM_SEALED); // it has the same layout
+    if (form >> 4 != VERSION && !is_plain_0)
         return SEAL_VERSION;
     bool sealed = (form & FORM_SEALED) != 0;
     if (sealed != (keys->count > 0))
@@ -273,7 +275,7 @@ const char *seal_verdict_text(enum seal_verdict verdict)
     case SEAL_FOREIGN:
         return "not a message of weft";
     case SEAL_VERSION:
-        return "a version of weft that cannot join this cluster; upgrade all nodes together";
+        return PEER_OUTDATED_TEXT;
     case SEAL_MISPLACED:
         return "message of another kind";
     case SEAL_UNSEALED:

@@ -287,6 +287,11 @@ bool gossip_message(struct node *node, struct pipe_id pipe, struct span bytes,
         node->metrics.gossip_malformed++;
         return false;
     }
+    if (span_begins(message.build, span_of_text("0."))) { // with a key, its envelope is refused
+        node_log(node, NODE_LOG_WARNING, "peer-refused", "reason=\"%s\"", PEER_OUTDATED_TEXT);
+        node->transport->drop(node->transport, pipe);
+        return false;
+    }
     members_pipe_seen(node, pipe, message.self.incarnation);
     if (message.self.incarnation == node->storage.incarnation) {
         if (message.type != PEER_SYNCED && message.self.prefix > feeds_own(node)->prefix)
