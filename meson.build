@@ -32,7 +32,7 @@ if get_option('b_sanitize') != 'none' and cc.get_id() == 'gcc'
 endif
 
 # The required packages; subprojects/ holds wraps for systems that lack one.
-lmdb = dependency('lmdb')
+lmdb = dependency('lmdb', version: ['>=0.9', '<0.9.70']) # later ones lead to 1.0, which has another file format
 msgpack = dependency('msgpack-c', 'msgpack') # version 6 changed the name
 nng = disabler()
 if get_option('wrap_mode') != 'forcefallback' and 'nng' not in get_option('force_fallback_for')

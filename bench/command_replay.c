@@ -231,9 +231,10 @@ static int play_txn(struct playing *playing, uint32_t index)
     if (playing->trace.concurrent) {
         struct weft_apply_result result;
         size_t begin = index > 0 ? playing->merged.ends[index - 1] : 0;
-        status =
-            weft_doc_apply(&result, doc, WEFT_APPLY_STRICT, playing->merged.messages.data + begin,
-                           playing->merged.ends[index] - begin);
+        size_t size = playing->merged.ends[index] - begin; // 0 for a merge without edits
+        status = size == 0 ? WEFT_OK
+                           : weft_doc_apply(&result, doc, WEFT_APPLY_STRICT,
+                                            playing->merged.messages.data + begin, size);
     } else {
         status = replay_txn(doc, &playing->trace, txn, &playing->clamped);
     }

@@ -205,6 +205,7 @@ struct request_params {
     enum request_filter trashed; // the same
     enum doc_format format;      // of the body of the request or of the response
     bool rich;          // Markdown in the body creates a rich document, or converts a plain one
+    bool force;         // renews a document even if that drops operations of a later version
     bool without_index; // set by the node: the search index could not answer
     bool head;          // only the size of the body is needed
     bool trusted;       // from the control socket: may do everything

@@ -147,6 +147,7 @@ PARAMETERS = {
     "author": "The name of the author.",
     "at": "A version, a time or a label.",
     "base": "An X-Weft-Version. An edit changes that version and merges with later edits. A read includes it.",
+    "force": "1: renews the document even if that drops what a later version of weft has written.",
     "rich": "1: Markdown creates a rich document, or converts a plain one.",
     "agent": "16 hex digits. Each event then has the SEQ for this agent's next X-Weft-Id.",
     "label": "The name of the version: 1 to 256 bytes.",

@@ -102,6 +102,15 @@ async function hostileBytesDecodeOrFailWithoutUsingMuchMemory() {
   assert(read > 500, "some are messages all the same");
 }
 
+async function valuesOfALaterVersionAreSkipped() {
+  const values = ["ff", "d080", "d3ffffffffffffffff", "ca00000000", "cb0000000000000000", "d40100",
+    `d801${"00".repeat(16)}`, "c702010000", "c8000001"];
+  for (const value of values) {
+    assert.deepEqual(decode(unhex(`92${value}07`)), [undefined, 7], value);
+    assert.throws(() => decodeMessage(unhex(`924a${value}`)), MalformedError, `${value} as a room`);
+  }
+}
+
 async function valuesRoundTrip() {
   const random = seeded(3);
   const number = () => {
@@ -598,7 +607,7 @@ async function noExtraDocumentsAreEvictedWhenABrowserFreesSpaceLate() {
     Object.assign(store, { append: refuse(append), replace: refuse(replace) });
     const whole = { ...row(2), delta: new Uint8Array(1500) };
     const persistence = new Persistence(store, "open", { changed: () => {}, failed: () => {}, ours: (rows) => rows,
-      epoch: () => null, take: () => {},
+      epoch: () => null, take: () => [],
       waiting: () => [], row: () => whole, version: () => there, meta: () => meta });
     persistence.add(whole);
     const settled = persistence.settled();
@@ -618,7 +627,7 @@ async function unresponsiveStorageCountsAsFailedAndIsRetried() {
   await withClock(async (tick) => {
     const store = new MemoryStore(), there = Uint8Array.of(0), failed = [];
     const persistence = new Persistence(store, "a", { changed: () => {}, failed: ({ message }) => failed.push(message),
-      ours: (rows) => rows, epoch: () => null, take: () => {}, waiting: () => [], row: () => row(1),
+      ours: (rows) => rows, epoch: () => null, take: () => [], waiting: () => [], row: () => row(1),
       version: () => there, meta: () => null });
     store.append = () => new Promise(() => {});
     persistence.add(row(1));
@@ -727,6 +736,7 @@ await run([
   clientMessagesEncodeAsInTheGoldenVectors,
   hostileBytesDecodeOrFailWithoutUsingMuchMemory,
   valuesRoundTrip,
+  valuesOfALaterVersionAreSkipped,
   remoteNamesColoursAndCursorsAreAlwaysValid,
   eventsAreDeliveredInOrder,
   mergedRangesCoverExactlyTheRemoteText,

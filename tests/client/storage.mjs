@@ -149,7 +149,7 @@ async function aSavedCopyWithCollectedTextIsSkippedWithAWarning() {
     await doc.destroy();
   }
   assert.equal(await first.text("collected"), "2 1 from the node");
-  assert.deepEqual(errors, ["copy_skipped"], "the first visit replaces the copy");
+  assert.deepEqual(errors, ["copy_skipped", "copy_skipped"], "the row is kept for a version that can read it");
 }
 
 async function erasingDeletesTheSavedTextAndAllCopies() {

@@ -2,7 +2,10 @@
 # SPDX-License-Identifier: MIT
 """weft dump and weft cat give the same output for a data directory, live or stopped, as over the network."""
 import json
+import socket
+import struct
 
+from support import msgpack
 from support.client import Editor
 from support.cluster import Cluster, Failed, wait_until, weft
 from support.tap import run, sanitized
@@ -113,13 +116,26 @@ def peers_see_the_same():
 KINDS = bytes.fromhex("00000101000000000000000405030105a008092420020300006100ff1062")
 
 
+def send_as_member(node, name, delta):
+    """Sends a node the first entry of a new feed, as a member of a later version would. Returns the connection."""
+    feed = 0x1234
+    message = msgpack.encode([0, 1, [feed, 1, 0, 0], False, [msgpack.encode([1, feed, 1, name, None, delta, 1])]])
+    envelope = b"wft\x10" + bytes(16) + struct.pack("<QI", 1, len(message)) + message
+    connection = socket.create_connection((node.address, 9339), 10)
+    connection.sendall(b"\0SP\0\0\x70\0\0") # the greeting of nng's bus
+    connection.recv(8)
+    connection.sendall(struct.pack(">Q", len(envelope)) + envelope)
+    return connection
+
+
 def unknown_kinds():
-    """operations of an unknown kind are acked, forwarded, stored and shown unchanged"""
+    """operations of an unknown kind from a member are forwarded, stored and shown unchanged"""
     with Cluster(2) as cluster:
         cluster.start()
+        with send_as_member(cluster[0], "later", KINDS):
+            cluster.wait_stored("later", holds=lambda text: text == "ab")
         writer = Editor("later").connect(cluster[0].address)
-        writer.replica.apply(KINDS)
-        writer.send_lacking(b"\0")
+        writer.wait(lambda: writer.replica.text() == "ab", 10, "the document")
         writer.insert(1, "-")
         writer.wait_acked()
         writer.disconnect()
@@ -145,4 +161,55 @@ def unknown_kinds():
                 raise Failed(f"{node.name}: the directory of an ended node holds something else")
 
 
-run(same_live_and_stopped, same_after_a_crash, backups, peers_see_the_same, unknown_kinds)
+def flip(node, old, new):
+    """Changes bytes in the data file of a node that is down."""
+    with open(f"{node.data}/data.mdb", "r+b") as file:
+        data = file.read()
+        if old not in data:
+            raise Failed(f"{old} is not in the data file")
+        file.seek(0)
+        file.write(data.replace(old, new))
+
+
+def expect(code, output, error, *arguments):
+    result = weft(*arguments, check=False)
+    if result.returncode != code or output not in result.stdout.decode() or error not in result.stderr.decode():
+        raise Failed(f"weft {arguments}: {result.returncode} {result.stdout[:300]} {result.stderr}")
+
+
+def damage_is_named():
+    """commands print what is intact in a damaged directory, name what is not, and exit with 5"""
+    with Cluster(1) as cluster:
+        node = cluster.start()[0]
+        for author, count in (("Wilhelmina", 5000), ("Ada", 10000)): # so that only the history has the first name
+            weft("put", node.url, "novel", "--author", author, stdin=b"It was a dark night. " * count)
+        node.stop()
+        node.start()
+        weft("put", node.url, "order", stdin=b"Pay 100")
+        weft("put", node.url, "order", stdin=b"Pay 100 after delivery")
+        node.kill()
+        flip(node, b"after delivery", b"after delivesy")
+        expect(5, "Pay 100", "journal entry", "cat", node.data, "order")
+        expect(5, "novel", "journal entry", "ls", node.data)
+        flip(node, b"Wilhelmina", b"Wilhelmona")
+        expect(5, "210000", "history in its snapshot", "dump", node.data, "novel")
+        expect(5, "dark night", "text of its snapshot", "cat", node.data, "novel")
+
+
+def directories_are_verified():
+    """weft verify compares directories with each other, and with running nodes"""
+    with Cluster(2) as cluster:
+        first, second = cluster.start()
+        for name in ("same", "gone"):
+            weft("put", first.url, name, "--replicas", "2", stdin=b"text")
+        weft("rm", first.url, "gone")
+        cluster.verify()
+        second.kill()
+        expect(0, "", "1 recovery copy is equal", "verify", "--all", "--nodes", f"{second.data},{first.url}")
+        weft("put", first.url, "same", stdin=b"text, and more")
+        first.kill()
+        expect(1, "nothing at", "", "verify", "same", "--nodes", f"{first.data},{second.data}")
+
+
+run(damage_is_named, directories_are_verified, same_live_and_stopped, same_after_a_crash, backups,
+    peers_see_the_same, unknown_kinds)

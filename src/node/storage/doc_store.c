@@ -195,7 +195,9 @@ static bool replay_visit(void *context, uint64_t number, const struct record_ent
                          struct span value)
 {
     struct replay *replay = context;
-    if (entry && span_equal(entry->document, replay->name))
+    if (!entry)
+        replay->head->damaged_entry = number;
+    else if (span_equal(entry->document, replay->name))
         replay_entry(replay, number, entry, value.size);
     return replay->status == WEFT_OK;
 }

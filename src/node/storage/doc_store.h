@@ -44,6 +44,7 @@ struct doc_store_head {
     bool listed;      // doc_store_recent() finds it under `wall_ms`
     bool trashed;
     uint64_t replayed_bytes; // doc_store_load(): journal entries it applied
+    uint64_t damaged_entry;  // the same: an unreadable entry that may be one of them; 0: none
     // The rest is set only while listing, as in struct record_document. The spans are borrowed.
     struct span changed_by;
     struct span first_line;

@@ -17,6 +17,19 @@ void set_command_name(const char *name)
     running = name;
 }
 
+static bool met_damage;
+
+void print_damage(const char *format, ...)
+{
+    char text[1024];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    print_error(EXIT_DAMAGED, "%s", text);
+    met_damage = true;
+}
+
 int print_error(enum exit_code code, const char *format, ...)
 {
     va_list arguments;
@@ -72,6 +85,8 @@ int command_run(const struct command *command, int argc, char **argv)
         arguments_help(command);
     else if (code == EXIT_FINE)
         code = command->run(&arguments);
+    if (met_damage && (code == EXIT_FINE || code == EXIT_DIFFERENT))
+        code = EXIT_DAMAGED;
     if (fflush(stdout) != 0 || ferror(stdout))
         code = print_error(EXIT_REFUSED, "cannot write to standard output");
     return code;

@@ -61,6 +61,9 @@ int command_run(const struct command *command, int argc, char **argv);
 int print_error(enum exit_code code, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /// The same for an error about a file. Adds the path unless `error` already names it.
 int print_error_about(enum exit_code code, const char *path, const char *error);
+/// Reports damage that does not stop the command. Its answer may be wrong, so it will exit with
+/// EXIT_DAMAGED.
+void print_damage(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /// Prints a status unless it is WEFT_OK.
 /// @return EXIT_FINE or EXIT_REFUSED.
 int print_status_error(enum weft_status status);

@@ -154,8 +154,17 @@ class Reader {
       case 0xdf:
         return this.map(this.uint(2 << (tag - 0xde)), depth);
       default:
-        throw new MalformedError(`no value begins with ${tag}`);
+        return this.skip(tag);
     }
+  }
+
+  // No field has a negative number, a float or an extension, but a later version may add one. They decode as undefined.
+  skip(tag) {
+    if (tag === 0xc1) throw new MalformedError("no value");
+    if (tag < 0xca) this.take(this.uint(1 << (tag - 0xc7)) + 1);
+    else if (tag < 0xd0) this.take(4 << (tag - 0xca));
+    else if (tag < 0xd4) this.take(1 << (tag - 0xd0));
+    else if (tag < 0xe0) this.take((1 << (tag - 0xd4)) + 1);
   }
 }
 

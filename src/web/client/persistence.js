@@ -12,7 +12,7 @@
 //     epoch(rows)          the epoch of the replica; if it has none, it takes the one of these rows
 //     row(since)           a row with everything here that a version lacks
 //     version()            the current version
-//     take(rows)           applies rows that another tab may have saved
+//     take(rows)           applies rows that another tab may have saved; returns those in an unknown format
 //     waiting(rows)        own edits, also those in rows, that no node is known to have: [{ agent, end, at, edits }]
 //     meta()               the document's Meta
 //     copy(rows, lost, copies)  a recovery copy of one epoch's rows and the lost text; copies: the existing ones
@@ -321,7 +321,7 @@ export class Persistence {
           const epoch = this.#document.epoch(ours);
           const mine = rowsIn(ours, epoch);
           const first = this.#broken || this.#stale || this.#hasLongTail || !this.#isFirst(mine[0]) ? null : mine[0];
-          this.#document.take(first === null ? mine : mine.slice(1));
+          const unread = this.#document.take(first === null ? mine : mine.slice(1));
           const own = this.#document.waiting(mine);
           const row = this.#document.row(first && this.#first?.version);
           made = (first ? [{ ...first, own: [] }, row] : [row]).filter(({ delta }) => delta.length > 0);
@@ -330,7 +330,10 @@ export class Persistence {
           if (first === null) this.#startsWith(row, this.#since);
           this.#rows = []; // the new row includes them
           this.#metaDue = this.#unsent = false;
-          return { meta: this.#document.meta(), rows: [...made, ...rows.filter((each) => !mine.includes(each))] };
+          return {
+            meta: this.#document.meta(),
+            rows: [...made, ...unread, ...rows.filter((each) => !mine.includes(each))],
+          };
         }),
       ),
     );

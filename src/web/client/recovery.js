@@ -8,11 +8,12 @@ export const LOST = "lost"; // a replica starts over without a copy: it has only
 export const REFUSED = "refused"; // the reason of a copy with edits that the user may not make
 
 /** Runs a call that applies a saved delta. Returns false if it has a format that this version cannot read. */
-export function unlessUnsupported(call) {
+export function unlessUnsupported(call, onUnsupported) {
   try {
     return call();
   } catch (error) {
     if (error.status !== "UNSUPPORTED") throw error;
+    onUnsupported?.();
     return false;
   }
 }

@@ -193,7 +193,7 @@ export class Replication {
     this.refusedCopies = copies.filter(({ reason }) => reason === REFUSED);
     this.persistence = new Persistence(this.#options.store, name, this);
     this.persistence.note(now, first);
-    if (skipped) this.persistence.invalidate(false); // the next write replaces the rows that cannot be read
+    if (skipped) this.persistence.invalidate(false); // the saved rows are not all that this replica starts with
     for (const { epoch } of over) this.persistence.archive({ epoch, clusters }, { reason: "epoch" });
     hold(() => {
       if (this.right !== MANAGE) this.#document.emit("access", this.#document.access);
@@ -420,9 +420,15 @@ export class Replication {
   }
 
   take(rows) {
-    const isNew = (row) => row.by !== this.replica.agent && unlessUnsupported(() => this.#apply(row.delta));
-    const news = this.#gather(() => rows.filter(isNew));
-    if (news.length > 0) this.room.widened();
+    const unread = [];
+    const isNew = (row) =>
+      row.by !== this.replica.agent &&
+      unlessUnsupported(
+        () => this.#apply(row.delta),
+        () => unread.push(row),
+      );
+    if (this.#gather(() => rows.filter(isNew)).length > 0) this.room.widened();
+    return unread;
   }
 
   copy(rows, lost, copies) {

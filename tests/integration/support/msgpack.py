@@ -6,6 +6,8 @@ import struct
 def encode(value):
     if value is None:
         return b"\xc0"
+    if isinstance(value, bool):
+        return b"\xc3" if value else b"\xc2"
     if isinstance(value, int):
         for limit, tag, form in ((0x80, None, "B"), (1 << 8, b"\xcc", "B"), (1 << 16, b"\xcd", ">H"),
                                  (1 << 32, b"\xce", ">I"), (1 << 64, b"\xcf", ">Q")):

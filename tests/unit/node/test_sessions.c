@@ -37,6 +37,18 @@ Test(sessions, a_room_over_the_announced_limit_is_refused_with_an_error)
     cr_assert_eq(rig->closed[0], 0);
 }
 
+Test(sessions, a_message_of_a_later_version_gets_an_error_and_the_session_stays_open)
+{
+    static const uint8_t later[] = {0x92, 40, 0xff};
+    struct rig *rig = rig_start("a", NULL, NULL);
+    rig_greet(rig, 0, 0);
+    rig_step(rig, &(struct node_event){.kind = NODE_CLIENT_FRAME,
+                                       .client = {0, rig->generation[0]},
+                                       .bytes = {later, sizeof(later)}});
+    cr_assert_eq(rig_take(rig, 0)->code, WIRE_BAD_REQUEST);
+    cr_assert_eq(rig->closed[0], 0);
+}
+
 Test(sessions, any_message_before_hello_closes_the_session)
 {
     struct rig *rig = rig_start("a", NULL, NULL);

@@ -7,9 +7,11 @@
 #include "base/hex.h"
 #include "codec/record.h"
 #include "node/rooms/checkpoint.h"
+#include "node/rooms/edit.h"
 #include "node/rooms/room.h"
 #include "node/state.h"
 #include "rig.h"
+#include "tests/support/deltas.h"
 
 TestSuite(unsupported, .fini = rig_finish_all);
 
@@ -108,4 +110,29 @@ Test(unsupported, a_delta_from_a_client_is_refused)
     const struct wire_message *error = rig_find(rig, 0, WIRE_ERROR);
     cr_assert_not_null(error);
     cr_assert_eq(error->code, WIRE_BAD_REQUEST);
+}
+
+Test(unsupported, renewing_drops_operations_of_a_later_version_only_if_it_is_forced)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    struct weft_run run = {.kind = 14,
+                           .length = 1,
+                           .agent = 7,
+                           .lamport = 1,
+                           .text = (const uint8_t *)"",
+                           .text_size = 1};
+    struct weft_buffer delta;
+    weft_buffer_init(&delta, NULL);
+    rig_put(rig, document, "text");
+    run.target = WEFT_ID_ROOT;
+    delta_of_runs(&delta, &run, 1);
+    cr_assert_eq(edit_admit_loose(rig->node, open_room(rig), span_of_buffer(&delta), true),
+                 EDIT_ADMITTED);
+    weft_buffer_finish(&delta);
+    cr_assert_eq(rig_request(rig, &endpoint_renew_document, document, ""), 422);
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_renew_document,
+                                             .document = rig_text(document),
+                                             .force = true});
+    cr_assert_eq(rig->response.status, 200);
+    cr_assert(rig_shows(rig, document, "text"));
 }

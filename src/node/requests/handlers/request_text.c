@@ -178,6 +178,12 @@ enum weft_status handle_renew_document(struct node *node, const struct request_p
     (void)agent; // belongs to the epoch that ends
     if (weft_doc_stats(room->doc).atoms == 0)
         return WEFT_NOT_FOUND;
+    if ((weft_doc_stats(room->doc).payload_kinds & ~CLIENT_KINDS) && !params->force) {
+        node->requests.outcome.problem =
+            "a later version of weft has written in this document, and renewing would drop that; "
+            "upgrade this node, or force it";
+        return WEFT_RANGE;
+    }
     enum weft_status status = epoch_renew(&node->requests.outcome.left_out, node, room, room->doc);
     if (status || weft_doc_stats(room->doc).atoms > 0)
         return status;

@@ -140,6 +140,24 @@ static int dump(const struct arguments *arguments, struct weft_doc *doc)
     return code;
 }
 
+/// Prints what a directory has recorded about the snapshot of a document that does not load.
+static void dump_remains(const struct arguments *arguments, const struct source *source)
+{
+    const char *name = arguments_word(arguments, 1);
+    struct doc_store_head head;
+    char epoch[HEX_EPOCH_BYTES];
+    char digest[HEX_DIGEST_BYTES];
+    if (doc_store_head(&head, &source->doc_store, span_of_text(name)) || !head.current)
+        return;
+    epoch_hex(epoch, &head.epoch);
+    hex_format(digest, head.digest.bytes, sizeof(head.digest.bytes));
+    (void)output_object(
+        arguments, json_pack("{s:s, s:b, s:s, s:s, s:I, s:I, s:I}", "document", name, "damaged", 1,
+                             "epoch", epoch, "digest", digest, "length", (json_int_t)head.length,
+                             "bytes", (json_int_t)head.text_size, "atoms", (json_int_t)head.atoms));
+    remark("these are the figures of its snapshot; weft cat prints its text if that is intact");
+}
+
 static int run_dump(const struct arguments *arguments)
 {
     struct weft_doc *doc = NULL;
@@ -152,6 +170,8 @@ static int run_dump(const struct arguments *arguments)
         code = arguments_has(arguments, "files")
                    ? print_files(arguments, &source)
                    : source_doc(&source, arguments_word(arguments, 1), &doc);
+    if (code == EXIT_DAMAGED && source.store)
+        dump_remains(arguments, &source);
     source_close(&source);
     if (doc)
         code = dump(arguments, doc);

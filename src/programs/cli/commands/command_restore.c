@@ -125,7 +125,8 @@ const struct command restore_command = {
 static int run_renew(const struct arguments *arguments)
 {
     struct remote remote;
-    struct remote_request params = request_of(arguments, "/renew");
+    struct remote_request params =
+        request_of(arguments, arguments_has(arguments, "force") ? "/renew?force=1" : "/renew");
     int code = remote_init(&remote, arguments_word(arguments, 0));
     if (code != EXIT_FINE)
         return code;
@@ -138,6 +139,7 @@ static int run_renew(const struct arguments *arguments)
 }
 
 static const struct command_option renew_options[] = {
+    {"force", 0, NULL, "even if that drops what a later version of weft has written"},
     {"author", 'a', "NAME", "who makes the change"},
     {.name = NULL},
 };

@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "io/system/clock.h"
+#include "node/basics/epoch_hex.h"
 #include "programs/cli/history.h"
 #include "programs/cli/output.h"
 #include "programs/cli/source/shards.h"
@@ -47,6 +48,8 @@ static void report(struct verification *verification, const char *name, const ch
 /// document.
 static int fetch_digest(struct source *node, const char *name, char digest_out[HEX_DIGEST_BYTES])
 {
+    if (!node->is_url)
+        return source_dir_digest(node, name, digest_out);
     struct remote_request request = {.path = {"/v1/docs/", name, "/digest"}, .subject = name};
     int code = remote_call(&node->remote, &request);
     if (code != EXIT_FINE)
@@ -171,8 +174,9 @@ static int compare_texts(struct verification *verification, const char *name, co
         struct weft_buffer *text = i == 0 ? &first : &other;
         text->size = 0;
         code = source_text(&verification->nodes[i], name, text);
-        // It was edited in the meantime.
-        if (strcmp(verification->nodes[i].remote.etag, digest) != 0)
+        char now[HEX_DIGEST_BYTES]; // differs if it was edited in the meantime
+        if (code != EXIT_FINE || fetch_digest(&verification->nodes[i], name, now) != EXIT_FINE ||
+            strcmp(now, digest) != 0)
             break;
         if (i > 0 && !span_equal(span_of_buffer(&other), span_of_buffer(&first)))
             *odd_out = i;
@@ -216,33 +220,61 @@ static int verify_document(struct verification *verification, const char *name, 
 
 // --------------------------------------------------------------------------------- recovery copies
 
+/// Reads the text of a recovery copy.
+/// @param status_out WEFT_OK, WEFT_NOT_FOUND, or WEFT_LIMIT: the copy is too large for HTTP, so all
+/// that is known is that the node has it.
+static int fetch_copy(enum weft_status *status_out, struct weft_buffer *text_out,
+                      struct source *node, const char *name, const char *epoch)
+{
+    text_out->size = 0;
+    if (!node->is_url) {
+        struct weft_epoch parsed = {0};
+        (void)epoch_from_hex(&parsed, span_of_text(epoch));
+        *status_out = doc_store_recovery_text(text_out, &node->doc_store, span_of_text(name),
+                                              &parsed, UINT64_MAX);
+        return *status_out == WEFT_NOT_FOUND ? EXIT_FINE : print_status_error(*status_out);
+    }
+    struct remote_request request = {.path = {"/v1/recovery/", name, "?epoch=", epoch},
+                                     .subject = "recovery copy",
+                                     .accept = "text/plain"};
+    struct remote *remote = &node->remote;
+    int code = remote_call(remote, &request);
+    if (code != EXIT_FINE)
+        return code;
+    if (remote->status == 404 || remote->status == 413) {
+        *status_out = remote->status == 404 ? WEFT_NOT_FOUND : WEFT_LIMIT;
+        return EXIT_FINE;
+    }
+    if (remote->status != 200)
+        return remote_refusal(remote, &request);
+    *status_out = weft_buffer_append(text_out, remote->body.data, remote->body.size);
+    return print_status_error(*status_out);
+}
+
 /// Reads a copy from all nodes.
 /// @param difference_out Empty if they have the same text.
 static int compare_copy(struct verification *verification, const char *name, const char *epoch,
                         char *difference_out, size_t room)
 {
-    struct remote_request request = {.path = {"/v1/recovery/", name, "?epoch=", epoch},
-                                     .subject = "recovery copy",
-                                     .accept = "text/plain"};
-    const struct remote *first = &verification->nodes[0].remote;
+    struct weft_buffer texts[2]; // the first node's, and another's
+    enum weft_status statuses[2] = {WEFT_OK, WEFT_OK};
+    weft_buffer_init(&texts[0], NULL);
+    weft_buffer_init(&texts[1], NULL);
     difference_out[0] = '\0';
-    for (size_t i = 0; i < verification->count && difference_out[0] == '\0'; i++) {
-        struct remote *remote = &verification->nodes[i].remote;
-        int code = remote_call(remote, &request);
-        if (code != EXIT_FINE)
-            return code;
-        // 413: the copy is too large for HTTP, so all that is known is that the node has it.
-        if (remote->status != 200 && remote->status != 404 && remote->status != 413)
-            return remote_refusal(remote, &request);
-        if ((remote->status == 404) != (first->status == 404))
+    int code = fetch_copy(&statuses[0], &texts[0], &verification->nodes[0], name, epoch);
+    for (size_t i = 1; i < verification->count && code == EXIT_FINE && !difference_out[0]; i++) {
+        code = fetch_copy(&statuses[1], &texts[1], &verification->nodes[i], name, epoch);
+        if ((statuses[0] == WEFT_NOT_FOUND) != (statuses[1] == WEFT_NOT_FOUND))
             snprintf(difference_out, room, "recovery copy %s: there is none at %s", epoch,
-                     verification->nodes[remote->status == 404 ? i : 0].text);
-        else if (remote->status == 200 && first->status == 200 &&
-                 !span_equal(span_of_buffer(&remote->body), span_of_buffer(&first->body)))
+                     verification->nodes[statuses[1] == WEFT_NOT_FOUND ? i : 0].text);
+        else if (statuses[0] == WEFT_OK && statuses[1] == WEFT_OK &&
+                 !span_equal(span_of_buffer(&texts[0]), span_of_buffer(&texts[1])))
             snprintf(difference_out, room, "recovery copy %s: %s and %s have different texts",
                      epoch, verification->nodes[0].text, verification->nodes[i].text);
     }
-    return EXIT_FINE;
+    weft_buffer_finish(&texts[0]);
+    weft_buffer_finish(&texts[1]);
+    return code;
 }
 
 /// Verifies a recovery copy.
@@ -404,11 +436,13 @@ static int verify_all(struct verification *verification)
     size_t documents = 0;
     size_t copies = 0;
     size_t files = 0;
-    struct remote *first = &verification->nodes[0].remote;
+    struct remote *first = NULL; // of those that are reached by URL
+    for (size_t i = verification->count; i-- > 0;)
+        first = verification->nodes[i].is_url ? &verification->nodes[i].remote : first;
     int code = verify_listed(verification, list_documents, verify_name, &documents);
-    if (code == EXIT_FINE)
+    if (code == EXIT_FINE && first)
         code = remote_call(first, &(struct remote_request){.path = {"/v1/recovery?limit=1"}});
-    if (code == EXIT_FINE && (first->status == 401 || first->status == 403)) {
+    if (code == EXIT_FINE && first && (first->status == 401 || first->status == 403)) {
         remark("recovery copies and files were not compared: that needs the right to manage all "
                "documents");
     } else if (code == EXIT_FINE) {
@@ -418,7 +452,7 @@ static int verify_all(struct verification *verification)
     }
     if (code != EXIT_FINE || verification->different)
         return code;
-    const char *shard = verification->nodes->remote.shard;
+    const char *shard = verification->shards.count > 0 ? verification->nodes->remote.shard : "";
     remark("%zu document%s equal on %zu node%s%s%s", documents, documents == 1 ? " is" : "s are",
            verification->count, verification->count == 1 ? "" : "s",
            shard[0] != '\0' ? " of shard " : "", shard);
@@ -491,14 +525,18 @@ static int open_nodes(struct verification *verification, char *urls)
          url = strtok_r(NULL, ",", &rest)) {
         if (verification->given_count == NODES_MAX)
             return print_error(EXIT_USAGE, "at most %d nodes can be compared", NODES_MAX);
-        if (!source_is_url(url))
-            return print_error(EXIT_USAGE, "%s: must look like http://HOST:PORT", url);
         code = source_open(&verification->given[verification->given_count++], url);
     }
     if (code == EXIT_FINE && verification->given_count < 2)
-        return print_error(EXIT_USAGE, "--nodes needs at least two URLs, separated by commas");
+        return print_error(EXIT_USAGE,
+                           "--nodes needs at least two URLs or directories, separated by commas");
     for (size_t i = 0; code == EXIT_FINE && i < verification->given_count; i++) {
         struct remote *remote = &verification->given[i].remote;
+        if (!verification->given[i].is_url) {
+            memcpy(remote->shard, verification->given[i].shard, sizeof(remote->shard));
+            continue;
+        }
+        verification->wait_ms = WAIT_MS_DEFAULT; // directories alone have nothing to wait for
         code = shards_fetch(&verification->shards, remote, false);
         if (code == EXIT_FINE && verification->shards.count > 0)
             memcpy(remote->shard, verification->shards.own, sizeof(remote->shard));
@@ -522,10 +560,9 @@ static int run_verify(const struct arguments *arguments)
         free(verification);
         return print_error(EXIT_REFUSED, "out of memory");
     }
-    verification->wait_ms = WAIT_MS_DEFAULT;
-    int code = arguments_number(&verification->wait_ms, arguments, "wait", CONFIG_TIME, 0, 3600000);
+    int code = open_nodes(verification, urls);
     if (code == EXIT_FINE)
-        code = open_nodes(verification, urls);
+        code = arguments_number(&verification->wait_ms, arguments, "wait", CONFIG_TIME, 0, 3600000);
     if (code == EXIT_FINE) {
         output_begin(&verification->output, arguments, columns);
         if (verification->shards.count > 0)
@@ -544,7 +581,7 @@ static int run_verify(const struct arguments *arguments)
 }
 
 static const struct command_option verify_options[] = {
-    {"nodes", 'n', "URL,URL,...", "the nodes to compare"},
+    {"nodes", 'n', "URL|DIR,...", "the nodes or data directories to compare"},
     {"all", 'a', NULL, "compare all documents, recovery copies and files"},
     {"wait", 'w', "TIME", "how long to wait for edits that are still under way; default 2s"},
     {.name = NULL},
@@ -552,7 +589,7 @@ static const struct command_option verify_options[] = {
 
 const struct command verify_command = {
     .name = "verify",
-    .arguments = "DOC|--all --nodes URL,URL,...",
+    .arguments = "DOC|--all --nodes URL|DIR,...",
     .summary = "Check that nodes have the same documents.",
     .details = "Where documents differ, this shows the first operation that does. A single "
                "document's text is compared, too; --all compares digests. Exit code 0 means "

@@ -35,6 +35,8 @@ void source_close(struct source *source)
 {
     if (source->is_url)
         remote_finish(&source->remote);
+    if (source->store)
+        source->doc_store.store->release(source->doc_store.store);
     store_lmdb_close(source->store);
     free(source->map);
 }

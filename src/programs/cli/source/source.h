@@ -32,8 +32,9 @@ struct source {
     // A directory of a cluster with shards may have old copies of documents that have moved.
     struct shard_map *map; // owned; NULL: no shards
     char shard[SHARD_NAME_BYTES_MAX + 1];
-    bool is_partial; // other shards serve some of the slots
-    bool shows_old;  // set by the caller; otherwise such copies are neither listed nor read
+    bool is_partial;        // other shards serve some of the slots
+    bool has_damaged_entry; // in its journal; this has been reported
+    bool shows_old;         // set by the caller; otherwise such copies are neither listed nor read
 };
 
 /// A row in a list of documents.
@@ -74,7 +75,7 @@ int source_list(struct source *source, const char *prefix,
 /// are set.
 int source_files(struct source *source, const char *prefix,
                  void (*visit)(void *context, const struct source_document *file), void *context);
-/// Appends the visible text.
+/// Appends the visible text. Of a damaged document in a directory, it appends what is intact.
 int source_text(struct source *source, const char *name, struct weft_buffer *text_out);
 /// Reads a whole document. The caller owns it.
 int source_doc(struct source *source, const char *name, struct weft_doc **doc_out);
@@ -130,6 +131,8 @@ int source_dir_list(struct source *source, const char *prefix, bool files,
                     void (*visit)(void *context, const struct source_document *document),
                     void *context);
 int source_dir_text(struct source *source, const char *name, struct weft_buffer *text_out);
+/// Finds the digest of a document; empty if it does not exist or is damaged.
+int source_dir_digest(struct source *source, const char *name, char digest_out[HEX_DIGEST_BYTES]);
 int source_dir_doc(struct source *source, const char *name, struct weft_doc **doc_out,
                    struct times *times);
 int source_url_times(struct source *source, const char *name, struct times *times);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Reads documents of a data directory, whether a node is using it or not.
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -147,6 +148,39 @@ int source_dir_open(struct source *source)
     return EXIT_FINE;
 }
 
+/// Reports a damaged journal entry, once. Nothing says to which document it belonged.
+static void report_entry(struct source *source, uint64_t number)
+{
+    if (!source->has_damaged_entry)
+        print_damage("%s: journal entry %" PRIu64
+                     " is damaged, so edits or whole documents may be missing",
+                     source->text, number);
+    source->has_damaged_entry = true;
+}
+
+static bool is_damaged(struct source *source, enum store_table table, struct span name)
+{
+    struct store *store = source->doc_store.store;
+    struct span value;
+    return store->get(store, &value, table, name) == WEFT_MALFORMED;
+}
+
+/// Says why a document does not load.
+static const char *problem_of(struct source *source, struct span name, enum weft_status status)
+{
+    if (status == WEFT_UNSUPPORTED)
+        return "another version of weft wrote it, and this one cannot read it";
+    if (status != WEFT_MALFORMED)
+        return weft_status_text(status);
+    if (is_damaged(source, STORE_DOCUMENTS, name) || is_damaged(source, STORE_EPOCHS, name))
+        return "its record is damaged";
+    if (is_damaged(source, STORE_TEXTS, name))
+        return "the text of its snapshot is damaged";
+    if (is_damaged(source, STORE_SNAPSHOTS, name))
+        return "the history in its snapshot is damaged";
+    return "its snapshot or one of its journal entries is damaged";
+}
+
 static int load(struct source *source, const char *name, struct weft_doc **doc_out,
                 struct times *times)
 {
@@ -155,7 +189,9 @@ static int load(struct source *source, const char *name, struct weft_doc **doc_o
         doc_store_load(doc_out, &head, &source->doc_store, span_of_text(name), NULL, 0, times);
     if (status != WEFT_OK)
         return print_error(source_code(status), "%s: document \"%s\": %s", source->text, name,
-                           weft_status_text(status));
+                           problem_of(source, span_of_text(name), status));
+    if (head.damaged_entry)
+        report_entry(source, head.damaged_entry);
     if (weft_doc_stats(*doc_out).atoms > 0)
         return EXIT_FINE;
     weft_doc_destroy(*doc_out);
@@ -173,16 +209,56 @@ int source_dir_doc(struct source *source, const char *name, struct weft_doc **do
     return code;
 }
 
+/// @return false if the text of a document's snapshot is not intact.
+static bool append_stored_text(struct weft_buffer *out, struct source *source, struct span name)
+{
+    struct doc_store_head head;
+    struct span text;
+    bool is_intact = !doc_store_head(&head, &source->doc_store, name) &&
+                     !doc_store_text(&text, &source->doc_store, &head, name) &&
+                     !weft_buffer_append(out, text.data, text.size);
+    release(source);
+    return is_intact;
+}
+
 int source_dir_text(struct source *source, const char *name, struct weft_buffer *text_out)
 {
     struct weft_doc *doc;
     int code = source_dir_doc(source, name, &doc, NULL);
+    if (code == EXIT_DAMAGED && append_stored_text(text_out, source, span_of_text(name))) {
+        print_damage("this is the text of its snapshot, without any later edits");
+        return EXIT_FINE;
+    }
     if (code != EXIT_FINE)
         return code;
     if (weft_doc_text(text_out, doc) != WEFT_OK)
         code = print_error(EXIT_REFUSED, "out of memory");
     weft_doc_destroy(doc);
     return code;
+}
+
+int source_dir_digest(struct source *source, const char *name, char digest_out[HEX_DIGEST_BYTES])
+{
+    struct doc_store_head head;
+    struct weft_doc *doc = NULL;
+    struct weft_digest digest;
+    struct span key = span_of_text(name);
+    digest_out[0] = '\0';
+    if (is_hidden(source, key))
+        return EXIT_FINE;
+    enum weft_status status = doc_store_load(&doc, &head, &source->doc_store, key, NULL, 0, NULL);
+    if (status == WEFT_OK)
+        status = weft_doc_digest(&digest, doc);
+    if (status)
+        print_damage("%s: document \"%s\": %s", source->text, name,
+                     problem_of(source, key, status));
+    else if (head.damaged_entry)
+        report_entry(source, head.damaged_entry);
+    if (status == WEFT_OK && weft_doc_stats(doc).atoms > 0)
+        hex_format(digest_out, digest.bytes, sizeof(digest.bytes));
+    weft_doc_destroy(doc);
+    release(source);
+    return EXIT_FINE;
 }
 
 // ------------------------------------------------------------------------------------------- lists
@@ -214,8 +290,10 @@ static bool add_tail(void *context, uint64_t number, const struct record_entry *
 {
     struct listing *listing = context;
     (void)value;
-    if (!entry)
-        return true; // damaged; weft check reports it
+    if (!entry) {
+        report_entry(listing->source, number);
+        return true;
+    }
     struct tail tail = {hash_of(entry->document), number};
     listing->status = weft_buffer_append(&listing->tails, &tail, sizeof(tail));
     return listing->status == WEFT_OK;
