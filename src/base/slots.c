@@ -71,6 +71,19 @@ struct slot_set slot_set_intersection(struct slot_set a, struct slot_set b)
     return a;
 }
 
+struct slot_set slot_set_alike(uint64_t *value_out, struct slot_set set,
+                               const uint64_t values[SLOT_COUNT])
+{
+    struct slot_set alike = {0};
+    uint32_t slot = 0;
+    while (slot < SLOT_COUNT - 1 && !slot_set_has(&set, slot))
+        slot++;
+    for (*value_out = values[slot]; slot < SLOT_COUNT; slot++)
+        if (slot_set_has(&set, slot) && values[slot] == *value_out)
+            slot_set_add(&alike, slot);
+    return alike;
+}
+
 uint32_t slot_set_count(struct slot_set set)
 {
     uint32_t count = 0;

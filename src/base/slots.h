@@ -40,6 +40,10 @@ struct slot_set slot_set_union(struct slot_set a, struct slot_set b);
 struct slot_set slot_set_intersection(struct slot_set a, struct slot_set b);
 /// Returns the slots of `a` that are not in `b`.
 struct slot_set slot_set_difference(struct slot_set a, struct slot_set b);
+/// Returns those slots of a set that have the same value as its first one. It must not be empty.
+/// @param values One for each slot.
+struct slot_set slot_set_alike(uint64_t *value_out, struct slot_set set,
+                               const uint64_t values[SLOT_COUNT]);
 uint32_t slot_set_count(struct slot_set set);
 bool slot_set_is_empty(struct slot_set set);
 /// Returns whether `set` has all slots of `part`.

@@ -188,6 +188,14 @@ void peer_put_entries(struct pack_writer *writer, const struct weft_buffer *list
         pack_bin(writer, span_next(list, &at));
 }
 
+void peer_put_encoded(struct pack_writer *writer, const struct weft_buffer *elements,
+                      uint32_t count)
+{
+    pack_array(writer, count);
+    if (!writer->failed && weft_buffer_append(writer->out, elements->data, elements->size))
+        writer->failed = true;
+}
+
 static void read_bytes(struct pack_reader *reader, void *value)
 {
     *(struct span *)value = pack_read_bin(reader);
@@ -312,7 +320,7 @@ static const struct pack_kind response = {read_status, write_status};
 static const struct layout {
     enum peer_type type;
     uint32_t least; // required fields; older nodes omit the others
-    struct pack_field fields[21];
+    struct pack_field fields[22];
 } layouts[] = {
     {PEER_ENTRIES,
      3,
@@ -320,13 +328,26 @@ static const struct layout {
       MESSAGE(shard, shard)}},
     {PEER_HEARTBEAT,
      9,
-     {MESSAGE(self, feed), MESSAGE(flags, pack_kind_u32), MESSAGE(name, name),
-      MESSAGE(gossip_address, name), MESSAGE(pull_address, name), MESSAGE(client_address, name),
-      MESSAGE(members, members), MESSAGE(feeds, feeds), MESSAGE(digests, digests),
-      MESSAGE(cluster, cluster_ids_kind), MESSAGE(build, name),
-      MESSAGE(journal, pack_kind_later_u64), MESSAGE(documents_fetched, pack_kind_later_u64),
-      MESSAGE(entries_received, pack_kind_later_u64), MESSAGE(adoptions, pack_kind_later_u64),
-      MESSAGE(notices, notices), MESSAGE(shard, shard), MESSAGE(slots, record_kind_slots)}},
+     {MESSAGE(self, feed),
+      MESSAGE(flags, pack_kind_u32),
+      MESSAGE(name, name),
+      MESSAGE(gossip_address, name),
+      MESSAGE(pull_address, name),
+      MESSAGE(client_address, name),
+      MESSAGE(members, members),
+      MESSAGE(feeds, feeds),
+      MESSAGE(digests, digests),
+      MESSAGE(cluster, cluster_ids_kind),
+      MESSAGE(build, name),
+      MESSAGE(journal, pack_kind_later_u64),
+      MESSAGE(documents_fetched, pack_kind_later_u64),
+      MESSAGE(entries_received, pack_kind_later_u64),
+      MESSAGE(adoptions, pack_kind_later_u64),
+      MESSAGE(notices, notices),
+      MESSAGE(shard, shard),
+      MESSAGE(stamp, pack_kind_u64),
+      MESSAGE(slots, record_kind_slots),
+      MESSAGE(foreign, record_kind_slots)}},
     {PEER_SYNCED,
      3,
      {MESSAGE(self.incarnation, pack_kind_u64), MESSAGE(adoptions, pack_kind_u64),
@@ -344,7 +365,7 @@ static const struct layout {
      {MESSAGE(self.incarnation, pack_kind_u64), MESSAGE(checkpoint_incarnation, pack_kind_u64),
       MESSAGE(checkpoint, pack_kind_u64), MESSAGE(cursor, pack_kind_bin),
       MESSAGE(count_max, pack_kind_u32), MESSAGE(followed_incarnation, pack_kind_later_u64),
-      MESSAGE(followed, pack_kind_later_u64), MESSAGE(slots, record_kind_slots)}},
+      MESSAGE(followed, pack_kind_later_u64)}},
     {PEER_PULL_DOCUMENT,
      5,
      {MESSAGE(self.incarnation, pack_kind_u64), MESSAGE(document, document),
@@ -365,8 +386,18 @@ static const struct layout {
     {PEER_PULL_COPIES,
      3,
      {MESSAGE(document, document_or_empty), MESSAGE(local_only, pack_kind_bool),
-      MESSAGE(cursor, pack_kind_bin), MESSAGE(slots, record_kind_slots)}},
+      MESSAGE(cursor, pack_kind_bin)}},
     {PEER_PULL_SHARD, 1, {MESSAGE(self.incarnation, pack_kind_u64)}},
+    {PEER_PULL_OFFER,
+     9,
+     {MESSAGE(self.incarnation, pack_kind_u64), MESSAGE(shard, shard),
+      MESSAGE(recipient, pack_kind_u64), MESSAGE(stamp, pack_kind_u64),
+      MESSAGE(passed, record_kind_slots), MESSAGE(slots, record_kind_slots),
+      MESSAGE(of_copies, pack_kind_bool), MESSAGE(digests, digests), MESSAGE(entries, entries)}},
+    {PEER_PART,
+     5,
+     {MESSAGE(document, document), MESSAGE(epoch, wire_kind_epoch), MESSAGE(cuts, cuts),
+      MESSAGE(delta, pack_kind_bin), MESSAGE(times, pack_kind_bin)}},
     {PEER_RANGE,
      4,
      {MESSAGE(response, response), MESSAGE(more, pack_kind_bool), MESSAGE(entries, entries),
@@ -391,10 +422,15 @@ static const struct layout {
      {MESSAGE(response, response), MESSAGE(cursor, wire_kind_bin_or_nil),
       MESSAGE(entries, entries)}},
     {PEER_SHARD,
-     6,
-     {MESSAGE(response, response), MESSAGE(self.incarnation, pack_kind_u64),
-      MESSAGE(cluster, cluster_ids_kind), MESSAGE(shard, shard), MESSAGE(slots, record_kind_slots),
-      MESSAGE(released, record_kind_slots), MESSAGE(flags, pack_kind_u32)}},
+     8,
+     {MESSAGE(response, response), MESSAGE(cluster, cluster_ids_kind), MESSAGE(shard, shard),
+      MESSAGE(flags, pack_kind_u32), MESSAGE(stamp, pack_kind_u64),
+      MESSAGE(slots, record_kind_slots), MESSAGE(foreign, record_kind_slots),
+      MESSAGE(members, members)}},
+    {PEER_OFFERED,
+     4,
+     {MESSAGE(response, response), MESSAGE(flags, pack_kind_u32), MESSAGE(roster, pack_kind_u64),
+      MESSAGE(digests, digests)}},
 };
 
 /// Returns NULL for an unknown type.
@@ -433,16 +469,10 @@ static uint32_t count_optional(const struct peer_message *message)
     switch (message->type) {
     case PEER_ENTRIES:
         return message->shard.size > 0;
-    case PEER_PULL_COPIES:
-        return !slot_set_is_empty(message->slots);
     case PEER_HEARTBEAT:
-        return message->flags & PEER_SHARDED ? 9U : 7U;
+        return message->flags & PEER_SHARDED ? 11U : 7U;
     case PEER_PULL_CHANGED:
-        if (!slot_set_is_empty(message->slots))
-            return 3;
         return message->followed_incarnation != 0 ? 2U : 0U;
-    case PEER_SHARD:
-        return message->flags != 0;
     case PEER_DOCUMENT:
         return message->wall_ms > 0 ? 3U : message->times.size > 0 ? 1U : 0U;
     default:
@@ -477,6 +507,9 @@ void peer_put_shard(struct pack_writer *writer, const struct peer_message *messa
 {
     if (message->shard.size > 0)
         pack_str(writer, message->shard);
-    if (message->flags & PEER_SHARDED)
+    if (message->flags & PEER_SHARDED) {
+        pack_u64(writer, message->stamp);
         record_kind_slots.write(writer, &message->slots);
+        record_kind_slots.write(writer, &message->foreign);
+    }
 }

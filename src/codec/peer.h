@@ -107,6 +107,8 @@ enum peer_type {
     PEER_PULL_BATCH = 21,
     PEER_PULL_COPIES = 22, // only in a batch
     PEER_PULL_SHARD = 23,
+    PEER_PULL_OFFER = 24,
+    PEER_PART = 25, // only in an offer
     PEER_RANGE = 32,
     PEER_CHANGED = 33,
     PEER_DOCUMENT = 34,
@@ -114,6 +116,7 @@ enum peer_type {
     PEER_BATCH = 36,
     PEER_COPIES = 37,
     PEER_SHARD = 38,
+    PEER_OFFERED = 39,
 };
 
 enum peer_heartbeat_flag {
@@ -125,8 +128,6 @@ enum peer_heartbeat_flag {
     PEER_GUARDED = 32,   // has access control
     PEER_COPYING = 64,   // has never had everything, and knows of a member that has or had more
     PEER_SHARDED = 1024, // its heartbeat names its shard and the slots that it holds
-    PEER_IMPORTS = 2048, // has copied from another shard, so its notices concern whole copies
-    PEER_AWAITS_SLOTS = 4096, // started empty, and has not yet held all slots of its shard
 };
 
 enum peer_presence_flag {
@@ -176,16 +177,21 @@ struct peer_message {
     uint64_t entries_received;     // HEARTBEAT: the same
     uint64_t adoptions;            // HEARTBEAT, SYNCED: changes whenever the sender adopts feeds
     struct peer_list notices;      // HEARTBEAT
-    bool local_only;         // PULL_COPIES: only parts that other nodes do not make themselves
-    struct span cursor;      // PULL_CHANGED, PULL_COPIES; in responses, nil: the end
-    struct span document;    // PULL_DOCUMENT, PULL_CHAINS, PRESENCE; PULL_COPIES: or empty
-    struct weft_epoch epoch; // PULL_DOCUMENT, DOCUMENT, PULL_CHAINS, CHAINS, PULL_ACCESS
-    struct span version;     // PULL_DOCUMENT, PULL_ACCESS; PULL_CHAINS: where each chain ends
-    struct span cuts;        // PULL_CHAINS, CHAINS (weft/fork.h)
-    struct span shard;       // ENTRIES, HEARTBEAT, SHARD; empty: SHARD_FIRST
-    // HEARTBEAT, SHARD: that the sender holds; PULL_CHANGED, PULL_COPIES: to look at, unless empty
-    struct slot_set slots;
-    struct slot_set released;  // SHARD: that no member of the sender's shard holds
+    bool local_only;           // PULL_COPIES: only parts that other nodes do not make themselves
+    struct span cursor;        // PULL_CHANGED, PULL_COPIES; in responses, nil: the end
+    struct span document;      // PULL_DOCUMENT, PULL_CHAINS, PRESENCE; PULL_COPIES: or empty
+    struct weft_epoch epoch;   // PULL_DOCUMENT, DOCUMENT, PULL_CHAINS, CHAINS, PULL_ACCESS
+    struct span version;       // PULL_DOCUMENT, PULL_ACCESS; PULL_CHAINS: where each chain ends
+    struct span cuts;          // PULL_CHAINS, CHAINS (weft/fork.h)
+    struct span delta;         // PART; empty: the document ends here
+    struct span shard;         // ENTRIES, HEARTBEAT, SHARD, PULL_OFFER; empty: SHARD_FIRST
+    uint64_t stamp;            // HEARTBEAT, SHARD, PULL_OFFER: of the sender's map; 0: it has none
+    struct slot_set slots;     // the same three: that the sender holds
+    struct slot_set foreign;   // HEARTBEAT, SHARD: of other shards, of which it may have something
+    struct slot_set passed;    // PULL_OFFER: of which the sender has now offered everything
+    uint64_t recipient;        // PULL_OFFER: the incarnation that it is meant for
+    uint64_t roster;           // OFFERED: the sum of the incarnations of the sender and its members
+    bool of_copies;            // PULL_OFFER: `digests` are those of the documents' recovery copies
     enum peer_status response; // RANGE, CHANGED, DOCUMENT, CHAINS, SHARD
     bool more;                 // RANGE, DOCUMENT: there is more, ask again
 };
@@ -207,6 +213,9 @@ void peer_put_digest(struct pack_writer *writer, const struct peer_digest *diges
 void peer_put_notice(struct pack_writer *writer, const struct peer_notice *notice);
 /// Writes a whole list of `entries`: the first `count` elements of a list that span_push() made.
 void peer_put_entries(struct pack_writer *writer, const struct weft_buffer *list, uint32_t count);
+/// Writes a whole list whose `count` elements have been encoded already.
+void peer_put_encoded(struct pack_writer *writer, const struct weft_buffer *elements,
+                      uint32_t count);
 /// Writes the single fields of a HEARTBEAT that follow its digests. The list of notices must come
 /// next.
 void peer_put_heartbeat_end(struct pack_writer *writer, const struct peer_message *message);

@@ -414,24 +414,51 @@ static void write_slots(struct pack_writer *writer, const void *value)
 
 const struct pack_kind record_kind_slots = {read_slots, write_slots};
 
-static const struct pack_field slots_fields[] = {
-    PACK_FIELD(record_slots, held, record_kind_slots),
-    PACK_FIELD(record_slots, wanted, record_kind_slots),
-    PACK_FIELD(record_slots, is_new, pack_kind_bool),
-    {NULL, 0}};
+/// Removes the first slot from `rest`, and all others with the same time.
+static struct slot_set take_group(uint64_t *since_out, struct slot_set *rest,
+                                  const struct record_slots *record)
+{
+    struct slot_set group = slot_set_alike(since_out, *rest, record->since_ms);
+    *rest = slot_set_difference(*rest, group);
+    return group;
+}
 
 enum weft_status record_slots_encode(struct weft_buffer *out, const struct record_slots *slots)
 {
-    return pack_encode_struct(out, slots, slots_fields, 3);
+    struct pack_writer writer = pack_writer_begin(out);
+    uint64_t since_ms;
+    uint32_t count = 0;
+    for (struct slot_set rest = slots->slots; !slot_set_is_empty(rest); count++)
+        take_group(&since_ms, &rest, slots);
+    pack_array(&writer, 2);
+    write_slots(&writer, &slots->slots);
+    pack_array(&writer, 2 * count);
+    for (struct slot_set rest = slots->slots; !slot_set_is_empty(rest);) {
+        struct slot_set group = take_group(&since_ms, &rest, slots);
+        write_slots(&writer, &group);
+        pack_u64(&writer, since_ms);
+    }
+    return pack_writer_end(&writer);
 }
 
 enum weft_status record_slots_decode(struct record_slots *slots_out, struct span value)
 {
     struct pack_reader reader = pack_reader_of(value);
     struct record_slots slots = {0};
-    pack_read_struct(&reader, &slots, slots_fields, 2);
-    if (reader.failed || pack_left(&reader) > 0)
+    uint32_t elements = pack_read_array(&reader);
+    read_slots(&reader, &slots.slots);
+    struct pack_reader times = reader;
+    pack_skip(&reader, elements > 0 ? elements - 1 : 0);
+    if (reader.failed || elements < 2 || pack_left(&reader) > 0)
         return WEFT_MALFORMED;
+    uint32_t count = pack_read_array(&times); // weft 0.10 has a text here, and no times
+    for (uint32_t i = 0; i < count / 2 && !times.failed; i++) {
+        struct slot_set group = {0};
+        read_slots(&times, &group);
+        uint64_t since_ms = pack_read_u64(&times);
+        for (uint32_t slot = 0; slot < SLOT_COUNT && !times.failed; slot++)
+            slots.since_ms[slot] = slot_set_has(&group, slot) ? since_ms : slots.since_ms[slot];
+    }
     *slots_out = slots;
     return WEFT_OK;
 }

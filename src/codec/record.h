@@ -95,8 +95,6 @@ bool record_key_recent_decode(uint64_t *wall_ms_out, struct span *document_out, 
 #define RECORD_META_CHECKPOINT "checkpoint/"
 #define RECORD_META_SHARD "shard" // str: the name of the node's shard, if it was ever given
 #define RECORD_META_SLOTS "slots" // see struct record_slots
-// str: slots whose move here may be unfinished. The key continues with their old shard.
-#define RECORD_META_MOVE "move/"
 #define RECORD_META_PROBE "probe" // u64: written to find out whether there is space
 
 enum record_entry_kind {
@@ -213,9 +211,8 @@ WEFT_MUST_USE enum weft_status record_text_decode(struct span *text_out, struct 
 
 /// The slots of a node of a sharded cluster.
 struct record_slots {
-    struct slot_set held;   // it has all of their documents
-    struct slot_set wanted; // its shard serves or copies them, so it may have edits for them
-    bool is_new;            // it started empty, and has not yet held all slots of its shard
+    struct slot_set slots;         // it has received all of their documents
+    uint64_t since_ms[SLOT_COUNT]; // since when their shard had them then, according to the map
 };
 extern const struct pack_kind record_kind_slots; // a struct slot_set, as text
 

@@ -27,7 +27,6 @@
 #include "node/rooms/catalog.h"
 #include "node/rooms/room.h"
 #include "node/rooms/stage.h"
-#include "node/shards/contacts.h"
 #include "node/shards/handover.h"
 #include "node/state.h"
 #include "node/storage/documents.h"
@@ -245,7 +244,7 @@ enum weft_status node_create(struct node **node_out, const struct node_config *c
     }
     search_start(node, config);
     access_list_refresh(node);
-    handover_start(node);
+    handover_map_changed(node);
     node->pending_flags = 0; // nobody is connected yet
     cluster_id_check(node);
     cluster_id_stage(node);
@@ -269,6 +268,7 @@ void node_destroy(struct node *node)
     request_finish_all(node);
     search_finish(node);
     fetch_finish_all(node);
+    handover_finish(node);
     stage_end_both(node);
     struct queue_item item;
     struct span bytes;
@@ -284,7 +284,6 @@ void node_destroy(struct node *node)
     authors_finish(node);
     documents_finish(node);
     members_finish(node);
-    contacts_finish(node);
     feeds_finish(node);
     replicas_finish(node);
     gossip_finish(node);

@@ -74,6 +74,7 @@ struct store_space {
     uint64_t used_bytes;  // pages in use
     uint64_t map_bytes;   // current size of the map
     uint64_t limit_bytes; // size up to which the map may grow
+    uint64_t free_bytes;  // about how much more fits into the map and on the disk
 };
 
 /// A durable, transactional store.

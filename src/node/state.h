@@ -25,13 +25,14 @@
 /// News from lower layers for higher ones. The turn acts on them once the event has been handled.
 /// Rooms have pending flags of their own.
 enum node_flag {
-    NODE_FEEDS_RETIRED = 1,  // feeds left memory: renew the barriers that name them
-    NODE_FENCED = 2,         // the own feed ended: acks now wait for everything held now
-    NODE_REPLICATED = 4,     // other disks hold more: acks may be due
-    NODE_ACCESS_CHANGED = 8, // rights may have changed
-    NODE_EXPOSED = 16,       // a member has access control, and this node does not
-    NODE_COPYING = 32,       // this node has joined a cluster: what its clients have is incomplete
-    NODE_MAP_CHANGED = 64,   // slots may have moved, or have arrived here
+    NODE_FEEDS_RETIRED = 1,   // feeds left memory: renew the barriers that name them
+    NODE_FENCED = 2,          // the own feed ended: acks now wait for everything held now
+    NODE_REPLICATED = 4,      // other disks hold more: acks may be due
+    NODE_ACCESS_CHANGED = 8,  // rights may have changed
+    NODE_EXPOSED = 16,        // a member has access control, and this node does not
+    NODE_COPYING = 32,        // this node has joined a cluster: what its clients have is incomplete
+    NODE_MAP_CHANGED = 64,    // slots may have moved
+    NODE_SLOTS_CHANGED = 128, // this node answers for other slots than before
 };
 
 struct node {

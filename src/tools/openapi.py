@@ -102,7 +102,7 @@ RESPONSES = {
     "delete_pass get_ready": None,
     "get_openapi": values(ANY),
     "list_members get_status": ref("Members"),
-    "list_shards": record({"shard": STRING, "waiting": STRING, "old_copies": {**INTEGER, "type": ["integer", "null"]},
+    "list_shards": record({"shard": STRING, "waiting": STRING, "nodes": INTEGER,
                            "shards": array(record(dict.fromkeys("name url slots incoming draining".split(), STRING)))}),
     "leave_cluster forget_node start_backup": DONE,
     "get_backup": [("application/gzip", BYTES)],

@@ -270,7 +270,7 @@ static const struct shape peer_shapes[] = {
     {PEER_SYNCED, "SYNCED", "iAh"},
     {PEER_PRESENCE, "PRESENCE", "iDfP"},
     {PEER_PULL_RANGE, "PULL_RANGE", "ixh"},
-    {PEER_PULL_CHANGED, "PULL_CHANGED", "iCKukFL"},
+    {PEER_PULL_CHANGED, "PULL_CHANGED", "iCKukF"},
     {PEER_PULL_DOCUMENT, "PULL_DOCUMENT", "iDeVx"},
     {PEER_RANGE, "RANGE", "aobh"},
     {PEER_CHANGED, "CHANGED", "aCKudh"},
@@ -280,10 +280,13 @@ static const struct shape peer_shapes[] = {
     {PEER_PULL_ACCESS, "PULL_ACCESS", "ieVb"},
     {PEER_PULL_BATCH, "PULL_BATCH", "ixb"},
     {PEER_BATCH, "BATCH", "b"},
-    {PEER_PULL_COPIES, "PULL_COPIES", "DluL"},
+    {PEER_PULL_COPIES, "PULL_COPIES", "Dlu"},
     {PEER_COPIES, "COPIES", "aub"},
     {PEER_PULL_SHARD, "PULL_SHARD", "i"},
-    {PEER_SHARD, "SHARD", "aiIL"},
+    {PEER_SHARD, "SHARD", "aIfLm"},
+    {PEER_PULL_OFFER, "PULL_OFFER", "iRLdb"},
+    {PEER_PART, "PART", "DeGt"},
+    {PEER_OFFERED, "OFFERED", "afrd"},
 };
 
 static void say_feed(struct golden *golden, const char *what, const struct peer_feed *feed)
@@ -382,12 +385,26 @@ static void say_shard(struct golden *golden, const struct peer_message *message)
     char text[SLOT_SET_TEXT_BYTES];
     if (message->shard.size > 0)
         golden_say_text(golden, "shard", message->shard);
+    if (message->stamp != 0)
+        golden_say(golden, "stamp %016llx", (unsigned long long)message->stamp);
     if (!slot_set_is_empty(message->slots))
         golden_say(golden, "slots %s", slot_set_format(text, message->slots));
-    if (!slot_set_is_empty(message->released))
-        golden_say(golden, "released %s", slot_set_format(text, message->released));
-    if (message->type == PEER_SHARD && message->flags != 0)
-        golden_say(golden, "flags %u", message->flags);
+    if (!slot_set_is_empty(message->foreign))
+        golden_say(golden, "foreign %s", slot_set_format(text, message->foreign));
+    if (!slot_set_is_empty(message->passed))
+        golden_say(golden, "passed %s", slot_set_format(text, message->passed));
+}
+
+/// Says a field that only the messages of an offer have.
+static void say_offer_field(struct golden *golden, char field, const struct peer_message *message)
+{
+    if (field == 'R')
+        golden_say(golden, "recipient %016llx of copies %d", (unsigned long long)message->recipient,
+                   message->of_copies);
+    else if (field == 'r')
+        golden_say(golden, "roster %016llx", (unsigned long long)message->roster);
+    else
+        golden_say_hex(golden, "delta", message->delta);
 }
 
 static void say_peer_field(struct golden *golden, char field, const struct peer_message *message)
@@ -490,6 +507,8 @@ Test(golden, messages_between_nodes)
                 say_cluster(&golden, "cluster", &message.cluster);
             else if (*field == 'T' || *field == 'L')
                 say_shard(&golden, &message);
+            else if (strchr("Rrt", *field))
+                say_offer_field(&golden, *field, &message);
             else if (list)
                 say_list(&golden, *field, &message, &writer);
             else

@@ -260,3 +260,25 @@ Test(golden, an_initial_text_in_pieces_has_the_same_operations)
     weft_doc_destroy(docs[0]);
     weft_doc_destroy(docs[1]);
 }
+
+Test(golden, held_slots_keep_their_times_and_those_of_0_10_are_readable)
+{
+    static const uint8_t current[] = "\x92\xa3"
+                                     "4-6\x94\xa3"
+                                     "4,6\x09\xa1"
+                                     "5\x07";
+    static const uint8_t old[] = "\x93\xa3"
+                                 "4-6\xa3"
+                                 "0-9\xc2";
+    static struct record_slots slots;
+    struct weft_buffer encoded;
+    weft_buffer_init(&encoded, NULL);
+    cr_assert_eq(record_slots_decode(&slots, (struct span){current, sizeof(current) - 1}), WEFT_OK);
+    cr_expect(slots.since_ms[4] == 9 && slots.since_ms[5] == 7 && slots.since_ms[6] == 9);
+    cr_assert_eq(record_slots_encode(&encoded, &slots), WEFT_OK);
+    cr_assert_eq(encoded.size, sizeof(current) - 1);
+    cr_expect_arr_eq(encoded.data, current, encoded.size);
+    cr_assert_eq(record_slots_decode(&slots, (struct span){old, sizeof(old) - 1}), WEFT_OK);
+    cr_expect(slot_set_count(slots.slots) == 3 && slots.since_ms[4] == 0);
+    weft_buffer_finish(&encoded);
+}

@@ -87,13 +87,13 @@ def redirects_avoid_dead_nodes():
         expect_text(target(), MOVING[0], MOVING[0])
 
 
-def compacting_removes_old_copies():
-    """weft compact removes old copies from the disk, and they all come back when their slots return"""
-    def old_copies(node):
-        return json.loads(node.get("/v1/shards").body)["old_copies"]
-
+def old_shard_deletes_its_copies():
+    """after a move no file of the old shard has the text, and everything comes back when the slots return"""
     def has_secret(node):
-        return any(b"hunter2" in path.read_bytes() for path in pathlib.Path(node.data).glob("*") if path.is_file())
+        try:
+            return any(b"hunter2" in path.read_bytes() for path in pathlib.Path(node.data).glob("*") if path.is_file())
+        except FileNotFoundError:  # it is being compacted
+            return True
 
     with Cluster(0) as cluster:
         a = cluster.add_shard("a", 2)
@@ -102,14 +102,10 @@ def compacting_removes_old_copies():
         put(a[0], MOVING[0], "hunter2")
         a[0].request("DELETE", a[0].document(MOVING[1]))
         wait_until(lambda: MOVING[0].encode() in a[0].get("/v1/docs?search=hunter2").body, 30, "the search index")
-        for node in a:  # one of them copies the slots back, and the other one gets them from it
-            cluster.move(UPPER, "b")
-            if "old copy" not in weft("erase", a[0].url, MOVING[0]).stderr.decode():
-                raise Failed("weft erase does not mention old copies")
-            wait_until(lambda node=node: old_copies(node) == len(MOVING), 30, "the count of old copies")
-            weft("compact", node.data)
-            wait_until(lambda node=node: old_copies(node) == 0 and not has_secret(node), 30, "no old copies")
-            cluster.move(UPPER, "a")
+        cluster.move(UPPER, "b")
+        wait_until(lambda: not any(map(has_secret, a)), 60, "the end of the old copies")
+        cluster.move(UPPER, "a")
+        for node in a:
             for name in NAMES:
                 if name not in MOVING[:2]:
                     expect_text(node, name, name)
@@ -144,22 +140,46 @@ def late_edits():
 
 
 def restored_from_before_the_move():
-    """a shard that is restored from before a move fetches its slots again, and never denies a document"""
+    """a shard that is restored from before a move serves its other slots, and never denies a document"""
     with Cluster(0) as cluster:
         (a,), (b,) = cluster.add_shard("a"), cluster.add_shard("b")
         start_filled(cluster, a)
-        b.stop()
-        shutil.copytree(b.data, b.data + ".backup")
-        b.start()
+        cluster.move("0-511", "b")
+        for node in a, b:
+            node.stop()
+            shutil.copytree(node.data, node.data + ".backup")
+            node.start()
         cluster.move(UPPER, "b")
         b.kill()
         shutil.rmtree(b.data)
         shutil.move(b.data + ".backup", b.data)
         b.start()
-        for name in MOVING:
-            expect_text(b, name, name)
-        wait_finished(cluster)
-        wait_until(lambda: b"may be missing" in b.get("/v1/shards").body, 30, "a warning")
+        wait_until(lambda: b"documents in 512 slots" in b.get("/v1/shards").body, 30, "the report of the loss")
+        statuses = {name: b.get(b.document(name)).status for name in NAMES}
+        if statuses != {name: 503 if name in MOVING else 200 for name in NAMES} or not b.ready():
+            raise Failed(f"ready: {b.ready()}; {statuses}")
+        helper = cluster.add("from the backup of a", join=False)
+        shutil.copytree(a.data + ".backup", helper.data, dirs_exist_ok=True)
+        helper.shard, helper.joins = "a", [a.gossip]
+        helper.start()
+        wait_until(lambda: all(b.get(b.document(name)).status == 200 for name in MOVING), 60, "the missing documents")
+
+
+def restored_at_new_addresses():
+    """shards that are all restored on other machines find each other through --join"""
+    with Cluster(0) as cluster:
+        old = [cluster.add_shard(name)[0] for name in "ab"]
+        start_filled(cluster, old[0])
+        cluster.move(UPPER, "b")
+        a, b = new = [cluster.add(f"new {node.name}", join=False) for node in old]
+        for node, restored in zip(old, new):
+            node.stop()
+            shutil.copytree(node.data, restored.data, dirs_exist_ok=True)
+            restored.shard = node.shard
+        b.joins = [a.gossip]
+        a.start()
+        b.start()
+        wait_until(lambda: a.get(a.document(MOVING[0])).headers["Location"].startswith(b.url), 30, "a redirect")
 
 
 def expect_waiting(node, reason):
@@ -209,7 +229,7 @@ def lost_shard_waits_for_the_operator():
         lost[1].options.append("--accept-lost-slots")
         lost[1].start()
         for node in lost:
-            expect_text(node, MOVING[0], MOVING[0])
+            wait_until(lambda node=node: node.get(node.document(MOVING[0])).status == 404, 30, "an empty shard")
         for event in ("accept_lost_slots_set", "loss_accepted"):
             if event not in lost[1].tail(200):
                 raise Failed(f"{event} was not logged: {lost[1].tail(200)}")
@@ -291,8 +311,8 @@ def staging_copy():
         wait_until(lambda: empty.url.encode() in copies[0].get("/v1/docs/.weft%2Faccess").body, 30, "its line")
         if urls(copies[0])[:2] != wanted[:2]:
             raise Failed(f"the empty node has deleted lines: {urls(copies[0])}")
-        if "slots_missing" in empty.tail(50):
-            raise Failed("the empty node has taken old copies instead of waiting for its shard")
+        if "loss_accepted" in empty.tail(50):
+            raise Failed("the empty node has not waited for its shard")
         if urls(a) != [a.url, b.url, c.url]:
             raise Failed(f"the original map has changed: {urls(a)}")
 
@@ -329,6 +349,6 @@ def join_through_an_alias():
 
 
 run(join_through_an_alias, there_and_back, redirects_avoid_dead_nodes,
-    compacting_removes_old_copies, late_edits, restored_from_before_the_move,
+    old_shard_deletes_its_copies, restored_at_new_addresses, late_edits, restored_from_before_the_move,
     new_node_waits_for_its_shard, lost_shard_waits_for_the_operator, directory_keeps_its_shard,
     access_control, staging_copy, shard_not_given)

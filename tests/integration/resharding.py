@@ -403,7 +403,7 @@ def grow_and_shrink(site, people, rng):
         for process in (*site.shards[name], site.edges[name]):
             process.kill()
         site.retry("shard", "rm", site.proxy.url, name)
-        if rng.random() < 0.5:  # otherwise the shard returns with its old copies in the next round
+        if rng.random() < 0.5:  # otherwise the shard returns with its directories in the next round
             for node in site.shards[name]:
                 shutil.rmtree(node.data)
         check_everything(site, people)

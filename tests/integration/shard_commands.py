@@ -110,8 +110,8 @@ def growing_and_shrinking():
 
         b.kill()
         with running("shard", "move", a.url, "0-399", "--to", "b") as move:
-            wait_until(lambda: "400 slots to copy, 0 to drain; shard b: does not answer" in move.printed(), 30,
-                       move.printed)
+            reason = "400 slots to copy, 0 to drain; shard a: shard b does not answer at"
+            wait_until(lambda: reason in move.printed(), 30, move.printed)
         b.start()
         says("shard", "move", a.url, "0-399", "--to", "b", words="done")
         before = owned()
@@ -150,7 +150,6 @@ def documents_and_lists():
             weft("put", target, high, stdin=text)
             same((b.text(high), says("cat", a.url, high)), (text.decode(),) * 2)
         same(says("cat", a.data, high, code=4, words=f"is at shard b ({b.url}/shard/b/)"), "")
-        says("dump", a.data, high, words="old copy")
         same(listed("ls", a.data, words="only the documents of shard a"), LOW)
         same((listed("ls", a.url), listed("ls", f"{a.url}/shard/b/")), (NAMES, HIGH))
         wait_until(lambda: weft("search", b.url, "words", check=False).returncode == 0, 30, "the index")
@@ -180,22 +179,6 @@ def documents_and_lists():
             wait_until(lambda: "100 to drain" in move.printed(), 60, move.printed)
         output = says("verify", "--all", "--nodes", f"{b.url},{a.url}", code=1)
         same("slots 0-99 may still have edits only at shard a" in output, True)
-
-
-def backups_with_old_copies():
-    """a backup warns of old copies until weft compact has removed them"""
-    with shards(1, 1) as cluster:
-        a, b = cluster
-
-        def warns(source):
-            return b"backup includes old copies" in weft("backup", source, f"{cluster.folder}/backup.gz").stderr
-
-        same(warns(a.data), False)
-        cluster.move("512-1023", "b")
-        wait_until(lambda: json.loads(a.get("/v1/shards").body)["old_copies"], 30, "the count of old copies")
-        same([warns(source) for source in (a.data, f"{a.url}/shard/a/", b.data)], [True, True, False])
-        says("compact", a.data)
-        same([warns(source) for source in (a.data, f"{a.url}/shard/a/")], [False, False])
 
 
 def long_lists_and_folders():
@@ -327,4 +310,4 @@ def credentials():
         same(b"shard c may still be running" in weft("shard", "rm", a.data, "c", check=False).stderr, True)
 
 
-run(growing_and_shrinking, documents_and_lists, backups_with_old_copies, long_lists_and_folders, following, credentials)
+run(growing_and_shrinking, documents_and_lists, long_lists_and_folders, following, credentials)

@@ -101,6 +101,8 @@ void disks_check_ack(struct cluster *cluster, uint32_t slot, uint32_t marker, ui
     struct weft_buffer text;
     bool counts[SIM_NODES_MAX] = {false};
     uint32_t count = 0;
+    uint32_t holders = ledger_count_holders(&cluster->ledger, &inserted->insert);
+    level = holders < level ? holders : level; // it has moved to a smaller shard since the ack
     weft_buffer_init(&text, NULL);
     ledger_append_text(&text, marker);
     search.wanted = span_of_buffer(&text);

@@ -10,11 +10,14 @@
 void ledger_init(struct ledger *ledger, struct world *world)
 {
     *ledger = (struct ledger){.world = world};
+    for (uint32_t document = 0; document < SIM_DOCUMENTS_MAX; document++)
+        ledger->endings[document].document = document;
 }
 
 void ledger_finish(struct ledger *ledger)
 {
     free(ledger->markers);
+    free(ledger->handovers);
     *ledger = (struct ledger){0};
 }
 
@@ -177,8 +180,10 @@ uint32_t ledger_add(struct ledger *ledger, uint32_t document, uint32_t author,
             world_resize(ledger->markers, ledger->marker_capacity * sizeof(*ledger->markers));
     }
     struct marker *marker = &ledger->markers[ledger->marker_count];
-    *marker = (struct marker){
-        .author = author, .document = document, .insert = {.made_us = ledger->world->now_us}};
+    *marker = (struct marker){.author = author,
+                              .document = document,
+                              .insert = {.document = document, .made_us = ledger->world->now_us},
+                              .delete = {.document = document}};
     if (epoch != NULL) {
         marker->epoch_known = true;
         marker->epoch = *epoch;
@@ -249,6 +254,46 @@ void ledger_note_loss(struct ledger *ledger, uint32_t store, uint64_t since_us)
         (struct loss){.store = store, .since_us = since_us, .at_us = ledger->world->now_us};
 }
 
+void ledger_note_handover(struct ledger *ledger, struct ledger_handover handover)
+{
+    handover.at_us = ledger->world->now_us;
+    ledger->handovers =
+        world_resize(ledger->handovers, (ledger->handover_count + 1) * sizeof(handover));
+    ledger->handovers[ledger->handover_count++] = handover;
+}
+
+static bool concerns(const struct ledger_handover *handover, const struct evidence *evidence)
+{
+    return handover->document == evidence->document && handover->at_us >= evidence->made_us;
+}
+
+uint32_t ledger_count_holders(const struct ledger *ledger, const struct evidence *evidence)
+{
+    uint32_t least = UINT32_MAX;
+    for (uint32_t i = 0; i < ledger->handover_count; i++) {
+        uint32_t count = (uint32_t)__builtin_popcountll(ledger->handovers[i].holders);
+        if (concerns(&ledger->handovers[i], evidence) && count < least)
+            least = count;
+    }
+    return least;
+}
+
+/// Returns whether an edit was handed over to a shard in which every disk that got it was lost.
+static bool is_lost_with_a_shard(const struct ledger *ledger, const struct evidence *evidence)
+{
+    uint64_t lost = 0;
+    for (uint32_t i = 0; i < ledger->loss_count; i++)
+        if (ledger->losses[i].at_us >= evidence->made_us)
+            lost |= UINT64_C(1) << ledger->losses[i].store;
+    for (uint32_t i = 0; lost != 0 && i < ledger->handover_count; i++) {
+        const struct ledger_handover *handover = &ledger->handovers[i];
+        if (concerns(handover, evidence) && (handover->stores & lost) != 0 &&
+            (handover->holders & ~lost) == 0)
+            return true;
+    }
+    return false;
+}
+
 static bool durable_binds(const struct ledger *ledger, uint32_t store, uint64_t sent_us)
 {
     for (uint32_t i = 0; i < ledger->loss_count; i++) {
@@ -296,14 +341,16 @@ static bool holders_bind(const struct ledger *ledger, uint64_t made_us,
 
 bool ledger_binds(const struct ledger *ledger, const struct evidence *evidence)
 {
-    return holders_bind(ledger, evidence->made_us, &evidence->ever);
+    return holders_bind(ledger, evidence->made_us, &evidence->ever) &&
+           !is_lost_with_a_shard(ledger, evidence);
 }
 
 bool ledger_binds_in(const struct ledger *ledger, const struct evidence *evidence,
                      const struct weft_epoch *epoch)
 {
     return evidence->epoch_known && weft_epoch_compare(&evidence->epoch, epoch) == 0 &&
-           holders_bind(ledger, evidence->made_us, &evidence->latest);
+           holders_bind(ledger, evidence->made_us, &evidence->latest) &&
+           !is_lost_with_a_shard(ledger, evidence);
 }
 
 static bool is_empty(const struct evidence *evidence)

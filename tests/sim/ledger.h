@@ -8,6 +8,7 @@
 //   insert / delete sent  ->  marker exists / may be gone
 //   ack from a store      ->  evidence: that store, or n stores, hold it since then
 //   a disk is lost        ->  evidence that relied only on that disk is void
+//   a hand-over           ->  the evidence relies on the disks of the other shard from then on
 //   the end               ->  markers with valid evidence must be in the text
 //
 // May include: base/, weft/.
@@ -45,6 +46,7 @@ struct holders {
 };
 
 struct evidence {
+    uint32_t document;
     uint64_t made_us; // no disk had it before
     struct holders ever;
     struct holders latest; // of them, those who said so in the greatest epoch
@@ -70,6 +72,14 @@ struct loss {
     uint64_t at_us;
 };
 
+/// A node has deleted a document, because another shard has it.
+struct ledger_handover {
+    uint32_t document;
+    uint64_t stores;  // of that shard, as bits
+    uint64_t holders; // those of them that had the document
+    uint64_t at_us;
+};
+
 struct ledger {
     struct world *world;
     struct marker *markers;
@@ -77,6 +87,8 @@ struct ledger {
     uint32_t marker_capacity;
     struct loss losses[LEDGER_LOSSES_MAX];
     uint32_t loss_count;
+    struct ledger_handover *handovers;
+    uint32_t handover_count;
     bool has_line;
     uint32_t line; // what the end of a line counts as, with which an empty document begins
     bool forked[SIM_DOCUMENTS_MAX]; // an author's id was used twice: edits may be kept apart
@@ -121,6 +133,10 @@ void ledger_note_ack(struct ledger *ledger, struct evidence *evidence, uint32_t 
 void ledger_note_shown(struct ledger *ledger, struct evidence *evidence, uint64_t sent_us,
                        const struct weft_epoch *epoch);
 void ledger_note_loss(struct ledger *ledger, uint32_t store, uint64_t since_us);
+void ledger_note_handover(struct ledger *ledger, struct ledger_handover handover);
+/// Returns the fewest disks that the evidence's document was handed over to since the edit was
+/// made; UINT32_MAX if it has not been.
+uint32_t ledger_count_holders(const struct ledger *ledger, const struct evidence *evidence);
 /// Whether what was promised still binds, whatever disks were lost since.
 bool ledger_binds(const struct ledger *ledger, const struct evidence *evidence);
 /// Likewise, of what was promised in that epoch, if none was promised it in a greater one.

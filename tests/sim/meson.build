@@ -8,6 +8,7 @@ sim_sources = files(
   'faults.c',
   'ledger.c',
   'scenarios.c',
+  'scenarios_shards.c',
   'probe.c',
   'shards.c',
   'sim_bus.c',

@@ -7,93 +7,15 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/slots.h"
 #include "codec/record.h"
 
-#include "shards.h"
+#include "script.h"
 #include "sim_client.h"
 #include "sim_disk.h"
 #include "sim_node.h"
 #include "sim_request.h"
 #include "sim_user.h"
 #include "simulation.h"
-
-#define STEP_US_MAX 30000000 // in which a step of a script must be done
-#define SECOND_US 1000000
-
-struct scenario {
-    const char *name;
-    const char *promise;
-    uint32_t nodes;
-    uint32_t clients; // client 0 holds document 0, and so do all others
-    void (*script)(struct cluster *cluster);
-    simulation_expect *expect; // may be NULL
-};
-
-// ------------------------------------------------------------------------------------ script words
-
-static void run(struct cluster *cluster, uint64_t length_us)
-{
-    world_run_until(&cluster->world, cluster->world.now_us + length_us);
-}
-
-static struct sim_room *room_of(struct cluster *cluster, uint32_t client)
-{
-    return &cluster->clients[client]->rooms[0];
-}
-
-/// Until a client is joined, and all it wrote is acked at `level`.
-static void settle(struct cluster *cluster, uint32_t client, uint32_t level)
-{
-    struct world *world = &cluster->world;
-    struct sim_room *room = room_of(cluster, client);
-    uint64_t until_us = world->now_us + STEP_US_MAX;
-    while (world->now_us < until_us && !world->failed) {
-        if (sim_client_is_settled(cluster->clients[client]) &&
-            (level < 2 || room->acked_end[level] == room->next_seq))
-            return;
-        world_step(world);
-    }
-    world_fail(world, "client %u is not settled at level %u", client, level);
-}
-
-static void start_client(struct cluster *cluster, uint32_t client, uint32_t slot)
-{
-    sim_client_pin(cluster->clients[client], slot);
-    sim_client_start(cluster->clients[client]);
-    settle(cluster, client, 1);
-}
-
-static void type(struct cluster *cluster, uint32_t client, uint32_t count)
-{
-    struct sim_room *room = room_of(cluster, client);
-    for (uint32_t i = 0; i < count; i++) {
-        while (room->former.doc != NULL && !cluster->world.failed)
-            run(cluster, 10000); // its page is between two epochs
-        uint64_t length = sim_room_length(room);
-        sim_room_insert(room, world_random(&cluster->world, length + 1), 1 + i % 7);
-        if (i % 5 == 4)
-            sim_room_delete(room, world_random(&cluster->world, length), 1);
-        run(cluster, 10000);
-    }
-}
-
-/// Cuts one node off from the others, both ways, until healing.
-static void isolate(struct cluster *cluster, uint32_t slot)
-{
-    for (uint32_t other = 0; other < cluster->node_count; other++) {
-        if (other == slot)
-            continue;
-        cluster->network.cut[slot][other] = true;
-        cluster->network.cut[other][slot] = true;
-    }
-}
-
-static void start_nodes(struct cluster *cluster)
-{
-    simulation_start_nodes(cluster);
-    run(cluster, 5 * SECOND_US);
-}
 
 // --------------------------------------------------------------------------------------- scenarios
 
@@ -146,28 +68,6 @@ static void deleted_while_offline(struct cluster *cluster)
     settle(cluster, 0, 1);
     type(cluster, 0, 5);
     settle(cluster, 0, 1);
-}
-
-static void expect_recovery_copy(struct cluster *cluster, const struct survey *survey)
-{
-    struct world *world = &cluster->world;
-    const struct marker_list *kept = &survey->recovered[0];
-    uint32_t mine = 0;
-    for (uint32_t i = 0; i < cluster->ledger.marker_count; i++) {
-        const struct marker *marker = &cluster->ledger.markers[i];
-        if (marker->author != 0 || marker->epoch.counter != 0 || marker->delete_issued)
-            continue;
-        bool found = false;
-        for (uint32_t k = 0; k < kept->count && !found; k++)
-            found = kept->items[k] == i;
-        mine++;
-        if (!found)
-            world_fail(world, "marker %u of the lost epoch is in no recovery copy", i);
-    }
-    if (room_of(cluster, 0)->epochs_lost == 0 || mine == 0)
-        world_fail(world, "the client was not told that its epoch lost");
-    if (survey->views[1][0].epoch.counter != 1)
-        world_fail(world, "the document is not in its second epoch");
 }
 
 static void copied_directory(struct cluster *cluster)
@@ -283,16 +183,6 @@ static void replicated_then_lost(struct cluster *cluster)
     sim_client_end(cluster->clients[0]);
     run(cluster, 2 * SECOND_US);
     sim_node_start(cluster->nodes[0]);
-}
-
-static void expect_bound(struct cluster *cluster, const struct survey *survey)
-{
-    uint32_t bound;
-    uint32_t void_count;
-    (void)survey;
-    ledger_count(&cluster->ledger, &bound, &void_count);
-    if (bound == 0)
-        world_fail(&cluster->world, "nothing was promised");
 }
 
 /// Acked and killed before the bus could carry it; the client goes elsewhere with what it holds.
@@ -422,32 +312,6 @@ static void expect_all_typed(struct cluster *cluster, const struct survey *surve
 }
 
 // ------------------------------------------------------------------------------------------ rights
-
-struct asked {
-    bool done;
-    uint16_t status;
-};
-
-static void note_status(void *context, uint64_t tag, const struct sim_request_result *result)
-{
-    struct asked *asked = context;
-    (void)tag;
-    *asked = (struct asked){true, result->status};
-}
-
-/// Asks a node and waits for its answer.
-/// @return its status; 0: there was none.
-static uint16_t submit(struct cluster *cluster, uint32_t slot, const struct request_params *params)
-{
-    struct asked asked = {0};
-    uint64_t until_us = cluster->world.now_us + STEP_US_MAX;
-    sim_request_send(cluster->nodes[slot], params, note_status, &asked, 0);
-    while (!asked.done && cluster->world.now_us < until_us && !cluster->world.failed)
-        world_step(&cluster->world);
-    if (!asked.done)
-        world_fail(&cluster->world, "n%u does not answer", slot);
-    return asked.status;
-}
 
 /// Whether somebody may do something with a document there.
 static bool may(struct cluster *cluster, uint32_t slot, const char *who,
@@ -793,64 +657,6 @@ static void large_document(struct cluster *cluster)
     request_large(cluster, 2, &(struct request_params){.endpoint = &endpoint_delete_document});
 }
 
-// In these, the nodes belong to the shards in turn: n0 to shard a, n1 to shard b, and so on.
-
-static void move_all_to_b(struct cluster *cluster)
-{
-    shards_move(cluster->nodes[2], 0, SLOT_COUNT - 1, 1);
-    run(cluster, 25 * SECOND_US);
-}
-
-/// Only n0 has the late edits: it restarts before it can announce them.
-static void moved_with_a_recovery_copy(struct cluster *cluster)
-{
-    start_nodes(cluster);
-    start_client(cluster, 0, 0);
-    type(cluster, 0, 20);
-    settle(cluster, 0, 1);
-    sim_client_go_offline(cluster->clients[0], cluster->world.now_us + 6 * SECOND_US);
-    type(cluster, 0, 20);
-    sim_user_delete_document(cluster, cluster->nodes[2], 0);
-    run(cluster, SECOND_US);
-    sim_user_create_document(cluster, cluster->nodes[2], 0);
-    run(cluster, SECOND_US);
-    isolate(cluster, 0);
-    run(cluster, 6 * SECOND_US);
-    settle(cluster, 0, 1);
-    sim_node_crash(cluster->nodes[0]);
-    sim_node_start(cluster->nodes[0]);
-    sim_network_heal(&cluster->network);
-    run(cluster, 5 * SECOND_US);
-    move_all_to_b(cluster);
-}
-
-/// Shard b is backed up after the switch, but before it can fetch an edit that only n0 has. When it
-/// is restored, shard a is down: b learns from shard c that the move has ended, and restarts.
-static void restored_during_a_move(struct cluster *cluster)
-{
-    start_nodes(cluster);
-    sim_user_create_document(cluster, cluster->nodes[0], 0);
-    run(cluster, 2 * SECOND_US);
-    isolate(cluster, 0);
-    sim_user_insert(cluster, cluster->nodes[0], 0, 0, 5, 1);
-    move_all_to_b(cluster);
-    sim_node_take_backup(cluster->nodes[1]);
-    sim_network_heal(&cluster->network);
-    simulation_agree(cluster, "the move");
-    sim_node_crash(cluster->nodes[0]);
-    sim_node_crash(cluster->nodes[3]);
-    sim_node_crash(cluster->nodes[1]);
-    sim_node_restore(cluster->nodes[1]);
-    sim_node_start(cluster->nodes[1]);
-    run(cluster, 20 * SECOND_US);
-    sim_node_crash(cluster->nodes[1]);
-    sim_node_start(cluster->nodes[1]);
-    run(cluster, 5 * SECOND_US);
-    sim_node_start(cluster->nodes[0]);
-    sim_node_start(cluster->nodes[3]);
-    run(cluster, 15 * SECOND_US);
-}
-
 static const struct scenario scenarios[] = {
     {"large-document", "whatever one does with a large document, nobody else waits for long", 3, 1,
      large_document, expect_bound},
@@ -892,27 +698,17 @@ static const struct scenario scenarios[] = {
      rights_change, expect_bound},
     {"impostors", "blame never names the wrong person without saying that an edit was passed on", 3,
      3, impostors, NULL},
-    {"moved-with-a-recovery-copy", "a move takes along what only one node has in a recovery copy",
-     7, 1, moved_with_a_recovery_copy, expect_recovery_copy},
-    {"restored-during-a-move", "a backup made during a move gets the rest from the old shard", 4, 0,
-     restored_during_a_move, expect_bound},
 };
 
-static uint32_t count_shards(const struct scenario *scenario)
-{
-    if (scenario->script == restored_during_a_move)
-        return 3;
-    return scenario->script == moved_with_a_recovery_copy ? 2 : 0;
-}
-
-static bool run_scenario(const struct scenario *scenario, uint64_t seed, bool verbose)
+static bool run_scenario(const struct scenario *scenario, uint32_t shards, uint64_t seed,
+                         bool verbose)
 {
     static struct cluster cluster; // large
     struct simulation_result result = {0};
     char replay[96];
     struct fault_plan plan = {
         .node_count = scenario->nodes,
-        .shard_count = count_shards(scenario),
+        .shard_count = shards,
         .client_count = scenario->clients,
         .document_count = 1,
         .guarded = scenario->script == rights_change || scenario->script == impostors,
@@ -939,11 +735,15 @@ int scenarios_run(const char *name, uint64_t seed, bool verbose)
 {
     uint32_t count = 0;
     uint32_t failed = 0;
-    for (size_t i = 0; i < sizeof(scenarios) / sizeof(scenarios[0]); i++) {
-        if (*name != '\0' && strcmp(name, scenarios[i].name) != 0)
+    size_t own_count = sizeof(scenarios) / sizeof(scenarios[0]);
+    for (size_t i = 0; i < own_count + shard_scenario_count; i++) {
+        const struct scenario *scenario =
+            i < own_count ? &scenarios[i] : &shard_scenarios[i - own_count].scenario;
+        uint32_t shards = i < own_count ? 0 : shard_scenarios[i - own_count].shards;
+        if (*name != '\0' && strcmp(name, scenario->name) != 0)
             continue;
         count++;
-        failed += run_scenario(&scenarios[i], seed, verbose) ? 0 : 1;
+        failed += run_scenario(scenario, shards, seed, verbose) ? 0 : 1;
     }
     if (count == 0) {
         fprintf(stderr, "sim: there is no scenario %s\n", name);

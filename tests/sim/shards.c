@@ -6,8 +6,11 @@
 #include <string.h>
 
 #include "base/slots.h"
+#include "base/spans.h"
 
 #include "cluster.h"
+#include "sim_disk.h"
+#include "sim_map.h"
 #include "sim_node.h"
 #include "sim_request.h"
 #include "sim_user.h"
@@ -117,24 +120,6 @@ static void restore_shard(void *context, uint64_t shard, uint64_t b, void *owned
     }
 }
 
-static void compacted(void *context, uint64_t tag, const struct sim_request_result *result)
-{
-    (void)tag;
-    world_note(context, "n%u answers the compaction: %u", result->slot, result->status);
-}
-
-/// Asks a node to remove its old copies of documents that have moved away.
-static void compact(void *context, uint64_t a, uint64_t b, void *owned)
-{
-    struct sim_node *node = context;
-    (void)a;
-    (void)b;
-    (void)owned;
-    if (!node->cluster->quiet)
-        sim_request_send(node, &(struct request_params){.endpoint = &endpoint_compact_store},
-                         compacted, &node->cluster->world, 0);
-}
-
 static void back_up_shard(struct cluster *cluster, uint32_t shard)
 {
     for (uint32_t i = 0; i < cluster->node_count; i++)
@@ -191,11 +176,6 @@ static void move_some(void *context, uint64_t a, uint64_t b, void *owned)
     } else if (kind == 5 && cluster->node_count < SIM_NODES_MAX) {
         add_node(cluster, target);
     }
-    // Only if no disk will be lost, because old copies are what a shard then recovers from.
-    for (uint32_t i = 0; !plan->restores && !plan->empties && !plan->rot && i < plan->node_count;
-         i++)
-        world_after(world, world_random(world, MOVE_US_MAX), compact, cluster->nodes[i], 0, 0,
-                    NULL);
     move_document(cluster, document, target, NULL);
     world_after(world, world_random(world, MOVE_US_MAX), move_some, cluster, 0, 0, NULL);
 }
@@ -222,6 +202,27 @@ void shards_start(struct cluster *cluster)
 }
 
 // ------------------------------------------------------------------------------------------ checks
+
+void shards_note_commit(struct sim_node *node)
+{
+    struct cluster *cluster = node->cluster;
+    for (uint32_t document = 0; document < cluster->document_count; document++) {
+        struct span name = cluster_document_name(document);
+        const char *shard = sim_map_hands_over(node->node, name);
+        struct ledger_handover handover = {.document = document};
+        for (uint32_t i = 0; shard != NULL && i < cluster->node_count; i++) {
+            if (!span_is(shards_name(cluster->nodes[i]->shard), shard))
+                continue;
+            struct store *store = sim_disk_port(cluster->nodes[i]->disk);
+            handover.stores |= UINT64_C(1) << i;
+            if (store->get(store, &(struct span){0}, STORE_DOCUMENTS, name) != WEFT_NOT_FOUND)
+                handover.holders |= UINT64_C(1) << i;
+            store->release(store);
+        }
+        if (shard != NULL)
+            ledger_note_handover(&cluster->ledger, handover);
+    }
+}
 
 /// What nodes have answered, without ends of lines.
 static struct {
@@ -293,14 +294,18 @@ bool shards_are_at_rest(struct cluster *cluster, char *why, size_t why_size)
     return true;
 }
 
-/// Returns whether a document of the origin must still exist: nobody has asked to delete it, and
-/// one of the first disks of shard a was never emptied. All backups are younger than the origin.
+/// Returns whether a document of the origin must still exist: nobody has asked to delete it or
+/// has accepted a loss, and one of the first disks of shard a was never emptied. All backups are
+/// younger than the origin.
 static bool must_exist(const struct cluster *cluster, uint32_t document)
 {
     const struct ledger *ledger = &cluster->ledger;
     if (document >= SIM_DOCUMENTS_MAX || !cluster->shards.is_original[document] ||
         cluster->shards.deleted[document])
         return false;
+    for (uint32_t i = 0; i < cluster->node_count; i++)
+        if (cluster->nodes[i]->accepts_loss)
+            return false;
     for (uint32_t i = 0; i < cluster->plan.node_count; i++) {
         bool is_whole = cluster->nodes[i]->shard == 0;
         for (uint32_t k = 0; k < ledger->loss_count; k++)

@@ -47,6 +47,9 @@ void shards_move(struct sim_node *node, uint32_t first, uint32_t last, uint32_t 
 /// @param why Receives what differs, or what is still moving.
 bool shards_are_at_rest(struct cluster *cluster, char *why, size_t why_size);
 
+/// Tells the ledger if a node deletes documents of another shard with the batch that it commits.
+void shards_note_commit(struct sim_node *node);
+
 /// Fails the world if a node denies a document of the origin.
 void shards_check_denial(struct sim_node *node, uint32_t document);
 /// Fails the world if a node calls a replica synced that lacks the text of the origin.

@@ -85,6 +85,8 @@ static void committed(void *context, uint64_t batch)
 {
     struct sim_disk *disk = context;
     (void)batch;
+    if (disk->node->node != NULL)
+        shards_note_commit(disk->node);
     if (!disk->syncing)
         plan_sync(disk);
 }

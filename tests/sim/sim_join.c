@@ -87,6 +87,14 @@ static bool is_promised(const struct sim_join *join, const struct cluster *clust
            join->node_count == cluster->node_count;
 }
 
+/// Returns whether a document has a later epoch on the disk of a node that is answering a request.
+static bool was_renewed(struct sim_node *node, struct span name)
+{
+    struct doc_store doc_store = {.store = sim_disk_port(node->disk)};
+    struct weft_epoch epoch;
+    return doc_store_epoch(&epoch, &doc_store, name) == WEFT_OK && epoch.counter > 0;
+}
+
 void sim_join_check_response(struct sim_node *node, const struct request_params *params,
                              uint16_t status)
 {
@@ -96,6 +104,11 @@ void sim_join_check_response(struct sim_node *node, const struct request_params 
                   (params->endpoint == &endpoint_create_document && status == 201);
     if (denies)
         shards_check_denial(node, document);
+    if (denies && document < SIM_DOCUMENTS_MAX && !cluster->shards.deleted[document] &&
+        (cluster->ledger.loss_count == 0 || cluster->plan.rot) &&
+        was_renewed(node, params->document))
+        world_fail(&cluster->world, "n%u denies document %u, which was only renewed", node->slot,
+                   document);
     if (denies && !cluster->plan.deletes && !cluster->plan.renews &&
         (is_promised(&node->join, cluster, document) ||
          is_promised(&cluster->shards.join, cluster, document)))

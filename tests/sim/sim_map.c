@@ -16,3 +16,12 @@ bool sim_map_serves(const struct node *node, struct span document)
 {
     return shard_map_serves(node, document);
 }
+
+const char *sim_map_hands_over(const struct node *node, struct span document)
+{
+    const struct shard_map *map = node->access.map;
+    if (!node->rooms.has_locked_slots ||
+        !slot_set_has(&node->rooms.locked_slots, slot_of(document)))
+        return NULL;
+    return map->shards[map->shard_of[slot_of(document)]].name;
+}

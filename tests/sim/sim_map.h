@@ -10,5 +10,7 @@
 bool sim_map_is_at_rest(const struct node *a, const struct node *b);
 /// Returns whether a node's shard serves a document, as far as that node knows.
 bool sim_map_serves(const struct node *node, struct span document);
+/// Returns the shard of a document if a node is deleting the documents of its slot; otherwise NULL.
+const char *sim_map_hands_over(const struct node *node, struct span document);
 
 #endif

@@ -544,7 +544,7 @@ static struct store_space port_space(struct store *port)
 {
     enum { limit_bytes = 1 << 30 };
     uint64_t used = self_of(port)->durable_bytes;
-    return (struct store_space){used, limit_bytes, limit_bytes};
+    return (struct store_space){used, limit_bytes, limit_bytes, limit_bytes - used};
 }
 
 // ------------------------------------------------------------------------------------------- lives

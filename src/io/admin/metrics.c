@@ -127,9 +127,9 @@ static void write_clients(struct page *page, const struct admin_sample *sample)
     gauge(page, "weft_watchers", node->watchers, "Open event streams.");
     gauge(page, "weft_slots_moving", node->slots_moving,
           "Slots that this shard is copying from another one, or has yet to finish handing over.");
-    gauge(page, "weft_slots_lost", node->slots_lost,
-          "Slots that no node of this shard had, so that documents may be missing. Reset by a "
-          "restart.");
+    gauge(
+        page, "weft_slots_lost", node->slots_lost,
+        "Slots of this shard whose documents no node has. Accepted losses count until a restart.");
     gauge(page, "weft_clock_skew_seconds", node->clock_skew_ms / 1000,
           "Greatest difference to the clock of another node with access control; 0 below 5 s.");
 }

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <string.h>
+#include <sys/statvfs.h>
 #include <time.h>
 
 #include "io/store/impl.h"
@@ -325,7 +326,15 @@ static struct store_space port_space(struct store *port)
 {
     struct store_lmdb_stats stats;
     store_lmdb_stats(self_of(port), &stats);
-    return (struct store_space){stats.used_bytes, stats.map_bytes, stats.limit_bytes};
+    uint64_t free_bytes =
+        stats.limit_bytes > stats.used_bytes ? stats.limit_bytes - stats.used_bytes : 0;
+    struct statvfs disk;
+    if (statvfs(self_of(port)->path, &disk) == 0) {
+        uint64_t on_disk =
+            (uint64_t)disk.f_bavail * disk.f_frsize + stats.file_bytes - stats.used_bytes;
+        free_bytes = on_disk < free_bytes ? on_disk : free_bytes;
+    }
+    return (struct store_space){stats.used_bytes, stats.map_bytes, stats.limit_bytes, free_bytes};
 }
 
 void store_lmdb_stats(struct store_lmdb *store, struct store_lmdb_stats *stats_out)

@@ -4,10 +4,13 @@
 
 #include <stdlib.h>
 
+#include <xxhash.h>
+
+#include "base/endian.h"
 #include "base/spans.h"
 #include "node/basics/basics.h"
 
-#define LINE_WORDS_MAX 8U
+#define LINE_WORDS_MAX 10U
 
 // ------------------------------------------------------------------------------------------- lines
 
@@ -32,6 +35,11 @@ static bool parse(struct shard_line *line, struct span text)
     line->shard = words[3];
     if (!slot_set_parse(&line->slots, words[1]) || !shard_name_valid(line->shard))
         return false;
+    if (count >= 7 && span_is(words[count - 3], "since")) {
+        if (!rule_parse_number(&line->since_ms, words[count - 2]))
+            return false;
+        count -= 2;
+    }
     if (count == 5)
         return line->kind == SHARD_LINE_AT || span_is(words[2], "from");
     line->to = words[5];
@@ -113,6 +121,7 @@ static void assign_slots(struct shard_map *map, struct rule_range lines)
                 continue;
             map->shard_of[slot] = (uint8_t)(shard - map->shards);
             map->decided_ms[slot] = line.number;
+            map->since_ms[slot] = line.since_ms;
             targets[slot] = target;
         }
     }
@@ -122,6 +131,26 @@ static void assign_slots(struct shard_map *map, struct rule_range lines)
         if (targets[slot])
             slot_set_add(&targets[slot]->incoming, slot);
     }
+}
+
+/// Hashes who has which slots, and since when. Shards without any are left out.
+static uint64_t make_stamp(const struct shard_map *map)
+{
+    uint8_t bytes[SLOT_COUNT * 8];
+    for (uint32_t slot = 0; slot < SLOT_COUNT; slot++)
+        endian_put_u64(bytes + 8 * slot, map->decided_ms[slot] ^ map->since_ms[slot] << 1);
+    uint64_t stamp = XXH3_64bits(bytes, sizeof(bytes));
+    for (const struct shard *shard = map->shards; shard < map->shards + map->count; shard++) {
+        if (slot_set_is_empty(slot_set_union(shard->served, shard->incoming)))
+            continue;
+        for (uint32_t i = 0; i < SLOT_SET_WORDS; i++) {
+            endian_put_u64(bytes + 16 * i, shard->served.words[i]);
+            endian_put_u64(bytes + 16 * i + 8, shard->incoming.words[i]);
+        }
+        stamp = XXH3_64bits_withSeed(shard->name, strlen(shard->name), stamp);
+        stamp = XXH3_64bits_withSeed(bytes, 16 * SLOT_SET_WORDS, stamp);
+    }
+    return stamp | 1;
 }
 
 static void add_page(struct shard_map *map, struct span url)
@@ -161,6 +190,7 @@ void shard_map_read(struct shard_map *map_out, struct rule_range lines)
     add_shards(map_out, lines);
     assign_slots(map_out, lines);
     describe_shards(map_out, lines);
+    map_out->stamp = make_stamp(map_out);
 }
 
 enum weft_status shard_map_load(struct node *node)
@@ -173,15 +203,12 @@ enum weft_status shard_map_load(struct node *node)
         map = node->access.map = node_alloc(node, sizeof(*map));
     if (!map)
         return WEFT_NO_MEMORY;
-    struct slot_set before = map->served;
-    uint64_t gained_ms = map->gained_ms;
     shard_map_read(map, lines);
     const struct shard *own = find(map, span_of_text(node->shard));
     if (own) {
         map->served = own->served;
         map->wanted = slot_set_union(own->served, own->incoming);
     }
-    map->gained_ms = slot_set_includes(before, map->served) ? gained_ms : node->now_ms;
     node->pending_flags |= NODE_MAP_CHANGED;
     return WEFT_OK;
 }

@@ -2,14 +2,15 @@
 // The map: which shard serves which slots. It is a part of the access list, so all shards have it.
 //
 //   shard b URL PULL GOSSIP 1798261100000      a node of shard b, with its addresses
-//   slots 512-1023 at a to b 1798261200000     a serves these slots, and b copies them
-//   slots 512-1023 at b 1798261200000          b serves them
-//   slots 512-1023 from a 7410935528           a may have edits that their shard lacks
+//   slots 512-1023 at a to b 1798261200000     a serves these slots, and sends them to b
+//   slots 512-1023 at b since 1798261200000 1798261200000      b serves them, since that move
+//   slots 512-1023 from a 7410935528           a still has something of them
 //
 // Of the `at` lines for a slot, the latest one counts; at the same time, one without `to`. A slot
-// without such a line is at shard a. A `from` line ends in a random number, and counts until it is
-// deleted. The map only decides where people are sent: shards/handover.h sees to it that edits
-// follow. Private to node/. May include: node/state.h.
+// without such a line is at shard a. `since` stays as long as the shard does, and is left out if it
+// is 0. A `from` line ends in a random number, and counts until it is deleted. The map only decides
+// where people are sent: shards/handover.h sees to it that edits follow. Private to node/. May
+// include: node/state.h.
 #ifndef WEFT_NODE_SHARD_MAP_H
 #define WEFT_NODE_SHARD_MAP_H
 
@@ -23,7 +24,7 @@ struct shard {
     char name[SHARD_NAME_BYTES_MAX + 1];
     char url[PEER_NAME_BYTES_MAX + 1]; // of one of its nodes; empty: none has registered
     struct slot_set served;
-    struct slot_set incoming; // that it copies from the shard that serves them
+    struct slot_set incoming; // that it is getting from the shard that serves them
     struct slot_set draining; // of which it may have edits that their shard lacks
 };
 
@@ -32,13 +33,14 @@ struct shard_map {
     struct shard shards[SHARDS_MAX]; // sorted by name
     uint32_t count;
     struct slot_set served;                               // by this node's shard
-    struct slot_set wanted;                               // the same, and those that it copies
+    struct slot_set wanted;                               // the same, and those that it is getting
     char pages[SHARD_PAGES_MAX][PEER_NAME_BYTES_MAX + 1]; // the different URLs of all nodes
     uint32_t page_count;
-    bool is_moving;     // some shard copies or drains slots
-    uint64_t gained_ms; // when `served` last grew, on the node's own clock
+    bool is_moving; // some shard is getting or draining slots
+    uint64_t stamp; // a hash of the `at` lines that count; never 0
     uint8_t shard_of[SLOT_COUNT];
     uint64_t decided_ms[SLOT_COUNT]; // the time in the `at` line that counts
+    uint64_t since_ms[SLOT_COUNT];   // and its `since`
 };
 
 /// A parsed line. Its spans borrow from the rule.
@@ -50,6 +52,7 @@ struct shard_line {
     struct span address;   // NODE: for pulls
     struct span gossip;    // NODE
     struct slot_set slots; // AT, FROM
+    uint64_t since_ms;     // AT
     uint64_t number;       // the last word
     struct rule *rule;
 };
@@ -70,11 +73,6 @@ static inline bool shard_map_is_first(const struct node *node)
 /// Finds a shard.
 /// @return NULL if the map has none of that name.
 const struct shard *shard_map_find(const struct node *node, struct span name);
-/// Returns the slots that this node's shard serves; NULL if the cluster has no shards.
-static inline const struct slot_set *shard_map_served(const struct node *node)
-{
-    return node->access.map ? &node->access.map->served : NULL;
-}
 
 /// Returns whether this node's shard serves a document, or the cluster has no shards.
 bool shard_map_serves(const struct node *node, struct span document);
@@ -113,10 +111,11 @@ WEFT_MUST_USE enum weft_status shard_map_remove(struct node *node, struct span n
 /// @param alone Whether to delete the lines of all other nodes, which belong to another cluster.
 /// @return WEFT_OK; WEFT_LIMIT: there are SHARDS_MAX other shards.
 WEFT_MUST_USE enum weft_status shard_map_register(struct node *node, bool alone, uint64_t agent);
-/// Makes this node's shard serve slots that it has copied, and notes that their old shard drains.
+/// Makes a shard serve slots that this node's shard has sent it, and notes that this one drains
+/// them.
 WEFT_MUST_USE enum weft_status shard_map_switch(struct node *node, struct slot_set slots,
-                                                uint64_t agent);
-/// Notes that a shard may have edits for these slots that their own shards lack.
+                                                const char *to, uint64_t agent);
+/// Notes that a shard has something of these slots, which are at other shards.
 WEFT_MUST_USE enum weft_status shard_map_drain(struct node *node, struct span shard,
                                                struct slot_set slots, uint64_t agent);
 /// Removes slots from a shard's `from` lines.

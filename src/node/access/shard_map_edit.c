@@ -8,26 +8,29 @@
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 
-/// Appends "slots SLOTS VERB SHARD [to TO] NUMBER", unless there are no slots.
-static void put_slots(struct list_edit *edit, struct slot_set slots, const char *verb,
-                      struct span shard, const char *to, uint64_t number)
+/// Appends an `at` line, unless there are no slots.
+/// @param to Empty if they are not moving.
+static void put_at(struct list_edit *edit, struct slot_set slots, const char *shard, const char *to,
+                   uint64_t since_ms, uint64_t time_ms)
 {
     char text[SLOT_SET_TEXT_BYTES];
     if (slot_set_is_empty(slots))
         return;
-    list_edit_printf(edit, "slots %s %s %.*s%s%s %" PRIu64 "\n", slot_set_format(text, slots), verb,
-                     (int)shard.size, (const char *)shard.data, to[0] ? " to " : "", to, number);
+    list_edit_printf(edit, "slots %s at %s%s%s", slot_set_format(text, slots), shard,
+                     to[0] ? " to " : "", to);
+    if (since_ms > 0)
+        list_edit_printf(edit, " since %" PRIu64, since_ms);
+    list_edit_printf(edit, " %" PRIu64 "\n", time_ms);
 }
 
-/// Appends one `from` line for each shard that serves some of the slots, so that each of them can
-/// delete its line without disturbing the others.
+/// Appends a `from` line, unless there are no slots.
 static void put_from(struct list_edit *edit, struct node *node, struct span shard,
                      struct slot_set slots)
 {
-    const struct shard_map *map = node->access.map;
-    for (uint32_t i = 0; i < map->count; i++)
-        put_slots(edit, slot_set_intersection(slots, map->shards[i].served), "from", shard, "",
-                  node_random(node));
+    char text[SLOT_SET_TEXT_BYTES];
+    if (!slot_set_is_empty(slots))
+        list_edit_printf(edit, "slots %s from %.*s %" PRIu64 "\n", slot_set_format(text, slots),
+                         (int)shard.size, (const char *)shard.data, node_random(node));
 }
 
 /// Returns the latest time at which one of the slots was decided.
@@ -60,7 +63,7 @@ static void trim_decisions(struct list_edit *edit, struct node *node, struct slo
         if (slot_set_includes(counted, line.slots))
             continue;
         list_edit_delete(edit, line.rule);
-        put_slots(edit, counted, "at", line.shard, target ? target->name : "", line.number);
+        put_at(edit, counted, shard->name, target ? target->name : "", line.since_ms, line.number);
     }
 }
 
@@ -82,24 +85,34 @@ enum weft_status shard_map_move(struct node *node, struct slot_set slots, struct
     uint64_t time_ms = node->clock->wall_ms(node->clock);
     if (time_ms <= latest_ms(map, slots))
         time_ms = latest_ms(map, slots) + 1; // this node's clock is behind
-    for (const struct shard *shard = map->shards; shard < map->shards + map->count; shard++)
-        put_slots(&edit, slot_set_intersection(slots, shard->served), "at",
-                  span_of_text(shard->name), shard == target ? "" : target->name, time_ms);
+    for (const struct shard *shard = map->shards; shard < map->shards + map->count; shard++) {
+        struct slot_set rest = slot_set_intersection(slots, shard->served);
+        for (uint64_t since_ms; !slot_set_is_empty(rest);) {
+            struct slot_set group = slot_set_alike(&since_ms, rest, map->since_ms);
+            put_at(&edit, group, shard->name, shard == target ? "" : target->name, since_ms,
+                   time_ms);
+            rest = slot_set_difference(rest, group);
+        }
+    }
     trim_decisions(&edit, node, slots);
     return list_edit_end(&edit, node, agent);
 }
 
-enum weft_status shard_map_switch(struct node *node, struct slot_set slots, uint64_t agent)
+enum weft_status shard_map_switch(struct node *node, struct slot_set slots, const char *to,
+                                  uint64_t agent)
 {
     struct list_edit edit;
     if (!list_edit_begin(&edit, node))
         return WEFT_NO_MEMORY;
     const struct shard_map *map = node->access.map;
-    for (const struct shard *shard = map->shards; shard < map->shards + map->count; shard++)
-        put_from(&edit, node, span_of_text(shard->name),
-                 slot_set_intersection(slots, shard->served));
-    // With the time of the move, so that any later decision counts instead.
-    put_slots(&edit, slots, "at", span_of_text(node->shard), "", latest_ms(map, slots));
+    assert(slot_set_includes(map->served, slots));
+    put_from(&edit, node, span_of_text(node->shard), slots);
+    for (struct slot_set rest = slots; !slot_set_is_empty(rest);) {
+        uint64_t time_ms; // that of the move, so that any later decision counts instead
+        struct slot_set group = slot_set_alike(&time_ms, rest, map->decided_ms);
+        put_at(&edit, group, to, "", time_ms, time_ms);
+        rest = slot_set_difference(rest, group);
+    }
     trim_decisions(&edit, node, slots);
     return list_edit_end(&edit, node, agent);
 }
@@ -126,9 +139,7 @@ enum weft_status shard_map_drain(struct node *node, struct span shard, struct sl
     struct list_edit edit;
     if (!list_edit_begin(&edit, node))
         return WEFT_NO_MEMORY;
-    // A new line even if there is one, because whoever has read the old one may soon delete it.
     put_from(&edit, node, shard, slots);
-    trim_from(&edit, node, shard, slots);
     return list_edit_end(&edit, node, agent);
 }
 

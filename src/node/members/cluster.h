@@ -18,6 +18,15 @@
 
 enum member_state { MEMBER_HERE, MEMBER_LEFT, MEMBER_FORGOTTEN };
 
+/// What a member has said about its slots, with the same stamp as this node's map (held.h).
+struct member_slots {
+    uint64_t reported_ms;      // 0: it has not
+    struct slot_set foreign;   // see handover_foreign()
+    struct slot_set held;      // that the shard serves
+    struct slot_set comparing; // of those, the ones that it has held since a comparison began
+    struct slot_set compared;  // the same, for one that has ended
+};
+
 /// Another node, for one life of its process.
 struct member {
     uint64_t incarnation;
@@ -65,10 +74,8 @@ struct member {
     uint64_t clock_skew_ms;   // how much its clock differs at least; 0: too little to matter
     uint64_t access_retry_ms; // wait until then, after a failure
     uint64_t access_edits;    // how many edits of the access list it has confirmed
-    uint64_t imports;         // how much of handover.feed it has on its disk
-    struct slot_set released; // slots that it does not hold; everything that it stored is here
-    uint64_t slots_ms;        // when it last said which slots it holds
-    struct contact *contact;  // NULL, unless this is a part of that contact and no real member
+    struct member_slots slots;
+    struct contact *contact; // NULL, unless this is a part of that contact and no real member
 };
 
 /// The cluster that this node belongs to (cluster_id.h).
@@ -102,7 +109,7 @@ struct pipe {
 
 // ------------------------------------------------------------------------------------- catching up
 
-enum pull_kind { PULL_RANGE, PULL_CHANGED, PULL_FETCH, PULL_ACCESS, PULL_SHARD };
+enum pull_kind { PULL_RANGE, PULL_CHANGED, PULL_FETCH, PULL_ACCESS, PULL_SHARD, PULL_OFFER };
 
 struct pull {
     uint64_t ticket; // 0: free
@@ -133,7 +140,6 @@ struct fetch {
     uint32_t position;     // in the batch of that pull
     uint64_t requested_ms; // when that pull began, or when the fetch was added
     bool refused;          // the last response said that the member cannot read the document
-    bool is_foreign;       // `incarnation` is the alias of a contact in another shard
     bool missed_epoch;     // an epoch ended while this node was not looking
     uint32_t failures;
     uint32_t missing; // answers that lacked something that the own journal depends on
@@ -177,7 +183,6 @@ struct comparison {
     struct journal_position compared; // where it starts (compare_checkpoint.h)
     struct journal_position followed; // the same
     struct journal_position next;     // where the next comparison can start
-    bool is_foreign;                  // with a contact in another shard
     bool from_source;                 // the member was a source (catch_up.h) when it began
     bool incomplete;                  // the member could not read some documents
     struct weft_buffer cursor;
@@ -226,85 +231,63 @@ struct digest_sweep {
 
 // ------------------------------------------------------------------------------------------ shards
 
-enum job_stage {
-    JOB_IDLE,
-    JOB_REQUESTING,      // which slots the contact holds
-    JOB_COMPARING,       // documents
-    JOB_FETCHING_COPIES, // recovery copies
-    JOB_CONFIRMING,      // that the contact is still the same process
-    JOB_REPLICATING,     // to the members
-};
-
-/// One round of fetching from another shard (handover.h).
-struct job {
-    enum job_stage stage;
-    struct slot_set slots;   // that are compared
-    struct slot_set copied;  // those that this shard can serve afterwards
-    struct slot_set drained; // those of which the other shard has nothing more afterwards
-    uint64_t stamp;          // of the `from` lines when it began
-    uint64_t process;        // the incarnation of the contact then
-    uint64_t began_ms;
-    uint64_t next_ms;                   // when the next one may begin
-    uint32_t rounds;                    // jobs that took too long for a switch
-    uint32_t visits;                    // jobs that have drained these slots, with this stamp
-    uint64_t first_visited;             // the contact's incarnation in the first of them
-    struct journal_position checkpoint; // up to which earlier jobs have compared `slots`
-    struct journal_position reached;    // the same for this one
-    bool is_compared;
-    bool is_ahead;     // the contact has yet to end an epoch that has ended here
-    bool is_fetching;  // recovery copies
-    bool has_copies;   // it fetches them
-    bool is_announced; // the members were notified of everything that jobs have fetched
-};
-
 /// A node of another shard (contacts.h).
 struct contact {
     struct member member; // for pulls. Its incarnation is an alias, and it is named after its shard
     char shard[SHARD_NAME_BYTES_MAX + 1];
-    uint32_t failures; // since the last success
-    bool failed;       // another address must be tried
-    bool inflight;     // a PULL_SHARD is in progress
-    bool was_listed;   // its shard has been in the map
-    bool logged;       // that its shard is unreachable
-    // From its last response:
-    uint64_t process; // its incarnation
-    struct slot_set held;
-    struct slot_set released; // see handover_released()
-    struct job job;
+    char joined_address[PEER_NAME_BYTES_MAX + 1]; // for pulls, of the node that --join led to
+    uint32_t failures;                            // since the last success
+    bool failed;                                  // another address must be tried
+    bool inflight;                                // a PULL_SHARD is in progress
+    bool was_listed;                              // its shard has been in the map
+    bool is_unreachable; // no node of its shard has answered for SHARD_PATIENCE_MS
+    uint64_t status_ms;  // when its status was last requested; 0: it is due
+    // From its last status:
+    uint64_t stamp;
+    struct slot_set complete;     // that it answers for
+    struct slot_set foreign;      // that its shard may hold without serving them
+    struct recipient *recipients; // owned: the nodes of its shard (offers.h)
+    uint64_t roster;              // the sum of their incarnations
+    struct slot_set passed;       // of which a node of its shard has offered everything to this one
 };
 
-/// Slots that were on their way from another shard, according to the store at the start.
-struct unfinished_move {
-    char shard[SHARD_NAME_BYTES_MAX + 1];
-    struct slot_set slots;
-    enum {
-        MOVE_NEW,      // its record is neither staged nor on disk
-        MOVE_RECORDED, // it waits for its shard to answer
-        MOVE_ENDING,   // the removal of its record is in a batch
-    } stage;
+/// A place among the names in the store (sweep.h).
+struct name_cursor {
+    bool at_copies;         // it is past the documents
+    struct record_key name; // the last one
+};
+
+/// The state of sweep.h.
+struct sweep {
+    struct slot_set occupied; // slots that may have something in the store
+    bool has_counted;         // a sweep has ended, so that is known
+    bool is_running;
+    uint64_t next_ms; // when the next one may begin
+    struct name_cursor cursor;
+    struct slot_set removing; // slots whose documents this one deletes
+    struct slot_set seen;     // slots that will have something left when it ends
 };
 
 /// The slots that this node has (handover.h).
 struct handover {
-    struct record_slots stored; // on disk, so this is what counts
-    struct record_slots staged; // in a batch, if `is_staged`
-    struct record_slots next;   // to be staged
-    bool is_recorded;           // the store has a record; otherwise `stored` is the default
-    bool is_staged;
-    bool logged_map;             // that there is no map
-    bool logged_slots;           // that no member has the slots
-    bool accepts_loss;           // --accept-lost-slots
-    bool is_copy;                // --new-cluster has found the map of another cluster in the store
-    bool is_registered;          // this process has written its line
-    bool is_registering;         // that line is not on disk yet
-    struct slot_set late;        // slots that need a `from` line
-    struct slot_set late_staged; // slots whose line is not on disk yet
-    struct slot_set given_away;  // released by this process, and not held since
-    struct slot_set recovering;  // served, held by no member, and requested from all other shards
-    uint64_t feed;               // the one that counts imports; 0: none yet
-    uint64_t imports;
-    struct unfinished_move unfinished[SHARDS_MAX];
-    uint32_t unfinished_count;
+    struct record_slots held; // including what is staged
+    struct slot_set complete; // those of them that it may answer for
+    bool is_recorded;         // the store has a record of `held`, or it is staged
+    bool is_due;              // the record must be staged
+    bool has_joined;          // this node was new when it heard that the cluster has shards
+    bool logged_map;          // that there is no map
+    bool accepts_loss;        // --accept-lost-slots
+    bool is_copy;             // --new-cluster has found the map of another cluster in the store
+    bool is_registered;       // this process has written its line
+    bool is_registering;      // that line is not on disk yet
+    uint64_t stamp;           // of the map that all offers, reports and deletions belong to
+    uint64_t changed_ms;      // when any line of the map last changed
+    uint64_t retry_ms;        // after a failed commit, nothing is written until then
+    uint64_t sent;            // documents, to each recipient, since the start
+    uint64_t holder;          // the incarnation whose contents this node has last taken
+    uint64_t holder_ms;       // and when
+    struct list responses;    // to offers; they wait for a commit
+    struct sweep sweep;
 };
 
 // --------------------------------------------------------------------------------------- the layer

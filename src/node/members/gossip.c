@@ -15,6 +15,7 @@
 #include "node/rooms/edit.h"
 #include "node/shards/contacts.h"
 #include "node/shards/handover.h"
+#include "node/shards/held.h"
 #include "node/storage/disk.h"
 #include "node/storage/feeds.h"
 #include "node/storage/journal.h"
@@ -161,11 +162,12 @@ void gossip_beat(struct node *node, bool now)
         (node->draining ? PEER_DRAINING : 0U) | catch_up_flags(node) |
         (disk_is_well(node) ? 0U : PEER_READ_ONLY) | (node->leaving ? PEER_LEAVING : 0U) |
         (node->cluster.identity.seeking ? PEER_SEEKING : 0U) | (node->guard ? PEER_GUARDED : 0U);
-    if (handover_is_sharded(node)) {
-        message.flags |= PEER_SHARDED | (node->cluster.handover.imports > 0 ? PEER_IMPORTS : 0U);
-        message.flags |= handover_awaits_slots(node) ? PEER_AWAITS_SLOTS : 0U;
+    if (held_is_sharded(node)) {
+        message.flags |= PEER_SHARDED;
         message.shard = span_of_text(node->shard);
-        message.slots = node->cluster.handover.stored.held;
+        message.stamp = node->cluster.handover.stamp;
+        message.slots = node->cluster.handover.complete;
+        message.foreign = handover_foreign(node);
     }
     struct pack_writer writer = node_begin_message(node, &message);
     put_members(node, &writer);
@@ -232,8 +234,6 @@ static void take_list(struct node *node, struct member *member, const struct pee
     member->lag = feeds_count_lag(node, list);
     member->lag_ms = member->lag == 0 ? 0 : member->lag_ms > 0 ? member->lag_ms : node->now_ms;
     member->behind = member->lag > 0;
-    const struct feed *imports = feeds_find(node, node->cluster.handover.feed);
-    member->imports = imports ? imports->peer_prefix : 0;
     node->metrics.lag_entries = 0;
     for (uint32_t i = 0; i < node->cluster.member_count; i++)
         if (node->cluster.members[i]->lag > node->metrics.lag_entries)
@@ -259,9 +259,9 @@ static void take_heartbeat(struct node *node, const struct peer_message *message
         return;
     if (!met) {
         // The member continues an incarnation of which this node knows more, so part of its history
-        // was lost.
+        // was lost. And what other shards have handed over is in no feed.
         member->must_compare =
-            node->storage.damaged ||
+            node->storage.damaged || (message->flags & PEER_SHARDED) ||
             feeds_prefix(node, message->self.continues) > message->self.continued_to;
         node->cluster.beat_soon = true;
     }
@@ -275,7 +275,7 @@ static void take_heartbeat(struct node *node, const struct peer_message *message
     if (member->lag == 0)
         compare_checkpoint_follow(node, member, message->journal);
     catch_up_heartbeat(node, member, message, joining);
-    handover_heartbeat(node, member, message);
+    held_heartbeat(node, member, message);
     copies_receive_notices(node, member, message->notices);
 }
 
@@ -311,7 +311,7 @@ bool gossip_message(struct node *node, struct pipe_id pipe, struct span bytes,
             break;
         }
         if (message.cluster.count > 0 && node->cluster.identity.ids.count == 0)
-            handover_join(node);
+            held_join(node);
         contacts_heartbeat(node, &message);
         break;
     case PEER_PRESENCE:

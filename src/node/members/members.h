@@ -20,6 +20,12 @@ static inline struct member *members_or_contact(const struct node *node, uint32_
     return index < cluster->contact_count ? &cluster->contacts[index]->member : NULL;
 }
 
+/// Returns whether a member is connected, and heard at present.
+static inline bool members_is_running(const struct member *member)
+{
+    return member->state == MEMBER_HERE && member->near && member->pipe_count > 0;
+}
+
 /// Finds a member, or a contact by its alias.
 /// @return NULL if it is unknown.
 struct member *members_find(const struct node *node, uint64_t incarnation);

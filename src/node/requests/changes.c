@@ -52,7 +52,7 @@ struct shared_changes {
 
 static struct slot_set served_slots(const struct node *node)
 {
-    return shard_map_is_active(node) ? *shard_map_served(node) : slot_set_all();
+    return shard_map_is_active(node) ? node->cluster.handover.complete : slot_set_all();
 }
 
 /// Writes the position of everything on disk: the page of a comparison without documents, in hex.
@@ -523,11 +523,12 @@ void handle_watch_changes(struct node *node, struct request_id id,
     request->state = REQUEST_FOLLOWING;
     list_prepend(list_of(node, follower), &request->stream);
     node->metrics.watchers++;
-    struct node_response response = {.status = 200,
-                                     .content_type = "text/event-stream",
-                                     .stream = true,
-                                     .slots = shard_map_served(node),
-                                     .body = span_of_text(hello)};
+    struct node_response response = {
+        .status = 200,
+        .content_type = "text/event-stream",
+        .stream = true,
+        .slots = shard_map_is_active(node) ? &node->cluster.handover.complete : NULL,
+        .body = span_of_text(hello)};
     node->transport->respond(node->transport, id, &response);
 }
 

@@ -105,11 +105,7 @@ static bool comes_too_early(struct node *node, const struct request_params *para
 {
     if (params->endpoint->flags & ENDPOINT_ALL_DOCUMENTS)
         return !catch_up_is_done(node);
-    if (!names_document(params))
-        return false;
-    bool reads = params->endpoint->kind == ENDPOINT_READ;
-    return !catch_up_knows(node, params->document) ||
-           (reads && catch_up_expects(node, params->document));
+    return names_document(params) && !catch_up_knows(node, params->document);
 }
 
 /// Runs a request that has passed all checks, now or as soon as possible.

@@ -3,7 +3,6 @@
 #include "node/endpoints.h"
 
 #include "node/limits.h"
-#include "node/requests/old_copies.h"
 #include "node/requests/request.h"
 
 // A field of the wrong type does not compile.

@@ -7,7 +7,6 @@ node_sources += files(
   'dispatch.c',
   'download.c',
   'endpoints.c',
-  'old_copies.c',
   'request.c',
   'request_edit.c',
   'request_wait.c',

@@ -11,7 +11,6 @@
 //   handlers/       a file for each subject
 //   base.c          version tokens, and editing an earlier version
 //   search.c        the search index
-//   old_copies.c    what is left of documents that have moved to another shard
 //   download.c      a large text
 //   watch.c         the changes of one document
 //   changes.c       the names of documents that change

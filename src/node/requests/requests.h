@@ -13,7 +13,7 @@
 #include "node/rooms/rooms.h"
 
 enum request_state {
-    REQUEST_QUEUED,      // in storage.gather, storage.deferred or requests.old_copies
+    REQUEST_QUEUED,      // in storage.gather or storage.deferred
     REQUEST_COMMITTING,  // its edit is in a batch
     REQUEST_AWAITING,    // its edit is durable; waits for replicas
     REQUEST_WATCHING,    // an event stream of one document
@@ -107,26 +107,7 @@ struct base_miss {
     uint64_t first_ms;
 };
 
-enum old_copies_stage {
-    OLD_COPIES_COUNTED,
-    OLD_COPIES_COUNTING,
-    OLD_COPIES_DOCUMENTS, // a removal goes through the rest in this order
-    OLD_COPIES_RECOVERY,
-    OLD_COPIES_REMOVED,
-};
-
-/// The state of old_copies.h.
-struct old_copies {
-    enum old_copies_stage stage;
-    struct record_key next;  // where the stage's scan continues
-    uint64_t count;          // of documents and files; complete in OLD_COPIES_COUNTED
-    uint64_t counted_ms;     // when the last slice was counted
-    bool has_removed;        // since the last removal that was complete
-    struct request *request; // that waits for the removal; NULL: there is none
-};
-
 struct requests {
-    struct old_copies old_copies;
     struct search_feed search;
     struct request_outcome outcome; // of the handler that ran last
     struct request_batch pending;

@@ -184,7 +184,8 @@ void request_respond_json(struct node *node, struct request_id id, uint16_t stat
 
 void request_respond_page(struct node *node, struct request_id id, struct json *json)
 {
-    struct request_head head = {.slots = shard_map_served(node)};
+    struct request_head head = {
+        .slots = shard_map_is_active(node) ? &node->cluster.handover.complete : NULL};
     request_respond_json(node, id, 200, json, &head, NULL);
 }
 

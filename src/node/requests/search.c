@@ -237,7 +237,7 @@ void search_remove(struct node *node, struct span name)
     struct search_feed *feed = &node->requests.search;
     struct search_document nothing = {.name = name, .erased_before = INT64_MAX};
     if (feed->state == SEARCH_READY && feed->index->put(feed->index, &nothing) == WEFT_NO_MEMORY)
-        journal_fail(node); // so that the next compaction finds the document again
+        journal_fail(node); // so that the next sweep finds the document again
 }
 
 bool search_is_busy(const struct node *node)

@@ -6,13 +6,14 @@
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/members/cluster_id.h"
+#include "node/members/members.h"
 #include "node/members/members_dial.h"
 #include "node/shards/handover.h"
+#include "node/shards/offers.h"
 #include "node/sync/catch_up.h"
 #include "node/sync/pull.h"
 
 #define QUICK_FAILURES_MAX 3U // addresses that are tried without a pause
-#define UNREACHABLE_MS 10000U // without a contact, before this is logged
 
 struct contact *contacts_find(const struct node *node, struct span shard)
 {
@@ -49,6 +50,7 @@ static void remove_at(struct node *node, uint32_t index)
 {
     struct contact *contact = node->cluster.contacts[index];
     node->cluster.contacts[index] = node->cluster.contacts[--node->cluster.contact_count];
+    offers_cancel(node, contact);
     weft_buffer_finish(&contact->member.access_version);
     node_free(node, contact, sizeof(*contact));
 }
@@ -115,42 +117,54 @@ void contacts_heartbeat(struct node *node, const struct peer_message *heartbeat)
     struct contact *contact = contacts_find(node, shard);
     if (!contact && heartbeat->cluster.count > 0)
         contact = add(node, shard);
-    if (contact && !contact->member.met)
-        set_address(contact, heartbeat->pull_address);
+    if (!contact)
+        return;
+    memcpy(contact->joined_address, heartbeat->pull_address.data, heartbeat->pull_address.size);
+    contact->joined_address[heartbeat->pull_address.size] = '\0';
+    if (!contact->member.met) {
+        contact->member.pull_address[0] = '\0'; // so the addresses are tried from the first one
+        contact->failed = true;
+        contact->failures = 0;
+    }
 }
 
 // --------------------------------------------------------------------------------------- addresses
 
-/// Reads the addresses of the contact's shard from the map, and returns their number.
-static uint32_t read_addresses(struct span addresses[SHARD_NODES_MAX], const struct node *node,
+#define ADDRESSES_MAX (SHARD_NODES_MAX + 1)
+
+/// Reads the different addresses of the contact's shard, and returns their number. The map may have
+/// none that is right, as after a restore on other machines, so that of --join stays among them.
+static uint32_t read_addresses(struct span addresses[ADDRESSES_MAX], const struct node *node,
                                const struct contact *contact)
 {
     uint32_t count = 0;
     struct shard_line line;
+    if (contact->joined_address[0])
+        addresses[count++] = span_of_text(contact->joined_address);
     for (struct rule_range lines = shard_map_lines(node);
-         count < SHARD_NODES_MAX && shard_map_next_line(&line, &lines);)
-        if (line.kind == SHARD_LINE_NODE && span_is(line.shard, contact->shard))
+         count < ADDRESSES_MAX && shard_map_next_line(&line, &lines);) {
+        bool is_new = line.kind == SHARD_LINE_NODE && span_is(line.shard, contact->shard);
+        for (uint32_t i = 0; i < count && is_new; i++)
+            is_new = !span_equal(addresses[i], line.address);
+        if (is_new)
             addresses[count++] = line.address;
+    }
     return count;
 }
 
-uint32_t contacts_count_addresses(const struct node *node, const struct contact *contact)
-{
-    struct span addresses[SHARD_NODES_MAX];
-    return read_addresses(addresses, node, contact);
-}
-
-/// Takes the next address of the contact's shard from the map, if that has any.
+/// Takes the next address of the contact's shard, if there are any.
 static void choose_address(struct node *node, struct contact *contact)
 {
-    struct span addresses[SHARD_NODES_MAX];
+    struct span addresses[ADDRESSES_MAX];
     uint32_t count = read_addresses(addresses, node, contact);
     if (count == 0)
         return;
     uint32_t current = 0;
     while (current < count && !span_is(addresses[current], contact->member.pull_address))
         current++;
-    uint64_t next = current < count ? current + 1 : node_random(node); // spreads the load
+    uint64_t next = current < count              ? current + 1
+                    : contact->joined_address[0] ? 0
+                                                 : node_random(node); // spreads the load
     set_address(contact, addresses[next % count]);
 }
 
@@ -167,9 +181,8 @@ static void replace(struct node *node, struct contact *contact)
     member->pull_after_ms =
         node->now_ms + (contact->failures++ < QUICK_FAILURES_MAX ? 0 : PULL_RETRY_MS);
     contact->failed = contact->inflight = false;
-    contact->job.stage = JOB_IDLE;
-    if (!contact->logged && node->now_ms - member->lone_ms >= UNREACHABLE_MS) {
-        contact->logged = true;
+    if (!contact->is_unreachable && node->now_ms - member->lone_ms >= SHARD_PATIENCE_MS) {
+        contact->is_unreachable = true;
         node_log(node, NODE_LOG_WARNING, "shard_unreachable", "shard=%s address=%s", contact->shard,
                  member->pull_address);
     }
@@ -195,8 +208,9 @@ void contacts_choose_urls(struct node *node)
     }
 }
 
-void contacts_request_status(struct node *node, struct contact *contact)
+static void request_status(struct node *node, struct contact *contact)
 {
+    contact->status_ms = node->now_ms;
     struct peer_message request = {.type = PEER_PULL_SHARD};
     request.self.incarnation = node->storage.incarnation;
     struct pack_writer writer = node_begin_message(node, &request);
@@ -220,14 +234,50 @@ void contacts_status(struct node *node, struct contact *contact, const struct pe
     if (node->insecure && (message->flags & PEER_GUARDED))
         node->pending_flags |= NODE_EXPOSED;
     cluster_id_merge(node, &message->cluster);
-    if (contact->logged)
+    if (contact->is_unreachable)
         node_log(node, NODE_LOG_NOTICE, "shard_reachable", "shard=%s", contact->shard);
     contact->member.met = true;
-    contact->inflight = contact->logged = false;
-    contact->process = message->self.incarnation;
-    contact->held = message->slots;
-    contact->released = message->released;
+    contact->inflight = contact->is_unreachable = false;
+    contact->stamp = message->stamp;
+    contact->complete = message->slots;
+    contact->foreign = message->foreign;
+    if (message->stamp != node->cluster.handover.stamp)
+        contact->member.access_again = true; // one of the two has a newer map
+    offers_set_recipients(node, contact, message->members);
     contacts_choose_urls(node);
+}
+
+void contacts_put_status(struct pack_writer *writer, struct node *node)
+{
+    const struct handover *handover = &node->cluster.handover;
+    bool is_sure = catch_up_is_whole(node) && !node->draining;
+    struct peer_message status = {
+        .type = PEER_SHARD,
+        .response = is_sure ? PEER_STATUS_OK : PEER_STATUS_LATER,
+        .cluster = node->cluster.identity.ids,
+        .shard = span_of_text(node->shard),
+        .flags = node->guard ? PEER_GUARDED : 0U,
+        .stamp = handover->stamp,
+        .slots = handover->complete,
+        .foreign = slot_set_difference(handover->held.slots, handover->complete)};
+    for (uint32_t i = 0; i < node->cluster.member_count; i++)
+        if (members_is_running(node->cluster.members[i]))
+            status.foreign =
+                slot_set_union(status.foreign, node->cluster.members[i]->slots.foreign);
+    peer_begin(writer, &status);
+    pack_array(writer, 1 + members_count(node));
+    peer_put_member(writer,
+                    &(struct peer_member){.incarnation = node->storage.incarnation,
+                                          .name = span_of_text(node->name),
+                                          .gossip_address = span_of_text(node->pull_address)});
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
+        const struct member *member = node->cluster.members[i];
+        if (member->state == MEMBER_HERE)
+            peer_put_member(writer, &(struct peer_member){.incarnation = member->incarnation,
+                                                          .name = span_of_text(member->name),
+                                                          .gossip_address =
+                                                              span_of_text(member->pull_address)});
+    }
 }
 
 void contacts_run(struct node *node)
@@ -252,10 +302,12 @@ void contacts_run(struct node *node)
         if (contact->failed)
             replace(node, contact);
         // The other shard may get access control at any time, so an insecure node asks again.
-        bool is_due = !member->met || (node->insecure && contact->job.stage == JOB_IDLE);
-        if (is_due && !contact->inflight && node->now_ms >= member->pull_after_ms) {
-            member->pull_after_ms = node->now_ms + SHARD_EXCHANGE_MS;
-            contacts_request_status(node, contact);
-        }
+        uint64_t pause_ms = !member->met                    ? 0
+                            : offers_concern(node, contact) ? SHARD_STATUS_MS
+                            : node->insecure                ? SHARD_EXCHANGE_MS
+                                                            : UINT64_MAX;
+        if (!contact->inflight && node->now_ms >= member->pull_after_ms &&
+            (contact->status_ms == 0 || node->now_ms - contact->status_ms >= pause_ms))
+            request_status(node, contact);
     }
 }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Contacts: one node of each other shard. A contact is no member. It has no pipe, and none of its
-// feeds is followed here; this node only sends it pulls, for the access list and for documents.
+// feeds is followed here; this node only sends it pulls, for the access list and for its members.
 //
 //   an address from the map --PULL_SHARD--> the right shard and cluster? --yes--> met
 //        ^                                           | no                          | a pull fails
 //        +---------------- the next address ---------+-----------------------------+
 //
-// A new shard has no map yet, so its first contact is a node that --join led to. Private to node/.
-// May include: node/state.h.
+// A new shard has no map yet, and a restored one may have old addresses. So the node that --join
+// led to is always one of the addresses. Private to node/. May include: node/state.h.
 #ifndef WEFT_NODE_CONTACTS_H
 #define WEFT_NODE_CONTACTS_H
 
@@ -22,14 +22,12 @@ bool contacts_is_foreign(const struct node *node, const struct peer_message *mes
 void contacts_heartbeat(struct node *node, const struct peer_message *heartbeat);
 /// Adds and removes contacts as the map says, and replaces those that have failed.
 void contacts_run(struct node *node);
-/// Returns how many nodes of the contact's shard are in the map. Some may be gone for good.
-uint32_t contacts_count_addresses(const struct node *node, const struct contact *contact);
 /// Gives each shard in the map the URL of a node that answers: its contact, or this node. Without a
 /// proxy, the nodes of a shard have different URLs, and redirects must avoid those that are down.
 void contacts_choose_urls(struct node *node);
-/// Asks a contact about its slots. `contact->inflight` is true until it has answered.
-void contacts_request_status(struct node *node, struct contact *contact);
-/// Handles the response.
+/// Writes the response to a PULL_SHARD. Its members have their addresses for pulls.
+void contacts_put_status(struct pack_writer *writer, struct node *node);
+/// Handles that response.
 void contacts_status(struct node *node, struct contact *contact,
                      const struct peer_message *message);
 void contacts_finish(struct node *node);

@@ -2,4 +2,8 @@
 node_sources += files(
   'contacts.c',
   'handover.c',
+  'held.c',
+  'offers.c',
+  'offers_serve.c',
+  'sweep.c',
 )

@@ -217,6 +217,9 @@ WEFT_MUST_USE enum weft_status doc_store_remove_recovery(bool *more_out,
 /// Returns whether other nodes may lack a part although they saw the same epochs end: it has late
 /// edits, or belongs to a branch.
 bool doc_store_is_local_part(uint64_t part, struct span value);
+/// Returns whether the copy that this node made of an epoch is known to have all of a delta.
+bool doc_store_copy_covers(const struct doc_store *doc_store, struct span name,
+                           const struct weft_epoch *copy, struct span delta);
 /// Stages a part of another node's copy, unless the copy here has its operations already.
 /// @param value The record, as the other node stores it.
 /// @return WEFT_OK, WEFT_MALFORMED (nothing was staged) or WEFT_NO_MEMORY.

@@ -579,6 +579,12 @@ static bool own_copy_covers(const struct doc_store *doc_store, struct span name,
     return covers;
 }
 
+bool doc_store_copy_covers(const struct doc_store *doc_store, struct span name,
+                           const struct weft_epoch *copy, struct span delta)
+{
+    return own_copy_covers(doc_store, name, copy, 0, delta);
+}
+
 enum weft_status doc_store_import_recovery(const struct doc_store *doc_store, struct span name,
                                            const struct weft_epoch *copy, uint64_t part,
                                            struct span value)

@@ -13,6 +13,7 @@
 #include "node/basics/basics.h"
 #include "node/members/cluster_id.h"
 #include "node/members/members.h"
+#include "node/shards/held.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/feeds.h"
@@ -23,7 +24,6 @@
 
 #define TARGET_FRESH_MS 2000U // a target that took longer to reach is replaced
 #define TARGET_ROUNDS_MAX 3U  // replacements, so that a busy cluster cannot keep a node unready
-#define LAST_EDITS_MS 5000U   // to wait for after a move; the old shard may be down for long
 #define PROGRESS_LOG_MS 10000U
 #define UNREADABLE_BYTES_MAX 8192U // of names; they are searched one by one
 
@@ -83,26 +83,6 @@ static bool is_unreadable(const struct catch_up *catch_up, struct span name)
     return false;
 }
 
-/// Returns whether this node holds all slots that its shard serves (handover.h).
-static bool has_all_slots(const struct node *node)
-{
-    const struct shard_map *map = node->access.map;
-    const struct slot_set *held = &node->cluster.handover.stored.held;
-    if (map)
-        return slot_set_includes(*held, map->served);
-    return !node->cluster.handover.is_recorded && held->words[0] != 0; // all by default, or none
-}
-
-static bool has_slot(const struct node *node, struct span name)
-{
-    const struct shard_map *map = node->access.map;
-    if (!map || slot_is_shared(name))
-        return map || has_all_slots(node);
-    uint32_t slot = slot_of(name);
-    return slot_set_has(&map->served, slot) &&
-           slot_set_has(&node->cluster.handover.stored.held, slot);
-}
-
 /// Returns whether this node waits for a member to replace a damaged journal entry, which may have
 /// belonged to any document.
 static bool awaits_repair(const struct node *node)
@@ -115,31 +95,25 @@ static bool awaits_repair(const struct node *node)
     return false;
 }
 
+bool catch_up_is_whole(const struct node *node)
+{
+    return catch_up_is_serving(node) && !awaits_repair(node);
+}
+
 bool catch_up_is_done(const struct node *node)
 {
-    return catch_up_is_serving(node) && has_all_slots(node) && !awaits_repair(node);
+    return catch_up_is_whole(node) && held_is_ready(node);
 }
 
 bool catch_up_knows(struct node *node, struct span name)
 {
     const struct catch_up *catch_up = &node->cluster.catch_up;
-    if (!has_slot(node, name) || awaits_repair(node))
+    if (!held_includes(node, name) || awaits_repair(node))
         return false;
-    if (catch_up->stage == CATCH_UP_SERVING)
-        return (!is_unreadable(catch_up, name) || has_document(node, name)) &&
-               !rebuild_awaits_text(node, name);
-    return catch_up->stage == CATCH_UP_RETURNING && has_document(node, name);
-}
-
-bool catch_up_expects(struct node *node, struct span name)
-{
-    const struct shard_map *map = node->access.map;
-    if (!map || !map->is_moving || node->now_ms - map->gained_ms >= LAST_EDITS_MS)
-        return false;
-    for (uint32_t i = 0; i < map->count; i++)
-        if (slot_set_has(&map->shards[i].draining, slot_of(name)))
-            return !has_document(node, name);
-    return false;
+    if (catch_up->stage == CATCH_UP_SERVING && !is_unreadable(catch_up, name) &&
+        !held_expects(node, name))
+        return !rebuild_awaits_text(node, name);
+    return catch_up_was_complete(node) && has_document(node, name);
 }
 
 const char *catch_up_detail(const struct node *node)

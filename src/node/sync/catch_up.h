@@ -37,7 +37,10 @@ static inline bool catch_up_was_complete(const struct node *node)
     return catch_up_is_serving(node) || node->cluster.catch_up.stage == CATCH_UP_RETURNING;
 }
 
-/// Returns whether this node has all documents of its shard, so that its lists are complete.
+/// Returns whether this node has caught up, and waits for no repair of its journal either.
+bool catch_up_is_whole(const struct node *node);
+/// Returns whether this node has all documents that it can get, so that its lists are complete for
+/// the slots that it holds.
 bool catch_up_is_done(const struct node *node);
 
 /// Returns whether this node has yet to get all documents for the first time.
@@ -49,9 +52,6 @@ static inline bool catch_up_is_copying(const struct node *node)
 /// Returns whether this node may answer for a document. If not, the document may exist elsewhere
 /// although it is missing here, or only its beginning may have arrived.
 bool catch_up_knows(struct node *node, struct span name);
-/// Returns whether a missing document may be about to arrive, because its slot has just moved here
-/// and the old shard's last edits have yet to follow.
-bool catch_up_expects(struct node *node, struct span name);
 /// Returns why a request has to wait, as the detail of its error; static.
 const char *catch_up_detail(const struct node *node);
 /// Returns the flags of enum peer_heartbeat_flag that describe the stage.

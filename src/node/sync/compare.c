@@ -54,30 +54,26 @@ static void reset(struct node *node, struct comparison *comparison)
     comparison->incarnation = 0;
 }
 
-/// Returns whether another comparison may start. With a member, it would fetch much the same
-/// documents, so it starts only if the others take long. Contacts may use half of the places.
-static bool may_begin(const struct node *node, const struct member *member)
+/// Returns whether another comparison may start. It would fetch much the same documents, so it
+/// starts only if the others take long.
+static bool may_begin(const struct node *node)
 {
-    uint32_t contacts = 0;
-    bool is_early = false;
     if (node->rooms.has_locked_slots)
         return false; // the store still shows documents that are being removed
     for (uint32_t i = 0; i < COMPARISONS_MAX; i++) {
         const struct comparison *other = &node->cluster.comparisons[i];
-        if (other->incarnation == 0)
-            continue;
-        contacts += other->is_foreign;
-        is_early |= !other->is_foreign && node->now_ms - other->started_ms < COMPARISON_PATIENCE_MS;
+        if (other->incarnation != 0 && node->now_ms - other->started_ms < COMPARISON_PATIENCE_MS)
+            return false;
     }
-    return member->contact ? contacts < COMPARISONS_MAX / 2 : !is_early;
+    return true;
 }
 
 bool compare_begin(struct node *node, struct member *member)
 {
     struct comparison *comparison = find(node, 0);
-    if (!comparison || find(node, member->incarnation) || !may_begin(node, member))
+    if (!comparison || find(node, member->incarnation) || !may_begin(node))
         return false;
-    comparison->is_foreign = member->contact != NULL;
+    member->slots.comparing = member->slots.held;
     comparison->incarnation = member->incarnation;
     comparison->first_page = true;
     comparison->pages_done = false;
@@ -88,17 +84,12 @@ bool compare_begin(struct node *node, struct member *member)
     comparison->incomplete = false;
     comparison->from_source = catch_up_is_source(node, member);
     comparison->compared = comparison->followed = (struct journal_position){0};
-    if (member->contact) {
-        comparison->compared = member->contact->job.checkpoint;
-        pull_soon(node);
-        return true;
-    }
-    if (!node->cluster.unsure) { // otherwise any document may have lost an edit
+    if (!node->cluster.unsure) // otherwise any document may have lost an edit
         comparison->compared =
             compare_checkpoint_load(node, CHECKPOINT_COMPARED, member->incarnation);
+    if (!node->cluster.unsure && !(member->flags & PEER_SHARDED)) // offers are in no feed
         comparison->followed =
             compare_checkpoint_load(node, CHECKPOINT_FOLLOWED, member->incarnation);
-    }
     node->metrics.comparisons++;
     node_log(node, NODE_LOG_INFO, "comparison_began", "peer=%s", member->name);
     return true;
@@ -129,8 +120,6 @@ static void request_page(struct node *node, struct comparison *comparison, struc
         .count_max = PULL_PAGE_NAMES,
     };
     request.self.incarnation = node->storage.incarnation;
-    if (member->contact)
-        request.slots = member->contact->job.slots;
     struct pack_writer writer = node_begin_message(node, &request);
     if (pack_writer_end(&writer) == WEFT_OK) {
         comparison->inflight =
@@ -173,16 +162,7 @@ static void adopt_feeds(struct node *node, struct peer_list list)
 static void finish(struct node *node, struct comparison *comparison, struct member *member)
 {
     assert(!comparison->first_page && !comparison->incomplete && comparison->fetches == 0);
-    if (member->contact) {
-        struct job *job = &member->contact->job;
-        job->is_compared = true;
-        job->reached = job->is_ahead ? job->checkpoint : comparison->next;
-        reset(node, comparison);
-        return;
-    }
     adopt_feeds(node, feed_list_read(&comparison->feeds));
-    // With shards, a move may be waiting for this node.
-    node->cluster.synced_due |= node->access.map != NULL;
     // A member that is sure names at least its own feed.
     member->unsure = comparison->feeds.count == 0;
     if (node->cluster.unsure && (!member->unsure || nobody_is_sure(node))) {
@@ -212,12 +192,12 @@ static void advance(struct node *node, struct comparison *comparison)
     bool done = comparison->pages_done && comparison->fetches == 0;
     bool failed =
         !member || member->state != MEMBER_HERE || comparison->failures > COMPARE_FAILURES_MAX;
+    if (done && !failed)
+        member->slots.compared = member->slots.comparing;
     if (failed || (done && comparison->incomplete)) {
         if (!failed && comparison->from_source)
             catch_up_exhausted(node, member);
-        if (member && member->contact)
-            member->contact->failed = true;
-        else if (member)
+        if (member)
             member->pull_after_ms = node->now_ms + 4 * PULL_RETRY_MS;
         give_up(node, comparison);
         return;

@@ -15,8 +15,7 @@
 
 #include "node/state.h"
 
-/// Starts a comparison with a member, unless one is in progress or there are too many. With a
-/// contact, it covers only the slots of its job, and ends in that job instead of adopting feeds.
+/// Starts a comparison with a member, unless one is in progress or there are too many.
 /// @return Whether it has started.
 bool compare_begin(struct node *node, struct member *member);
 void compare_init(struct node *node);
@@ -43,13 +42,6 @@ void compare_fetched(struct node *node, uint64_t incarnation, bool done);
 /// Notes that one of the documents was given up because the member cannot read it. The comparison
 /// continues with the others, but its feeds will not be adopted.
 void compare_skipped(struct node *node, uint64_t incarnation, struct span name);
-
-/// Returns whether a PULL_CHANGED or PULL_COPIES asks for a document's slot.
-static inline bool compare_includes(const struct peer_message *request, struct span name)
-{
-    return slot_set_is_empty(request->slots) ||
-           (!slot_is_shared(name) && slot_set_has(&request->slots, slot_of(name)));
-}
 
 /// Collects a page for another node in node->scratch.
 /// @param cursor_out Of the next page; empty at the end.

@@ -29,7 +29,6 @@
 
 struct page {
     struct node *node;
-    const struct peer_message *request;
     struct weft_buffer names; // u32 size, name, ...; the names in this page, each once
     uint32_t count;
     uint32_t count_max;
@@ -245,17 +244,13 @@ static enum weft_status put_item(struct page *page, struct span name, bool *dirt
     const struct document *document = documents_find(node, name);
     struct peer_digest item;
     uint8_t bytes[WIRE_EPOCH_SIZE];
-    bool was_open = document && document->room;
     if (document && document->room && !room_clean(document->room)) {
         *dirty_out = true;
         return WEFT_OK;
     }
-    enum weft_status status = digests_of(node, name, &item);
-    document = documents_find(node, name);
-    if (!was_open && document && document->room) {
-        page->loaded_bytes += document->room->memory;
-        room_close(node, document->room);
-    }
+    enum weft_status status = digests_read(&item, node, name, &page->loaded_bytes);
+    if (status == WEFT_NOT_FOUND)
+        return WEFT_OK; // it was handed over to another shard
     if (status == WEFT_MALFORMED)
         item = (struct peer_digest){.document = name};
     else if (status)
@@ -287,8 +282,7 @@ static uint32_t put_items(struct page *page, uint32_t *count_out, bool *dirty_ou
         if (page->node->metrics.documents_loads >= loads && page->loaded_bytes >= PULL_LOAD_BYTES)
             break;
         struct span name = span_next(&page->names, &at);
-        if (compare_includes(page->request, name))
-            page->status = put_item(page, name, dirty_out);
+        page->status = put_item(page, name, dirty_out);
         if (page->status || *dirty_out)
             break;
         *count_out += page->node->scratch.size > before;
@@ -318,7 +312,7 @@ enum weft_status compare_collect(struct node *node, const struct peer_message *r
                                  bool *dirty_out)
 {
     struct peer_message chosen = choose_checkpoint(node, request);
-    struct page page = {.node = node, .request = request, .count_max = request->count_max};
+    struct page page = {.node = node, .count_max = request->count_max};
     if (page.count_max == 0 || page.count_max > PULL_PAGE_NAMES)
         page.count_max = PULL_PAGE_NAMES;
     weft_buffer_init(&page.names, &node->allocator);

@@ -2,13 +2,15 @@
 // Implements node/sync/copies.h.
 #include "node/sync/copies.h"
 
+#include <xxhash.h>
+
+#include "base/endian.h"
 #include "base/spans.h"
 #include "node/basics/erasure.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/journal.h"
 #include "node/sync/catch_up.h"
-#include "node/sync/compare.h"
 #include "node/sync/fetch.h"
 
 #define PAGE_RECORDS 4096U // read for one page
@@ -44,8 +46,7 @@ static bool add_record(void *context, struct span key, struct span value)
     }
     page->scanned++;
     page->scanned_bytes += value.size;
-    if (!value.data || !compare_includes(page->request, document) ||
-        (page->request->local_only && !doc_store_is_local_part(part, value)))
+    if (!value.data || (page->request->local_only && !doc_store_is_local_part(part, value)))
         return true;
     page->count += 2;
     if (span_push(&page->records, key) || span_push(&page->records, value))
@@ -75,6 +76,42 @@ enum weft_status copies_serve(struct weft_buffer *out, struct node *node,
     weft_buffer_finish(&page.records);
     weft_buffer_finish(&page.cursor);
     return pack_writer_end(&writer);
+}
+
+struct sum {
+    struct span name;
+    uint64_t halves[2];
+};
+
+static bool add_to_sum(void *context, struct span key, struct span value)
+{
+    struct sum *sum = context;
+    struct record_recovery record;
+    struct span document;
+    struct weft_epoch epoch;
+    uint64_t part;
+    if (!record_key_recovery_decode(&document, &epoch, &part, key))
+        return true;
+    if (!span_equal(document, sum->name))
+        return false;
+    if (!value.data || record_recovery_decode(&record, value))
+        return true;
+    uint64_t seed =
+        XXH3_64bits(key.data, key.size - sizeof(part)); // nodes number parts differently
+    XXH128_hash_t hash = XXH3_128bits_withSeed(record.delta.data, record.delta.size, seed);
+    sum->halves[0] += hash.low64;
+    sum->halves[1] += hash.high64;
+    return true;
+}
+
+enum weft_status copies_digest(struct weft_digest *digest_out, struct node *node, struct span name)
+{
+    struct sum sum = {.name = name};
+    enum weft_status status =
+        node->store->scan(node->store, STORE_RECOVERY, name, add_to_sum, &sum);
+    endian_put_u64(digest_out->bytes, sum.halves[0]);
+    endian_put_u64(digest_out->bytes + 8, sum.halves[1]);
+    return status;
 }
 
 // --------------------------------------------------------------------------------------- receiving
@@ -107,8 +144,11 @@ bool copies_receive(struct node *node, struct peer_list records)
         }
         if (is_erased(node, name, &copy))
             continue;
+        size_t before = node->store->staged(node->store);
         enum weft_status status =
             doc_store_import_recovery(&node->storage.doc_store, name, &copy, part, value);
+        if (node->store->staged(node->store) > before)
+            journal_note_slot(node, name);
         node->metrics.gossip_malformed += status == WEFT_MALFORMED;
         if (status && status != WEFT_MALFORMED) {
             journal_fail(node);
@@ -147,9 +187,8 @@ void copies_receive_notices(struct node *node, struct member *member, struct pee
         if (notice.serial <= member->notice_serial)
             continue;
         // A fetch that is in progress may miss the new parts, so wait for the next heartbeat.
-        bool is_whole = notice.document.size == 0 && (member->flags & PEER_IMPORTS);
-        if (fetch_add(node, is_whole ? FETCH_COPIES : FETCH_LOCAL_COPIES, member->incarnation,
-                      notice.document, NULL) != FETCH_ADDED)
+        if (fetch_add(node, FETCH_LOCAL_COPIES, member->incarnation, notice.document, NULL) !=
+            FETCH_ADDED)
             return;
         member->notice_serial = notice.serial;
         if (notice.document.size == 0)

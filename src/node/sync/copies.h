@@ -18,6 +18,10 @@
 WEFT_MUST_USE enum weft_status copies_serve(struct weft_buffer *out, struct node *node,
                                             const struct peer_message *request,
                                             uint64_t *scanned_bytes);
+/// Computes a digest of all recovery copies of a document. Nodes that have the same parts get the
+/// same one.
+WEFT_MUST_USE enum weft_status copies_digest(struct weft_digest *digest_out, struct node *node,
+                                             struct span name);
 /// Stages the records of a COPIES response that this node does not have.
 /// @return false if they could not be staged.
 bool copies_receive(struct node *node, struct peer_list records);

@@ -51,6 +51,21 @@ enum weft_status digests_of(struct node *node, struct span name, struct peer_dig
     return digest_of_room(room, item_out);
 }
 
+enum weft_status digests_read(struct peer_digest *item_out, struct node *node, struct span name,
+                              uint64_t *loaded_bytes)
+{
+    const struct document *document = documents_find(node, name);
+    bool was_open = document && document->room;
+    enum weft_status status = digests_of(node, name, item_out);
+    document = documents_find(node, name);
+    item_out->document = name;
+    if (!was_open && document && document->room) {
+        *loaded_bytes += document->room->memory;
+        room_close(node, document->room);
+    }
+    return status;
+}
+
 // ----------------------------------------------------------------------------------------- sending
 
 /// Returns the digest of a quiet document, if it is known without loading it.
@@ -138,7 +153,7 @@ void digests_check(struct node *node, struct member *member, struct peer_list di
         return;
     while (peer_next_digest(&item, &digests)) {
         struct peer_digest own;
-        // Old copies of another shard's documents may have been compacted away here.
+        // This node may have handed the document over already.
         if (!is_quiet(node, item.document) || !shard_map_wants(node, item.document))
             continue;
         enum weft_status status = digests_of(node, item.document, &own);

@@ -16,6 +16,10 @@
 /// WEFT_STORAGE or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status digests_of(struct node *node, struct span name,
                                           struct peer_digest *item_out);
+/// Does the same, but does not keep a document in memory that it had to load.
+/// @param loaded_bytes Increased by the memory of such a document.
+WEFT_MUST_USE enum weft_status digests_read(struct peer_digest *item_out, struct node *node,
+                                            struct span name, uint64_t *loaded_bytes);
 bool digests_equal(const struct peer_digest *a, const struct peer_digest *b);
 /// Appends the list of digests for a heartbeat.
 void digests_put(struct node *node, struct pack_writer *writer);

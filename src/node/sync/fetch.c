@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/spans.h"
+#include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/members/members.h"
 #include "node/rooms/checkpoint.h"
@@ -13,6 +14,7 @@
 #include "node/rooms/epoch.h"
 #include "node/rooms/room.h"
 #include "node/rooms/stage.h"
+#include "node/shards/contacts.h"
 #include "node/storage/documents.h"
 #include "node/storage/journal.h"
 #include "node/sync/catch_up.h"
@@ -47,25 +49,6 @@ static void compare_chains(struct node *node, const struct fetch *fetch)
     }
 }
 
-/// Returns the contact in another shard that a fetch asks, or NULL.
-static struct contact *contact_of(const struct node *node, const struct fetch *fetch)
-{
-    const struct member *member = fetch->is_foreign ? members_find(node, fetch->incarnation) : NULL;
-    return member ? member->contact : NULL;
-}
-
-/// Reports the end of a fetch of all recovery copies.
-static void end_all_copies(struct node *node, const struct fetch *fetch, bool done)
-{
-    struct contact *contact = contact_of(node, fetch);
-    if (!fetch->is_foreign) {
-        catch_up_copies_fetched(node, !done && fetch->reason == FETCH_COPIES);
-    } else if (contact) {
-        contact->job.is_fetching = false;
-        contact->failed |= !done;
-    }
-}
-
 /// Removes a fetch that is done or was given up.
 static void end(struct node *node, struct fetch *fetch, bool done)
 {
@@ -78,7 +61,7 @@ static void end(struct node *node, struct fetch *fetch, bool done)
     else if (fetch->reason == FETCH_COMPARE)
         compare_fetched(node, fetch->incarnation, done);
     if (is_for_copies(fetch) && fetch->name_size == 0)
-        end_all_copies(node, fetch, done);
+        catch_up_copies_fetched(node, !done && fetch->reason == FETCH_COPIES);
     node->metrics.documents_fetched +=
         done && fetch->reason != FETCH_CHAINS && !is_for_copies(fetch);
     fetch_remove(node, fetch);
@@ -104,6 +87,11 @@ static struct member *choose(struct node *node, const struct fetch *fetch)
 {
     if (fetch->incarnation)
         return members_find(node, fetch->incarnation);
+    // The members may have handed over a document that is damaged here.
+    const struct shard *shard = shard_map_redirect(node, fetch_name(fetch));
+    struct contact *contact = shard ? contacts_find(node, span_of_text(shard->name)) : NULL;
+    if (contact && contact->member.met && (fetch->failures % 3 == 0 || members_count(node) == 0))
+        return &contact->member;
     for (uint32_t i = 0; i < node->cluster.member_count; i++) {
         struct member *member =
             node->cluster.members[(i + fetch->failures) % node->cluster.member_count];
@@ -165,8 +153,6 @@ static bool encode_request(struct node *node, struct fetch *fetch)
         request.type = PEER_PULL_COPIES;
         request.local_only = fetch->reason == FETCH_LOCAL_COPIES;
         request.cursor = span_of_buffer(&fetch->cursor);
-        if (contact_of(node, fetch))
-            request.slots = contact_of(node, fetch)->job.slots;
     } else if (fetch->reason == FETCH_CHAINS) {
         status = request_chains(node, fetch, &request);
     } else {
@@ -376,11 +362,6 @@ static bool take_pieces(struct node *node, struct fetch *fetch, struct room *roo
     struct peer_list pieces = message->entries;
     struct span delta;
     int order = weft_epoch_compare(&message->epoch, &room->head.epoch);
-    struct contact *contact = contact_of(node, fetch);
-    if (contact) {
-        contact->job.is_ahead |= order < 0;
-        contact->job.is_announced &= order < 0 || (order == 0 && pieces.count == 0);
-    }
     if (order < 0)
         return true; // the peer is behind, and its epoch has ended
     if (!epoch_adopt(node, room, &message->epoch))
@@ -421,8 +402,6 @@ static void receive_chains(struct node *node, struct fetch *fetch,
 static void receive_copies(struct node *node, struct fetch *fetch,
                            const struct peer_message *message)
 {
-    if (fetch->name_size > 0 && message->entries.count > 0)
-        journal_note_slot(node, fetch_name(fetch));
     if (!copies_receive(node, message->entries) ||
         weft_buffer_reserve(&fetch->cursor, message->cursor.size)) {
         fail(node, fetch);

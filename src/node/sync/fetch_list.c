@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "node/basics/basics.h"
-#include "node/members/members.h"
 #include "node/storage/documents.h"
 #include "node/sync/pull.h"
 
@@ -42,8 +41,6 @@ enum fetch_outcome fetch_add(struct node *node, enum fetch_reason reason, uint64
     fetch->hash = hash;
     fetch->reason = reason;
     fetch->incarnation = incarnation;
-    const struct member *member = members_find(node, incarnation);
-    fetch->is_foreign = member && member->contact;
     fetch->requested_ms = node->now_ms;
     weft_buffer_init(&fetch->forks, &node->allocator);
     weft_buffer_init(&fetch->cursor, &node->allocator);

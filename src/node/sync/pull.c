@@ -9,6 +9,7 @@
 #include "node/members/replicas.h"
 #include "node/rooms/edit.h"
 #include "node/shards/contacts.h"
+#include "node/shards/offers.h"
 #include "node/storage/feeds.h"
 #include "node/storage/journal.h"
 #include "node/sync/catch_up.h"
@@ -150,6 +151,8 @@ static void pull_failed(struct node *node, const struct pull *pull, struct membe
         fetch_failed(node, pull->ticket);
     else if (pull->kind == PULL_ACCESS)
         spread_failed(node, member);
+    else if (pull->kind == PULL_OFFER)
+        offers_response(node, pull->ticket, NULL);
 }
 
 static bool fits(enum pull_kind kind, enum peer_type type)
@@ -158,6 +161,7 @@ static bool fits(enum pull_kind kind, enum peer_type type)
            (kind == PULL_CHANGED && type == PEER_CHANGED) ||
            (kind == PULL_ACCESS && type == PEER_DOCUMENT) ||
            (kind == PULL_SHARD && type == PEER_SHARD) ||
+           (kind == PULL_OFFER && type == PEER_OFFERED) ||
            (kind == PULL_FETCH &&
             (type == PEER_DOCUMENT || type == PEER_CHAINS || type == PEER_BATCH));
 }
@@ -190,6 +194,8 @@ void pull_reply(struct node *node, uint64_t ticket, enum weft_status status, str
         fetch_response(node, ticket, member, &message);
     else if (pull.kind == PULL_ACCESS)
         spread_reply(node, member, &message, pull.edits);
+    else if (pull.kind == PULL_OFFER)
+        offers_response(node, ticket, &message);
     else if (member && member->contact)
         contacts_status(node, member->contact, &message);
     else if (member)

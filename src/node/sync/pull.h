@@ -15,6 +15,10 @@ void pull_schedule(struct node *node);
 /// @return The ticket of the pull, or 0 if too many are in progress.
 uint64_t pull_send(struct node *node, enum pull_kind kind, struct member *member,
                    struct span request);
+/// Does the same for any address.
+/// @param incarnation Of the member there; 0 if it is none.
+uint64_t pull_send_to(struct node *node, enum pull_kind kind, uint64_t incarnation,
+                      const char *address, struct span request);
 /// Returns whether loaded documents use more memory than they may, until the next tick evicts some.
 bool pull_has_no_memory(const struct node *node);
 /// Handles NODE_PULL_RESPONSE.

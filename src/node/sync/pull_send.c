@@ -10,14 +10,19 @@ void pull_soon(struct node *node)
 uint64_t pull_send(struct node *node, enum pull_kind kind, struct member *member,
                    struct span request)
 {
+    return pull_send_to(node, kind, member->incarnation, member->pull_address, request);
+}
+
+uint64_t pull_send_to(struct node *node, enum pull_kind kind, uint64_t incarnation,
+                      const char *address, struct span request)
+{
     for (uint32_t i = 0; i < PULLS_MAX; i++) {
         struct pull *pull = &node->cluster.pulls[i];
         if (pull->ticket == 0) {
-            *pull = (struct pull){++node->cluster.next_ticket, kind, member->incarnation,
-                                  node->access.edits};
+            *pull =
+                (struct pull){++node->cluster.next_ticket, kind, incarnation, node->access.edits};
             node->metrics.pulls_sent++;
-            node->transport->pull(node->transport, pull->ticket, span_of_text(member->pull_address),
-                                  request);
+            node->transport->pull(node->transport, pull->ticket, span_of_text(address), request);
             return pull->ticket;
         }
     }

@@ -6,19 +6,17 @@
 #include <weft/fork.h>
 
 #include "base/spans.h"
-#include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/basics/queue.h"
 #include "node/members/members.h"
-#include "node/rooms/epoch.h"
 #include "node/rooms/heal.h"
 #include "node/rooms/room.h"
-#include "node/shards/handover.h"
+#include "node/shards/contacts.h"
+#include "node/shards/offers.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/feeds.h"
 #include "node/storage/journal.h"
-#include "node/sync/catch_up.h"
 #include "node/sync/chains.h"
 #include "node/sync/compare.h"
 #include "node/sync/copies.h"
@@ -186,16 +184,6 @@ static bool is_dirty(struct node *node, struct span name)
     return document && document->room && !room_clean(document->room);
 }
 
-/// Adopts an epoch that a document's new shard has begun. No feed would bring it here, and this
-/// turns the late edits of the old epoch into a recovery copy, which that shard then fetches.
-/// @return An error in any case, so that the other node asks again once this is on disk.
-static enum weft_status end_epoch(struct node *node, struct room *room,
-                                  const struct weft_epoch *epoch)
-{
-    (void)epoch_adopt(node, room, epoch);
-    return WEFT_BEHIND;
-}
-
 /// Appends the response to a PULL_DOCUMENT for a document that is not dirty, as an encoded message.
 /// @param loaded_bytes Increased by the memory of the document, if it had to be loaded.
 static enum weft_status put_document(struct weft_buffer *out, struct node *node,
@@ -209,15 +197,11 @@ static enum weft_status put_document(struct weft_buffer *out, struct node *node,
     uint32_t count = 0;
     weft_buffer_init(&times, &node->allocator);
     enum weft_status status = room_open(node, request->document, &room);
-    if (status == WEFT_OK && !room_clean(room))
-        status = WEFT_BEHIND; // a batch names it twice, and its epoch has just ended
     if (status == WEFT_OK) {
         reply.epoch = room->head.epoch;
         // If the other node's epoch is newer, it needs nothing from here.
         if (weft_epoch_compare(&request->epoch, &reply.epoch) <= 0)
             status = read_pieces(node, room, request, &count, &reply.more);
-        else if (!shard_map_wants(node, request->document))
-            status = end_epoch(node, room, &request->epoch);
         if (status == WEFT_OK && request->type == PEER_PULL_ACCESS) {
             reply.wall_ms = node->clock->wall_ms(node->clock);
             node->version.size = 0;
@@ -405,16 +389,9 @@ static void serve_changed(struct node *node, struct pull_id id, const struct pee
 
 static void serve_shard(struct node *node, struct pull_id id)
 {
-    bool is_sure = catch_up_is_serving(node) && !node->cluster.unsure && !node->draining;
-    struct peer_message reply = {.type = PEER_SHARD,
-                                 .response = is_sure ? PEER_STATUS_OK : PEER_STATUS_LATER,
-                                 .self.incarnation = node->storage.incarnation,
-                                 .cluster = node->cluster.identity.ids,
-                                 .shard = span_of_text(node->shard),
-                                 .slots = node->cluster.handover.stored.held,
-                                 .released = handover_released(node),
-                                 .flags = node->guard ? PEER_GUARDED : 0U};
-    struct pack_writer writer = node_begin_message(node, &reply);
+    node->message.size = 0;
+    struct pack_writer writer = pack_writer_begin(&node->message);
+    contacts_put_status(&writer, node);
     respond(node, id, &writer);
 }
 
@@ -422,7 +399,7 @@ void pull_deferred(struct node *node, struct pull_id id, struct span bytes)
 {
     struct peer_message message;
     if (peer_decode(&message, bytes) || message.type < PEER_PULL_RANGE ||
-        message.type > PEER_PULL_SHARD || message.type == PEER_PULL_COPIES) {
+        message.type > PEER_PULL_OFFER || message.type == PEER_PULL_COPIES) {
         node->metrics.gossip_malformed++;
         node->transport->respond_to_pull(node->transport, id, (struct span){0});
         return;
@@ -442,6 +419,9 @@ void pull_deferred(struct node *node, struct pull_id id, struct span bytes)
         break;
     case PEER_PULL_SHARD:
         serve_shard(node, id);
+        break;
+    case PEER_PULL_OFFER:
+        offers_serve(node, id, &message);
         break;
     case PEER_PULL_BATCH:
         serve_batch(node, id, &message, bytes);

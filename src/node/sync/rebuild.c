@@ -153,7 +153,7 @@ static bool follow_epoch(struct node *node, struct fetch *fetch, const struct do
     if (!count_missing(fetch) || (!held && !members_complete(node)))
         return false;
     if (!held && !shard_map_serves(node, document_name(document)))
-        return false; // a new epoch would replace the document at the shard that serves it
+        return true; // a new epoch would replace the document at the shard that serves it
     if (document->room->is_file)
         return begin(node, fetch, &epoch) == WEFT_OK; // uploading it again completes it
     if (weft_doc_stats(fetch->doc).atoms > 0 &&

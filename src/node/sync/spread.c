@@ -10,6 +10,7 @@
 #include "node/rooms/edit.h"
 #include "node/rooms/epoch.h"
 #include "node/rooms/room.h"
+#include "node/storage/journal.h"
 #include "node/sync/catch_up.h"
 
 bool spread_reaches(const struct node *node, const struct member *member)
@@ -52,8 +53,11 @@ bool spread_take(struct node *node, const struct weft_epoch *epoch, struct peer_
     if (order != 0)
         return false;
     bool taken = true;
+    journal_reserve_begin(
+        node); // a full node must hear of revocations, and of slots that may leave
     while (taken && peer_next_bytes(&delta, &deltas))
         taken = edit_admit_loose(node, room, delta, false) == EDIT_ADMITTED;
+    journal_reserve_end(node);
     for (uint32_t i = 0; !is_member && node->access.changed && i < node->cluster.member_count; i++)
         node->cluster.members[i]->access_again = node->access.map || !shard_map_is_first(node);
     access_list_refresh(node);
@@ -115,7 +119,7 @@ void spread_reply(struct node *node, struct member *member, const struct peer_me
         return;
     if (weft_buffer_append(&member->access_version, message->version.data, message->version.size))
         member->access_retry_ms = node->now_ms + PULL_RETRY_MS;
-    if (member->contact && member->contact->job.stage == JOB_IDLE)
+    if (member->contact)
         member->contact->failures = 0;
     compare_clocks(node, member, message->wall_ms);
     member->access_inflight = false;

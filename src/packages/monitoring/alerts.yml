@@ -87,10 +87,10 @@ groups:
     expr: weft_slots_lost > 0
     labels: {severity: page}
     annotations:
-      summary: "The shard of {{ $labels.instance }} has accepted a loss, or was restored from before a move"
+      summary: "The shard of {{ $labels.instance }} lacks the documents of some slots"
       runbook: >-
-        Documents may be missing. Stop one of its nodes, empty its directory, and restore the shard's latest backup
-        there. Then restart this node to clear the alert.
+        Stop one of its nodes, empty its directory, and restore the shard's latest backup there. If this node runs with
+        `--accept-lost-slots`, restart it without that option to clear the alert.
 
   - alert: WeftMoveStuck
     expr: weft_slots_moving > 0

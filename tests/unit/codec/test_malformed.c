@@ -118,7 +118,7 @@ static void change(decoder *decode_bytes, struct span bytes)
     free(changed);
 }
 
-/// Returns whether a message between nodes ends just before its optional shard, slots or flags.
+/// Returns whether a message between nodes ends just before its optional shard.
 static bool ends_before_shard(struct span bytes)
 {
     struct peer_message message;
@@ -128,19 +128,13 @@ static bool ends_before_shard(struct span bytes)
         return message.shard.size == 0;
     case PEER_HEARTBEAT:
         return !(message.flags & PEER_SHARDED);
-    case PEER_PULL_CHANGED:
-        return message.followed_incarnation != 0 && slot_set_is_empty(message.slots);
-    case PEER_PULL_COPIES:
-        return slot_set_is_empty(message.slots);
-    case PEER_SHARD:
-        return message.flags == 0;
     default:
         return false;
     }
 }
 
 /// What a later version may say: one element more at the end of the outermost array. Where a
-/// shard, slots or flags come next, anything else must be refused.
+/// shard comes next, anything else must be refused.
 static void extend(decoder *decode_bytes, const char *name, struct span bytes)
 {
     static const uint8_t extras[][3] = {{0xc0}, {0x93, 0x01, 0xa0}, {0x81, 0x01, 0xc3}};

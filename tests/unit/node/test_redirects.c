@@ -9,9 +9,8 @@
 #include "node/access/shard_map.h"
 #include "node/rooms/edit.h"
 #include "node/rooms/room.h"
-#include "node/shards/contacts.h"
-#include "node/shards/handover.h"
 #include "node/storage/doc_store.h"
+#include "node/storage/journal.h"
 #include "rig.h"
 
 TestSuite(redirects, .fini = rig_finish_all);
@@ -252,7 +251,7 @@ Test(redirects, operators_read_and_edit_the_map_without_access_control)
     struct request_params removal = {.endpoint = &endpoint_remove_shard, .shard = rig_text("b")};
     request_at(rig, "", &endpoint_list_shards);
     cr_assert_str_eq(rig->response.body,
-                     "{\"shard\":\"a\",\"waiting\":\"\",\"old_copies\":0,\"shards\":[]}\n");
+                     "{\"shard\":\"a\",\"waiting\":\"\",\"nodes\":1,\"shards\":[]}\n");
     rig_submit(rig, &move);
     cr_assert_eq(rig->response.status, 404);
     assign(rig, "0-1023", "a");
@@ -275,253 +274,112 @@ static bool reports(struct rig *rig, const char *text)
     return strstr(rig->response.body, text) != NULL;
 }
 
-/// Stages an edit of the map, and lets it reach the disk.
-static void store_map(struct rig *rig, enum weft_status status)
+/// Adds a line to the map, and lets it reach the disk.
+static void add_line(struct rig *rig, const char *line)
 {
-    cr_assert_eq(status, WEFT_OK);
+    struct list_edit edit;
+    cr_assert(list_edit_begin(&edit, rig->node));
+    list_edit_printf(&edit, "%s\n", line);
+    cr_assert_eq(list_edit_end(&edit, rig->node, 99), WEFT_OK);
     edit_stage_new(rig->node, rig->node->access.list, EDIT_MADE_HERE, 0);
     access_list_refresh(rig->node);
     rig_wait(rig, 100);
     rig_settle(rig);
 }
 
-/// Starts a node on a store in which slots are arriving from b. It then learns that this has ended.
-static struct rig *start_restored_during_a_move(void)
-{
-    struct rig *rig = rig_start("a", NULL, NULL);
-    struct slot_set slots;
-    cr_assert(slot_set_parse(&slots, rig_text("0-9")));
-    assign(rig, "0-1023", "a");
-    store_map(rig, shard_map_drain(rig->node, rig_text("b"), slots, 99));
-    rig_restart(rig);
-    rig_settle(rig);
-    store_map(rig, shard_map_drained(rig->node, rig_text("b"), slots, 99));
-    return rig;
-}
-
-Test(redirects, an_unfinished_move_is_reported_until_its_shard_is_removed)
-{
-    char status[HANDOVER_STATUS_BYTES];
-    struct rig *rig = start_restored_during_a_move();
-    rig_restart(rig);
-    rig_mesh(500);
-    cr_assert_not_null(strstr(handover_status(status, rig->node), "shard b does not answer"));
-    cr_assert_eq(node_metrics(rig->node)->slots_moving, 10);
-    store_map(rig, shard_map_remove(rig->node, rig_text("b"), 99));
-    rig_mesh(500);
-    cr_assert_eq(node_metrics(rig->node)->slots_moving, 0);
-    cr_assert_null(shard_map_find(rig->node, rig_text("b")));
-}
-
-Test(redirects, an_unfinished_move_is_resumed_after_a_failed_commit)
-{
-    struct rig *rig = start_restored_during_a_move();
-    contacts_find(rig->node, rig_text("b"))->member.met = true;
-    sim_store_fail_next(rig->store, WEFT_NO_MEMORY);
-    rig_turn(rig);
-    cr_assert(rig_commit(rig));
-    cr_assert_eq(node_metrics(rig->node)->commits_failed, 1);
-    rig_turn(rig);
-    rig_settle(rig);
-    rig_restart(rig);
-    cr_assert_eq(slot_set_count(shard_map_find(rig->node, rig_text("b"))->draining), 10);
-}
-
-Test(redirects, slots_that_return_because_a_move_was_overruled_are_not_lost)
+Test(redirects, a_node_says_that_it_drains_what_it_has_of_other_shards)
 {
     struct rig *rig = start_split();
+    rig_mesh(500);
+    cr_assert(reports(rig, "\"draining\":\"512-1023\""), "%s", rig->response.body);
+    cr_assert(reports(rig, "shard b does not answer"), "%s", rig->response.body);
     assign(rig, "512-1023", "a");
     rig_mesh(500);
-    cr_assert_eq(node_metrics(rig->node)->slots_lost, 0);
-    cr_assert(reports(rig, "\"draining\":\"512-1023\""));
-    cr_assert_eq(rig_request(rig, &endpoint_get_text, document, ""), 503, "b may have edits");
+    cr_assert_not(reports(rig, "\"draining\":\"512-1023\""), "%s", rig->response.body);
+    cr_assert(rig_shows(rig, document, "moves"), "nobody has confirmed it, so it is still here");
 }
 
-Test(redirects, slots_that_a_restored_node_lacks_are_lost)
+Test(redirects, a_node_answers_only_for_slots_that_it_has_had_since_they_last_arrived)
 {
     struct rig *rig = start_split();
-    rig_restart(rig);
-    assign(rig, "512-1023", "a");
-    rig_mesh(500);
+    add_line(rig, "slots 512-1023 at a since 1000 1000");
+    cr_assert_eq(rig_request(rig, &endpoint_get_text, document, ""), 503);
+    cr_assert(rig_shows(rig, STAYS, "stays"));
+    cr_assert_eq(request_at(rig, "", &endpoint_list_documents), 409, "it would be a short list");
+    cr_assert_eq(request_at(rig, "a", &endpoint_list_documents), 200);
+    cr_assert_str_eq(rig->response.slots, "0-511");
+    rig_mesh(2 * SHARD_PATIENCE_MS); // shard b may have them, but does not answer
     cr_assert_eq(node_metrics(rig->node)->slots_lost, 512);
+    cr_assert(reports(rig, "--accept-lost-slots"), "%s", rig->response.body);
+    cr_assert_eq(node_unready(rig->node), 0);
 }
 
-Test(redirects, slots_are_not_lost_if_the_switch_overtakes_the_heartbeat_of_their_holder)
+Test(redirects, a_missing_document_is_not_denied_while_another_shard_may_have_it)
 {
-    struct rig *a = start_split();
-    rig_restart(a);
-    struct rig *c = rig_start("c", NULL, "a");
-    assign(a, "512-1023", "b to a");
-    rig_mesh(5000);
-    struct rig *leader = a->node->storage.incarnation < c->node->storage.incarnation ? a : c;
-    struct rig *holder = leader == a ? c : a;
-    holder->node->cluster.handover.next.held = slot_set_all(); // as at the end of a copy
-    assign(leader, "512-1023", "a");
-    rig_settle(leader);
-    rig_mesh(5000);
-    cr_assert_eq(node_metrics(leader->node)->slots_lost, 0);
-    cr_assert_eq(request_at(leader, "a", &endpoint_list_documents), 200);
-}
-
-Test(redirects, a_new_node_reports_a_loss_only_if_all_members_are_new)
-{
-    struct rig *a = start_split();
-    assign(a, "512-1023", "a");
-    rig_mesh(500);
-    struct rig *c = rig_start("c", NULL, "a");
-    rig_mesh(3000);
-    cr_assert_not(reports(c, "--accept-lost-slots"), "%s", c->response.body);
-    a->seed = "c";
-    rig_restart_on(a, NULL);
-    rig_mesh(10000);
-    cr_assert(reports(c, "--accept-lost-slots"), "%s", c->response.body);
-}
-
-Test(redirects, a_missing_document_is_not_denied_right_after_its_slot_has_arrived)
-{
-    struct request_params read = {.endpoint = &endpoint_get_text, .document = rig_text(document)};
-    struct list_edit edit;
     struct rig *rig = rig_start("a", NULL, NULL);
     assign(rig, "0-1023", "a");
-    cr_assert(list_edit_begin(&edit, rig->node));
-    list_edit_printf(&edit, "slots 512-1023 from b 7\n");
-    cr_assert_eq(list_edit_end(&edit, rig->node, 99), WEFT_OK);
-    edit_stage_new(rig->node, rig->node->access.list, EDIT_MADE_HERE, 0);
+    add_line(rig, "slots 512-1023 from b 7");
+    rig_mesh(3 * SHARD_PATIENCE_MS); // shard b does not answer
+    cr_assert_eq(rig_request(rig, &endpoint_get_text, document, ""), 503);
+    cr_assert_eq(rig_request(rig, &endpoint_put_text, document, "again"), 503);
+    cr_assert_eq(rig_request(rig, &endpoint_get_text, STAYS, ""), 404);
+}
+
+/// Sends a node an offer with one part of `document`.
+/// @return The status of the response, or UINT32_MAX if there is none yet.
+static uint32_t offer(struct rig *rig, uint64_t stamp, uint64_t recipient)
+{
+    struct author author;
+    struct weft_buffer parts[2];
+    struct peer_message response;
+    author_init(&author, document, 7);
+    cr_assert_eq(weft_doc_insert(author.doc, WEFT_SCALARS, 0, (const uint8_t *)"late", 4), WEFT_OK);
+    cr_assert_eq(weft_doc_delta_since(&author.delta, author.doc, NULL, 0), WEFT_OK);
+    for (size_t i = 0; i < 2; i++)
+        weft_buffer_init(&parts[i], NULL);
+    struct pack_writer writer = pack_writer_begin(&parts[0]);
+    peer_begin(&writer, &(struct peer_message){.type = PEER_PART,
+                                               .document = rig_text(document),
+                                               .delta = span_of_buffer(&author.delta)});
+    writer = pack_writer_begin(&parts[1]);
+    peer_begin(&writer, &(struct peer_message){.type = PEER_PULL_OFFER,
+                                               .shard = rig_text("b"),
+                                               .stamp = stamp,
+                                               .recipient = recipient});
+    pack_array(&writer, 0);
+    pack_array(&writer, 1);
+    pack_bin(&writer, span_of_buffer(&parts[0]));
+    uint32_t before = rig->answers.count;
+    rig_step(rig,
+             &(struct node_event){.kind = NODE_PULL_REQUEST, .bytes = span_of_buffer(&parts[1])});
+    for (size_t i = 0; i < 2; i++)
+        weft_buffer_finish(&parts[i]);
+    author_finish(&author);
+    if (rig->answers.count == before)
+        return UINT32_MAX;
+    const struct rig_bytes *last = &rig->answers.items[rig->answers.count - 1];
+    cr_assert_eq(peer_decode(&response, (struct span){last->data, last->size}), WEFT_OK);
+    return response.response;
+}
+
+Test(redirects, an_offer_is_confirmed_only_under_the_same_map_and_from_the_disk)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    assign(rig, "0-1023", "a");
+    rig_mesh(2 * SHARD_PATIENCE_MS);
+    uint64_t stamp = rig->node->access.map->stamp;
+    uint64_t incarnation = rig->node->storage.incarnation;
+    cr_assert_eq(offer(rig, stamp + 2, incarnation), PEER_STATUS_LATER);
+    cr_assert_eq(offer(rig, stamp, incarnation + 1), PEER_STATUS_LATER);
+    cr_assert_eq(rig_request(rig, &endpoint_get_text, document, ""), 404);
+    uint32_t before = rig->answers.count;
+    cr_assert_eq(offer(rig, stamp, incarnation), UINT32_MAX);
     rig_wait(rig, 100);
-    rig_submit(rig, &read);
-    cr_assert_eq(rig->response.status, 503);
-    rig_wait(rig, 5000); // shard b does not answer
-    rig_submit(rig, &read);
-    cr_assert_eq(rig->response.status, 404);
-}
-
-// -------------------------------------------------------------------------------------- old copies
-
-/// Does what shard b does once it has all edits of the upper slots.
-static void finish_move(struct rig *rig)
-{
-    struct slot_set upper;
-    cr_assert(slot_set_parse(&upper, rig_text("512-1023")));
-    cr_assert_eq(shard_map_drained(rig->node, rig_text("a"), upper, 99), WEFT_OK);
-    edit_stage_new(rig->node, rig->node->access.list, EDIT_MADE_HERE, 0);
     rig_settle(rig);
-}
-
-static uint16_t compact(struct rig *rig)
-{
-    rig->response.status = 0;
-    request_at(rig, "", &endpoint_compact_store);
-    for (int i = 0; i < 100 && rig->response.status == 0; i++) {
-        rig_wait(rig, 10);
-        rig_settle(rig);
-    }
-    return rig->response.status;
-}
-
-static unsigned count_old_copies(struct rig *rig)
-{
-    unsigned count;
-    for (int i = 0; i < 10; i++)
-        rig_wait(rig, 10);
-    request_at(rig, "", &endpoint_list_shards);
-    cr_assert_eq(sscanf(strstr(rig->response.body, "old_copies"), "old_copies\":%u", &count), 1);
-    return count;
-}
-
-Test(redirects, old_copies_are_removed_only_after_their_shard_has_them)
-{
-    struct rig *rig = rig_start("a", NULL, NULL);
-    unsigned moving = 1;
-    rig_put(rig, document, "deleted");
-    rig_request(rig, &endpoint_delete_document, document, "");
-    rig_put_many(rig, "d", 600, "text", ""); // more than one slice
-    for (unsigned i = 0; i < 600; i++) {
-        char name[16];
-        snprintf(name, sizeof(name), "d%u", i);
-        moving += slot_of(rig_text(name)) >= 512;
-    }
-    assign(rig, "512-1023", "b");
-    cr_assert_eq(compact(rig), 200);
-    cr_assert_eq(count_old_copies(rig), moving);
-    cr_assert_gt(sim_store_count(rig->store, STORE_RECOVERY), 0);
-    finish_move(rig);
-    cr_assert_eq(compact(rig), 200);
-    cr_assert_eq(count_old_copies(rig), 0);
-    const enum store_table tables[] = {STORE_DOCUMENTS, STORE_SNAPSHOTS, STORE_TEXTS, STORE_CHANGES,
-                                       STORE_RECENT};
-    for (size_t i = 0; i < sizeof(tables) / sizeof(*tables); i++) // 601 documents and the list
-        cr_expect_eq(sim_store_count(rig->store, tables[i]), 602 - moving, "table %u", tables[i]);
-    cr_assert_eq(sim_store_count(rig->store, STORE_RECOVERY), 0);
-    cr_assert_eq(sim_store_count(rig->store, STORE_EPOCHS), 0);
+    cr_assert_eq(rig->answers.count, before + 1);
     rig_restart(rig);
-    cr_assert_eq(count_old_copies(rig), 0);
-    cr_assert_not_null(strstr(rig->response.body, "\"0-511\",\"incoming\":\"\",\"draining\":\"\""));
-}
-
-Test(redirects, an_old_copy_with_a_late_edit_stays)
-{
-    struct rig *rig = start_split();
-    struct room *room;
-    finish_move(rig);
-    cr_assert_eq(room_open(rig->node, rig_text(document), &room), WEFT_OK);
-    cr_assert_eq(weft_doc_set_agent(room->doc, 7), WEFT_OK);
-    cr_assert_eq(weft_doc_insert(room->doc, WEFT_SCALARS, 0, (const uint8_t *)"late", 4), WEFT_OK);
-    edit_stage_new(rig->node, room, EDIT_FETCHED, 0);
-    cr_assert_eq(compact(rig), 200);
-    cr_assert_eq(count_old_copies(rig), 1);
-}
-
-Test(redirects, a_failed_removal_is_reported_and_can_be_repeated)
-{
-    struct rig *rig = start_split();
-    cr_assert_eq(compact(rig), 200); // empties the journal
-    finish_move(rig);
-    rig->response.status = 0;
-    rig_step(rig, &(struct node_event){
-                      .kind = NODE_REQUEST,
-                      .request = {++rig->next_request},
-                      .params = &(struct request_params){.endpoint = &endpoint_compact_store}});
-    for (int i = 0; i < 100 && !rig->node->rooms.has_locked_slots; i++) {
-        rig_commit(rig);
-        rig_turn(rig);
-    }
-    cr_assert_neq(room_open(rig->node, rig_text(document), &(struct room *){0}), WEFT_OK,
-                  "its records are about to go");
-    sim_store_fail_next(rig->store, WEFT_NO_MEMORY);
-    rig_settle(rig);
-    cr_assert_eq(rig->response.status, 500);
-    cr_assert_eq(count_old_copies(rig), 1);
-    cr_assert_eq(compact(rig), 200);
-    cr_assert_eq(count_old_copies(rig), 0);
-}
-
-Test(redirects, files_move_and_are_removed_with_their_documents)
-{
-    struct rig *rig = rig_start("a", NULL, NULL);
-    struct request_params file = {
-        .endpoint = &endpoint_put_file,
-        .file = rig_text("bddd813c634239723171ef3fee98579b94964e3bb1cb3e427262c8c068d52319"),
-        .body = rig_text("abc")};
-    const char *const names[] = {document, STAYS};
-    for (size_t i = 0; i < 2; i++) {
-        rig_put(rig, names[i], "text");
-        file.document = rig_text(names[i]);
-        rig_submit(rig, &file);
-        cr_assert_eq(rig->response.status, 201);
-    }
-    assign(rig, "512-1023", "b");
-    cr_assert_eq(count_old_copies(rig), 2);
-    cr_assert_eq(request_at(rig, "a", &endpoint_list_files), 200);
-    cr_assert_not_null(strstr(rig->response.body, "\"" STAYS "\""));
-    cr_assert_null(strstr(rig->response.body, "\"notes\""));
-    finish_move(rig);
-    cr_assert_eq(compact(rig), 200);
-    cr_assert_eq(count_old_copies(rig), 0);
-    cr_assert_eq(sim_store_count(rig->store, STORE_TEXTS), 3, "a document, its file and the list");
-    file.endpoint = &endpoint_get_file;
-    file.body = (struct span){0};
-    rig_submit(rig, &file);
-    cr_assert_str_eq(rig->response.body, "abc");
+    rig_mesh(2 * SHARD_PATIENCE_MS);
+    cr_assert(rig_shows(rig, document, "late"));
 }
 
 static void pass_time(struct rig *rig, uint64_t ms)
@@ -553,7 +411,8 @@ Test(redirects, a_destroyed_epoch_is_not_replaced_in_an_old_copy)
         cr_assert_eq(rig_request(b, &endpoint_renew_document, names[i], ""), 200);
     assign(b, "512-1023", "b");
     pass_time(b, 100);
-    cr_assert_eq(compact(b), 200); // empties the journal
+    journal_prune_all(b->node);
+    pass_time(b, 500);
     rig_restart(b);
     for (size_t i = 0; i < 2; i++) {
         cr_assert(sim_store_damage(b->store, STORE_SNAPSHOTS, rig_text(names[i])));
@@ -561,33 +420,5 @@ Test(redirects, a_destroyed_epoch_is_not_replaced_in_an_old_copy)
     }
     rig_mesh(60000);
     cr_assert_eq(epoch_counter(b, STAYS), 2);
-    cr_assert_eq(epoch_counter(b, document), 1, "it would replace the document at shard b");
-}
-
-Test(redirects, a_damaged_old_copy_is_removed_like_any_other)
-{
-    struct rig *rig = start_split();
-    cr_assert_eq(compact(rig), 200); // empties the journal
-    rig_restart(rig);
-    cr_assert(sim_store_damage(rig->store, STORE_SNAPSHOTS, rig_text(document)));
-    cr_assert_neq(room_open(rig->node, rig_text(document), &(struct room *){0}), WEFT_OK);
-    cr_assert_eq(node_metrics(rig->node)->documents_quarantined, 1);
-    pass_time(rig, 1000);
-    finish_move(rig);
-    cr_assert_eq(compact(rig), 200);
-    cr_assert_eq(count_old_copies(rig), 0);
-    cr_assert_eq(node_metrics(rig->node)->documents_quarantined, 0);
-}
-
-Test(redirects, an_old_copy_with_an_unreadable_record_stays_and_is_counted)
-{
-    struct rig *rig = start_split();
-    cr_assert_eq(compact(rig), 200); // empties the journal
-    rig_restart(rig);
-    cr_assert(sim_store_damage(rig->store, STORE_DOCUMENTS, rig_text(document)));
-    pass_time(rig, 1000);
-    finish_move(rig);
-    cr_assert_eq(compact(rig), 200);
-    cr_assert_eq(count_old_copies(rig), 1);
-    cr_assert(rig_shows(rig, STAYS, "stays"));
+    cr_assert_leq(epoch_counter(b, document), 1, "it would replace the document at shard b");
 }

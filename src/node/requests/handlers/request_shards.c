@@ -10,6 +10,7 @@
 #include "node/access/principal.h"
 #include "node/access/shard_map.h"
 #include "node/basics/json.h"
+#include "node/members/members.h"
 #include "node/requests/request.h"
 #include "node/shards/handover.h"
 
@@ -106,7 +107,8 @@ bool request_redirect(struct node *node, struct request_id id, const struct requ
     struct span name = params->path_shard;
     // This is no redirect even if one other shard serves everything. The node there may have
     // another map, and below its prefix it would answer with a part, which looks like the whole.
-    if (map && expects_everything(params) && slot_set_count(map->served) < SLOT_COUNT) {
+    if (map && expects_everything(params) &&
+        slot_set_count(node->cluster.handover.complete) < SLOT_COUNT) {
         refuse_sharded(node, id);
         return true;
     }
@@ -132,11 +134,7 @@ void handle_list_shards(struct node *node, struct request_id id,
         principal_operates(node, params->principal))
         handover_status(waiting, node);
     json_add_string(&json, "waiting", span_of_text(waiting));
-    json_name(&json, "old_copies");
-    if (node->requests.old_copies.stage == OLD_COPIES_COUNTED)
-        json_u64(&json, node->requests.old_copies.count);
-    else
-        json_raw(&json, "null");
+    json_add_u64(&json, "nodes", 1 + members_count(node));
     put_shards(&json, node->access.map, true);
     request_respond_json(node, id, 200, &json, NULL, NULL);
 }

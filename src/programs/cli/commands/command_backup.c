@@ -16,11 +16,6 @@
 #include "programs/cli/source/source.h"
 
 #define ONE_SHARD "this backup covers only shard %s; back up each of the other shards, too"
-#define OLD_COPIES                                                                                 \
-    "old copies of documents that have moved to another shard, even if they were erased there; "   \
-    "once the move is done, run weft compact on each node of this shard, and back up again"
-
-// -------------------------------------------------------------------------------- from a directory
 
 /// The result of a backup. A thread of the store sets it.
 struct backup_result {
@@ -46,7 +41,6 @@ static int copy_directory(const char *from, const char *to, FILE *file)
     int code = source_open(&source, from);
     if (code != EXIT_FINE)
         goto out;
-    bool has_old_copies = source_dir_has_old_copies(&source);
     enum weft_status status =
         to ? store_lmdb_backup(source.store, to, backup_done, &result, result.text)
            : store_lmdb_backup_stream(source.store, fileno(file), backup_done, &result,
@@ -59,8 +53,6 @@ static int copy_directory(const char *from, const char *to, FILE *file)
         store_lmdb_record_backup(source.store);
     if (code == EXIT_FINE && source.is_partial)
         remark(ONE_SHARD, source.shard);
-    if (code == EXIT_FINE && has_old_copies)
-        remark("warning: this backup includes " OLD_COPIES);
 out:
     source_close(&source);
     sem_destroy(&result.done);
@@ -69,7 +61,7 @@ out:
 
 // ------------------------------------------------------------------------------------- from a node
 
-/// Like remote_once(), but says which shard the backup covers, and warns of old copies.
+/// Like remote_once(), but says which shard the backup covers.
 static int request_backup(const char *url, const struct remote_request *request,
                           json_t **response_out)
 {
@@ -81,13 +73,8 @@ static int request_backup(const char *url, const struct remote_request *request,
                             : remote_expect(&remote, request);
     if (remote_is(&remote, 409, "sharded"))
         remark("each shard needs its own backup; weft shard ls shows their URLs");
-    if (code == EXIT_FINE && shards_fetch(&shards, &remote, true) == EXIT_FINE &&
-        shards.count > 1) {
+    if (code == EXIT_FINE && shards_fetch(&shards, &remote, true) == EXIT_FINE && shards.count > 1)
         remark(ONE_SHARD, shards.own);
-        // The node may still be counting, or a proxy may have chosen another one for the backup.
-        remark(shards.old_copies > 0 ? "warning: this backup includes " OLD_COPIES
-                                     : "it may include " OLD_COPIES);
-    }
     remote_finish(&remote);
     return code;
 }
@@ -205,8 +192,7 @@ const struct command backup_command = {
         "Back up all data to standard output, a file or a directory. The node may be running.",
     .details = "The name of a file may contain the time, as for date(1): %F is today in UTC. A "
                "directory must be new or empty; with a URL, it is on the node's machine. With "
-               "shards, a backup covers only one, and includes the node's old copies of documents "
-               "that have moved away; weft compact removes them.",
+               "shards, a backup covers only one.",
     .examples = {"weft backup http://127.0.0.1:9338 - | aws s3 cp - s3://backups/weft.gz",
                  "weft backup ./data /backup/weft-%F.gz"},
     .positional_min = 2,

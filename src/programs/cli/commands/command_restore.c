@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // weft restore, weft renew, weft erase: restore a version, or discard a document's past.
 #include "programs/cli/commands/restore.h"
-#include "programs/cli/source/shards.h"
 #include "programs/cli/source/source.h"
 #include "programs/cli/version_option.h"
 #include "programs/cli/versions.h"
@@ -166,15 +165,11 @@ static int run_erase(const struct arguments *arguments)
     const char *name = arguments_word(arguments, 1);
     struct remote_request params = request_of(arguments, "/erase");
     struct remote remote;
-    struct shards shards;
     int code = remote_init(&remote, arguments_word(arguments, 0));
     if (code == EXIT_FINE)
         code = remote_expect(&remote, &params);
     if (code == EXIT_FINE)
         remark("%s: erased here; nodes that are away erase it when they return", name);
-    if (code == EXIT_FINE && shards_fetch(&shards, &remote, true) == EXIT_FINE && shards.count > 1)
-        remark("if it was at another shard before, each node there has an old copy until you run "
-               "weft compact on it");
     remote_finish(&remote);
     return code;
 }

@@ -32,7 +32,7 @@ static void fetch_view(struct shards *view_out, struct remote *remote,
     memcpy(before, remote->shard, sizeof(before));
     memcpy(remote->shard, shard->name, sizeof(before));
     if (shards_fetch(view_out, remote, true) != EXIT_FINE) {
-        *view_out = (struct shards){.waiting = "does not answer", .old_copies = -1};
+        *view_out = (struct shards){.waiting = "does not answer"};
         if (remote->status == 401 || remote->status == 403)
             strcpy(view_out->waiting,
                    "for its details, use --token or one of its data directories");
@@ -51,20 +51,20 @@ static json_t *slots_json(struct slot_set slots)
 static int print_shards(const struct shards *shards, struct remote *remote,
                         const struct arguments *arguments)
 {
-    static const char *const columns[] = {"name",     "url",        "slots",  "incoming",
-                                          "draining", "old_copies", "status", NULL};
+    static const char *const columns[] = {"name",     "url",   "slots",  "incoming",
+                                          "draining", "nodes", "status", NULL};
     struct output output;
     struct shards view;
     output_begin(&output, arguments, columns);
     for (const struct shard_info *shard = shards->list; shard < shards->list + shards->count;
          shard++) {
         fetch_view(&view, remote, shard);
-        output_row(&output, json_pack("{s:s, s:s, s:o, s:o, s:o, s:o?, s:o}", "name", shard->name,
-                                      "url", shard->url, "slots", slots_json(shard->served),
-                                      "incoming", slots_json(shard->incoming), "draining",
-                                      slots_json(shard->draining), "old_copies",
-                                      view.old_copies < 0 ? NULL : json_integer(view.old_copies),
-                                      "status", output_text(span_of_text(view.waiting))));
+        output_row(&output,
+                   json_pack("{s:s, s:s, s:o, s:o, s:o, s:o?, s:o}", "name", shard->name, "url",
+                             shard->url, "slots", slots_json(shard->served), "incoming",
+                             slots_json(shard->incoming), "draining", slots_json(shard->draining),
+                             "nodes", view.node_count > 0 ? json_integer(view.node_count) : NULL,
+                             "status", output_text(span_of_text(view.waiting))));
     }
     return output_end(&output, EXIT_FINE);
 }
@@ -99,9 +99,8 @@ const struct command shard_ls_command = {
     .name = "shard ls",
     .arguments = "URL|DIR",
     .summary = "List the shards with their slots.",
-    .details = "A shard is still copying its incoming slots. It has given away its draining slots, "
-               "but may have edits for them. Old copies are documents that have moved away but are "
-               "still on the disk of the node that answered; weft compact removes them.",
+    .details = "A shard is still getting its incoming slots. It has given away its draining slots, "
+               "and is sending their last edits and deleting their documents.",
     .options = ls_options,
     .examples = {"weft shard ls http://127.0.0.1:9338",
                  "weft shard ls ./data --haproxy > slots.map"},
@@ -187,8 +186,10 @@ static bool describe(char line_out[LINE_BYTES], const struct shards *shards, str
     for (size_t i = 0; i < shards->count; i++) {
         const struct shard_info *shard = &shards->list[i];
         struct shards view;
-        if (slot_set_is_empty(slot_set_intersection(shard->incoming, slots)) &&
-            slot_set_is_empty(slot_set_intersection(shard->served, draining)))
+        // Those that send know what they are waiting for; those that get can say that nobody sends.
+        struct slot_set moving = slot_set_union(slot_set_intersection(shard->served, copying),
+                                                slot_set_union(shard->incoming, shard->draining));
+        if (slot_set_is_empty(slot_set_intersection(moving, slots)))
             continue;
         fetch_view(&view, remote, shard);
         size_t size = strlen(line_out);
@@ -241,6 +242,24 @@ static int watch(struct remote *remote, const struct shards *planned,
                        "somebody has moved these slots elsewhere; see weft shard ls");
 }
 
+/// Warns if slots go to a shard with fewer nodes, because their old copies will be deleted.
+static void warn_of_fewer_copies(const struct shards *shards, struct remote *remote,
+                                 const struct shard_info *target, struct slot_set slots)
+{
+    struct shards view;
+    fetch_view(&view, remote, target);
+    json_int_t count = view.node_count;
+    for (size_t i = 0; i < shards->count && count > 0; i++) {
+        if (slot_set_is_empty(slot_set_intersection(shards->list[i].served, slots)))
+            continue;
+        fetch_view(&view, remote, &shards->list[i]);
+        if (view.node_count > count)
+            remark("warning: shard %s has fewer nodes than shard %s (%d instead of %d), so its "
+                   "documents have fewer copies",
+                   target->name, shards->list[i].name, (int)count, (int)view.node_count);
+    }
+}
+
 static int run_move(const struct arguments *arguments)
 {
     const char *text = arguments_word(arguments, 1);
@@ -263,6 +282,7 @@ static int run_move(const struct arguments *arguments)
         const char *to = shards.list[i].name;
         if (slot_set_is_empty(moves[i]))
             continue;
+        warn_of_fewer_copies(&shards, &remote, &shards.list[i], moves[i]);
         code = remote_post(arguments_word(arguments, 0), "/v1/shards/move", "move",
                            json_pack("{s:o, s:s}", "slots", slots_json(moves[i]), "to", to), NULL);
         uint32_t count = slot_set_count(slot_set_difference(moves[i], shards.list[i].served));

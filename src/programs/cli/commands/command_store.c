@@ -189,10 +189,8 @@ const struct command compact_command = {
     .name = "compact",
     .arguments = "URL|DIR",
     .summary = "Shrink the data file of a running node, which keeps serving meanwhile.",
-    .details =
-        "The node writes a new file without the free space, so the disk needs room for a "
-        "second copy of the data. It first removes its old copies of documents that have moved "
-        "to another shard.",
+    .details = "The node writes a new file without the free space, so the disk needs room for a "
+               "second copy of the data.",
     .examples = {"weft compact ./data", "weft compact http://127.0.0.1:9338"},
     .positional_min = 1,
     .positional_max = 1,

@@ -47,8 +47,7 @@ int shards_fetch(struct shards *shards_out, struct remote *remote, bool optional
     bool valid = json_is_array(rows) && shards.count <= SHARDS_MAX;
     for (size_t i = 0; i < shards.count && valid; i++)
         valid = read_shard(&shards.list[i], json_array_get(rows, i));
-    const json_t *old_copies = json_object_get(response, "old_copies");
-    shards.old_copies = json_is_integer(old_copies) ? json_integer_value(old_copies) : -1;
+    shards.node_count = json_integer_value(json_object_get(response, "nodes"));
     snprintf(shards.own, sizeof(shards.own), "%s", text_of(response, "shard"));
     snprintf(shards.waiting, sizeof(shards.waiting), "%s", text_of(response, "waiting"));
     json_decref(response);

@@ -22,8 +22,8 @@ struct shard_info {
 struct shards {
     char own[SHARD_NAME_BYTES_MAX + 1]; // the shard of that node
     char waiting[REMOTE_DETAIL_BYTES];  // what its moves wait for; or empty
-    json_int_t old_copies; // documents that it still stores for other shards; -1: not known
-    size_t count;          // 0: the cluster has no shards
+    json_int_t node_count;              // of that shard; 0: not known
+    size_t count;                       // 0: the cluster has no shards
     struct shard_info list[SHARDS_MAX];
 };
 

@@ -122,8 +122,6 @@ int source_url_recoveries(struct source *source, const char *document,
 int source_url_recovery_text(struct source *source, const char *document, const char *epoch,
                              struct weft_buffer *text_out);
 int source_dir_open(struct source *source);
-/// Returns whether a directory has old copies of documents or files. It prints nothing.
-bool source_dir_has_old_copies(struct source *source);
 int source_url_files(struct source *source, const char *prefix,
                      void (*visit)(void *context, const struct source_document *file),
                      void *context);

@@ -106,31 +106,6 @@ static bool is_hidden(const struct source *source, struct span name)
     return !source->shows_old && other_shard(source, name);
 }
 
-struct old_copy_search {
-    const struct source *source;
-    bool found;
-};
-
-static bool find_old_copy(void *context, struct span name, struct span value)
-{
-    struct old_copy_search *search = context;
-    (void)value;
-    search->found = other_shard(search->source, name) != NULL;
-    return !search->found;
-}
-
-bool source_dir_has_old_copies(struct source *source)
-{
-    struct store *store = source->doc_store.store;
-    struct old_copy_search search = {.source = source};
-    if (!source->is_partial)
-        return false;
-    enum weft_status status =
-        store->scan(store, STORE_DOCUMENTS, (struct span){0}, find_old_copy, &search);
-    release(source);
-    return search.found || status != WEFT_OK;
-}
-
 // --------------------------------------------------------------------------------------- documents
 
 int source_dir_open(struct source *source)

@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: MIT
+// Implements node/shards/held.h.
+#include "node/shards/held.h"
+
+#include <assert.h>
+
+#include "base/spans.h"
+#include "node/access/shard_map.h"
+#include "node/members/members.h"
+#include "node/shards/contacts.h"
+#include "node/shards/offers.h"
+#include "node/storage/journal.h"
+#include "node/sync/catch_up.h"
+
+// -------------------------------------------------------------------------------------- the record
+
+void held_load(struct node *node)
+{
+    struct handover *handover = &node->cluster.handover;
+    struct span value;
+    node->store->release(node->store);
+    enum weft_status status =
+        node->store->get(node->store, &value, STORE_META, span_of_text(RECORD_META_SLOTS));
+    handover->is_recorded = status != WEFT_NOT_FOUND;
+    handover->is_due = false;
+    if (status || record_slots_decode(&handover->held, value))
+        handover->held = (struct record_slots){0};
+    if (!handover->is_recorded && !handover->has_joined && shard_map_is_first(node))
+        handover->held.slots = slot_set_all();
+    held_update(node);
+}
+
+void held_stage(struct node *node)
+{
+    struct handover *handover = &node->cluster.handover;
+    // The first record is in the batch that stores the map or the cluster's id. After a restart
+    // without it, a new node of the first shard would hold all slots.
+    bool is_first = !handover->is_recorded && (shard_map_is_active(node) || handover->has_joined);
+    if ((!handover->is_due && !is_first) || !journal_writable(node, NULL) ||
+        node->storage.pending->failed)
+        return;
+    if (is_first)
+        held_join(node);
+    node->scratch.size = 0;
+    if (record_slots_encode(&node->scratch, &handover->held) ||
+        node->store->put(node->store, STORE_META, span_of_text(RECORD_META_SLOTS),
+                         span_of_buffer(&node->scratch)))
+        journal_fail(node);
+    handover->is_recorded = true;
+    handover->is_due = false;
+}
+
+void held_update(struct node *node)
+{
+    struct handover *handover = &node->cluster.handover;
+    const struct shard_map *map = node->access.map;
+    struct slot_set complete = {0};
+    for (uint32_t slot = 0; map && slot < SLOT_COUNT; slot++)
+        if (slot_set_has(&map->served, slot) && slot_set_has(&handover->held.slots, slot) &&
+            handover->held.since_ms[slot] >= map->since_ms[slot])
+            slot_set_add(&complete, slot);
+    if (slot_set_equal(complete, handover->complete))
+        return;
+    handover->complete = complete;
+    node->cluster.beat_soon = true;
+    node->pending_flags |= NODE_SLOTS_CHANGED;
+}
+
+void held_add(struct node *node, struct slot_set slots)
+{
+    struct handover *handover = &node->cluster.handover;
+    const struct shard_map *map = node->access.map;
+    struct slot_set added = {0};
+    assert(slot_set_includes(map->wanted, slots));
+    for (uint32_t slot = 0; slot < SLOT_COUNT; slot++) {
+        // A slot that is on its way will count as this shard's from the time of its move.
+        uint64_t since_ms =
+            slot_set_has(&map->served, slot) ? map->since_ms[slot] : map->decided_ms[slot];
+        if (!slot_set_has(&slots, slot) || (slot_set_has(&handover->held.slots, slot) &&
+                                            handover->held.since_ms[slot] >= since_ms))
+            continue;
+        slot_set_add(&handover->held.slots, slot);
+        slot_set_add(&added, slot);
+        handover->held.since_ms[slot] = since_ms;
+        handover->is_due = true;
+    }
+    offers_touch(node, added); // earlier offers have not passed them on
+    held_update(node);
+}
+
+void held_remove(struct node *node, struct slot_set slots)
+{
+    struct handover *handover = &node->cluster.handover;
+    assert(slot_set_is_empty(slot_set_intersection(slots, node->access.map->wanted)));
+    handover->is_due |= !slot_set_is_empty(slot_set_intersection(slots, handover->held.slots));
+    handover->held.slots = slot_set_difference(handover->held.slots, slots);
+    node->cluster.beat_soon = true;
+    held_stage(node);
+}
+
+// ----------------------------------------------------------------------------------------- members
+
+void held_join(struct node *node)
+{
+    struct handover *handover = &node->cluster.handover;
+    if (handover->is_recorded || handover->has_joined || catch_up_was_complete(node))
+        return;
+    handover->has_joined = true;
+    handover->held.slots = (struct slot_set){0};
+    held_update(node);
+}
+
+bool held_is_sharded(const struct node *node)
+{
+    const struct handover *handover = &node->cluster.handover;
+    return shard_map_is_active(node) || !shard_map_is_first(node) || handover->is_recorded ||
+           handover->has_joined;
+}
+
+void held_heartbeat(struct node *node, struct member *member, const struct peer_message *heartbeat)
+{
+    const struct shard_map *map = node->access.map;
+    struct member_slots *slots = &member->slots;
+    if (heartbeat->flags & PEER_SHARDED)
+        held_join(node);
+    if (!map || heartbeat->stamp != map->stamp) {
+        *slots = (struct member_slots){0};
+        return;
+    }
+    slots->reported_ms = node->now_ms;
+    slots->foreign = heartbeat->foreign;
+    slots->held = slot_set_intersection(heartbeat->slots, map->served);
+    slots->comparing = slot_set_intersection(slots->comparing, slots->held);
+    slots->compared = slot_set_intersection(slots->compared, slots->held);
+    if (!slot_set_includes(node->cluster.handover.complete, slots->compared))
+        held_add(node, slots->compared);
+    member->must_compare |= !slot_set_includes(node->cluster.handover.complete, slots->held);
+}
+
+// --------------------------------------------------------------------------------------- questions
+
+bool held_includes(const struct node *node, struct span name)
+{
+    const struct shard_map *map = node->access.map;
+    if (!map || slot_is_shared(name))
+        return map || !held_is_sharded(node);
+    uint32_t slot = slot_of(name);
+    return slot_set_has(&map->served, slot) && slot_set_has(&node->cluster.handover.complete, slot);
+}
+
+bool held_expects(const struct node *node, struct span name)
+{
+    const struct shard_map *map = node->access.map;
+    if (!map || !map->is_moving || slot_is_shared(name))
+        return false;
+    uint32_t slot = slot_of(name);
+    for (const struct shard *shard = map->shards; shard < map->shards + map->count; shard++) {
+        if (!slot_set_has(&shard->draining, slot) || strcmp(shard->name, node->shard) == 0)
+            continue;
+        const struct contact *contact = contacts_find(node, span_of_text(shard->name));
+        if (!contact || !slot_set_has(&contact->passed, slot))
+            return true;
+    }
+    return false;
+}
+
+bool held_is_ready(const struct node *node)
+{
+    struct slot_set complete = node->cluster.handover.complete;
+    if (!shard_map_is_active(node))
+        return !held_is_sharded(node);
+    if (slot_set_includes(complete, node->access.map->served))
+        return true;
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
+        const struct member *member = node->cluster.members[i];
+        if (members_is_running(member) &&
+            (member->slots.reported_ms == 0 || !slot_set_includes(complete, member->slots.held)))
+            return false;
+    }
+    return !slot_set_is_empty(complete);
+}
+
+struct slot_set held_lost(const struct node *node)
+{
+    static const struct slot_set none;
+    const struct shard_map *map = node->access.map;
+    struct slot_set lost = slot_set_difference(map->served, node->cluster.handover.complete);
+    if (!catch_up_is_serving(node))
+        return none;
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
+        const struct member *member = node->cluster.members[i];
+        if (member->state != MEMBER_HERE)
+            continue;
+        if (!members_is_running(member) || member->slots.reported_ms == 0)
+            return none;
+        lost = slot_set_difference(lost, member->slots.held);
+    }
+    for (const struct shard *shard = map->shards; shard < map->shards + map->count; shard++) {
+        const struct contact *contact = contacts_find(node, span_of_text(shard->name));
+        if (strcmp(shard->name, node->shard) == 0 || !shard->url[0])
+            continue;
+        lost = slot_set_difference(lost, shard->draining);
+        if (contact && contact->is_unreachable)
+            continue;
+        if (!contact || !contact->member.met || contact->stamp != map->stamp)
+            return none;
+        lost = slot_set_difference(lost, contact->foreign);
+    }
+    return lost;
+}

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: MIT
+// Offers documents to each member of another shard. A *pass* goes through all documents of some
+// slots, and then through their recovery copies:
+//
+//   holder  -- OFFER: a page of digests -->  recipient
+//           <-- OFFERED: those that differ --
+//           -- OFFER: their contents, in parts -->        ... and so on for each page; at the end:
+//           -- OFFER: that was all of these slots -->
+//
+// The recipient keeps no state, and responds when everything is on its disk. So a finished pass
+// confirms contents, for the slots in which the holder has stored nothing since it began.
+//
+// An offer counts only between two processes whose maps assign all slots alike, which a stamp
+// shows. Otherwise two shards could confirm to each other, and both delete. And confirmations count
+// only if all recipients know the same members, which their roster shows. Otherwise one that
+// confirmed could be replaced by an empty node, which catches up from one that has yet to get the
+// offer.
+//
+// Private to node/. May include: node/state.h.
+#ifndef WEFT_NODE_OFFERS_H
+#define WEFT_NODE_OFFERS_H
+
+#include "node/state.h"
+
+/// Sends the offers that are due. Called at the end of a turn, and after each commit, because a
+/// busy document has unsaved edits at all other times.
+void offers_run(struct node *node);
+/// Handles the response to an offer.
+/// @param message NULL if there is no usable one.
+void offers_response(struct node *node, uint64_t ticket, const struct peer_message *message);
+/// Makes the members in a contact's status the recipients of its shard.
+void offers_set_recipients(struct node *node, struct contact *contact, struct peer_list members);
+/// Forgets the recipients of a contact's shard, with everything that they have confirmed.
+void offers_cancel(struct node *node, struct contact *contact);
+/// Notes that this node has more in these slots than it has offered.
+void offers_touch(struct node *node, struct slot_set slots);
+
+/// Returns the slots of which every member of the contact's shard has everything that is here.
+/// @param nearly Whether the last edits may be lacking, as long as those members hold the slots.
+struct slot_set offers_confirmed(const struct contact *contact, bool nearly);
+/// Returns whether this node has anything to offer to the contact's shard, or expects anything.
+bool offers_concern(const struct node *node, const struct contact *contact);
+/// Writes what the offers to a shard are waiting for, if anything.
+/// @param out Has HANDOVER_STATUS_BYTES.
+void offers_describe(char *out, const struct node *node, const struct contact *contact);
+
+// The recipient's side, in offers_serve.c.
+
+/// Handles a PULL_OFFER.
+void offers_serve(struct node *node, struct pull_id id, const struct peer_message *offer);
+/// Sends the responses that have waited for the batch in flight, or refuses all if it has failed.
+/// @param may_send false: the node is being destroyed.
+void offers_respond(struct node *node, enum weft_status status, bool may_send);
+/// Returns a number that stands for the processes of this shard: this one, and its members.
+uint64_t offers_roster(const struct node *node);
+/// Reads the digest of a document, or of its recovery copies. It is all zero if there is none.
+/// @param loaded_bytes Increased by the memory of the document, if it had to be loaded.
+void offers_digest(struct peer_digest *item_out, struct node *node, struct span name,
+                   bool of_copies, uint64_t *loaded_bytes);
+
+#endif
