@@ -68,7 +68,7 @@ spec:
         prometheus.io/scrape: "true"
         prometheus.io/port: "9340"
     spec:
-      terminationGracePeriodSeconds: 15
+      terminationGracePeriodSeconds: 20
       automountServiceAccountToken: false
       # Without the next line, Kubernetes sets variables such as WEFT_PORT, and weft refuses unknown variables.
       enableServiceLinks: false
@@ -120,6 +120,10 @@ spec:
           httpGet: {path: /healthz, port: admin}
           periodSeconds: 10
           failureThreshold: 6
+        # Services and the ingress take a moment to stop sending requests here. This needs Kubernetes 1.30.
+        lifecycle:
+          preStop:
+            sleep: {seconds: 5}
         resources:
           limits:
             memory: 1Gi
@@ -139,6 +143,40 @@ spec:
       accessModes: [ReadWriteOnce]
       resources:
         requests: {storage: 10Gi}
+---
+# Source: weft/templates/backup.yaml
+# Most storage classes create a volume only when a pod uses it. Until then, `helm --wait` would wait for the claim.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: weft-volume-1
+spec:
+  ttlSecondsAfterFinished: 900
+  template:
+    spec:
+      restartPolicy: Never
+      automountServiceAccountToken: false
+      # Without the next line, Kubernetes sets variables such as WEFT_PORT, and weft refuses unknown variables.
+      enableServiceLinks: false
+      securityContext:
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        runAsNonRoot: true
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+      - name: volume
+        image: registry.example.org/weft:latest
+        securityContext:
+          allowPrivilegeEscalation: false
+          readOnlyRootFilesystem: true
+          capabilities: {drop: [ALL]}
+        args: ["--version"]
+        volumeMounts:
+        - {name: backups, mountPath: /backups}
+      volumes:
+      - name: backups
+        persistentVolumeClaim: {claimName: weft-backups}
 ---
 # Source: weft/templates/backup.yaml
 # Downloads a backup from any node that is ready.

@@ -40,7 +40,14 @@ def restoring():
     text = render("restore=weft-Mon.gz").stdout
     for part in ("replicas: 0", "suspend: true", "claimName: data-wiki-0", '"/backups/weft-Mon.gz", "/data"'):
         assert part in text, part
-    assert "Job" not in kinds(render().stdout)
+    assert "wiki-volume" not in text and "wiki-restore" not in render().stdout
+
+
+def upgrades():
+    """a pod uses each new volume for backups at once, and a node keeps serving for a moment before it stops"""
+    jobs = [part for part in render("shards=2").stdout.split("\n---\n") if "\nkind: Job\n" in part]
+    assert [re.search(r"claimName: (.*)}", job)[1] for job in jobs] == ["wiki-backups", "wiki-b-backups"]
+    assert "preStop" in render().stdout
 
 
 def below_a_path():
@@ -48,4 +55,4 @@ def below_a_path():
     assert "has a path" in render("publicUrl=https://example.org/weft/").stderr
 
 
-tap.run(plain_file, one_node, restoring, below_a_path)
+tap.run(plain_file, one_node, restoring, upgrades, below_a_path)

@@ -203,7 +203,7 @@ def kubernetes():
     os.mkdir(f"{job}/backups")
     os.chown(f"{job}/backups", 10001, 10001)
     # Here no service forwards port 80.
-    arguments = json.loads(re.search(r"args: (.*)", text)[1].replace("//weft", "//weft:9338"))
+    arguments = json.loads(re.search(r'args: (\["backup".*)', text)[1].replace("//weft", "//weft:9338"))
     wait("the job succeeds", lambda: run(job, "weft", *arguments, user=user, environment={
         "WEFT_TOKEN": run(node, "weft", "link", "/data", user=user).strip()}) == "")
     [backup] = os.listdir(f"{job}/backups")

@@ -14,7 +14,8 @@ secret: weft
 # More options, such as `WEFT_AUTH_ISSUER: https://login.example.org`.
 env: {}
 
-# The disk of each node. Use local disks or block storage, not a network file system.
+# The disk of each node. Use local disks or block storage, not a network file system. Kubernetes refuses a new size
+# unless you follow "Larger disks" in docs/deploy/README.md.
 storage:
   size: 10Gi
   className: ""

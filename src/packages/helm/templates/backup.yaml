@@ -11,6 +11,29 @@ metadata:
     helm.sh/resource-policy: keep
 spec:
   {{- include "weft.claim" $.Values.backup | nindent 2 }}
+{{- if not (include "weft.restoring" (list $ $shard)) }}
+---
+# Most storage classes create a volume only when a pod uses it. Until then, `helm --wait` would wait for the claim.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}-volume-{{ $.Release.Revision }}
+spec:
+  ttlSecondsAfterFinished: 900
+  template:
+    spec:
+      restartPolicy: Never
+      {{- include "weft.pod" $ | nindent 6 }}
+      containers:
+      - name: volume
+        {{- include "weft.container" $ | nindent 8 }}
+        args: ["--version"]
+        volumeMounts:
+        - {name: backups, mountPath: /backups}
+      volumes:
+      - name: backups
+        persistentVolumeClaim: {claimName: {{ $name }}-backups}
+{{- end }}
 ---
 # Downloads a backup from any node that is ready.
 apiVersion: batch/v1

@@ -54,7 +54,7 @@ spec:
         prometheus.io/scrape: "true"
         prometheus.io/port: "9340"
     spec:
-      terminationGracePeriodSeconds: 15
+      terminationGracePeriodSeconds: 20
       {{- include "weft.pod" $ | nindent 6 }}
       topologySpreadConstraints:
       - maxSkew: 1
@@ -100,6 +100,12 @@ spec:
           httpGet: {path: /healthz, port: admin}
           periodSeconds: 10
           failureThreshold: 6
+        {{- if semverCompare ">=1.30-0" $.Capabilities.KubeVersion.Version }}
+        # Services and the ingress take a moment to stop sending requests here. This needs Kubernetes 1.30.
+        lifecycle:
+          preStop:
+            sleep: {seconds: 5}
+        {{- end }}
         resources:
           {{- toYaml $.Values.resources | nindent 10 }}
         volumeMounts:
