@@ -12,7 +12,7 @@ from urllib.parse import urljoin, urlsplit
 
 from support.client import Editor
 from support.cluster import Cluster, Failed, wait_until, weft
-from support.tap import run
+from support.tap import run, say
 
 PNG = b"\x89PNG\r\n\x1a\n"
 MIB = 1 << 20
@@ -219,5 +219,34 @@ def files_are_erased_with_their_document():
         cluster.verify("--all", "--wait", "30s")
 
 
-run(files_reach_all_nodes, a_missing_file_is_reported, only_images_are_shown, files_have_the_rights_of_their_document,
+def bytes_written(node):
+    """Counts only the thread that writes most, which is the store's. Another one writes to sockets."""
+    threads = pathlib.Path(f"/proc/{node.process.pid}/task").glob("*/io")
+    return max(int(re.search(r"^wchar: (\d+)", thread.read_text(), re.M)[1]) for thread in threads)
+
+
+def files_are_copied_once():
+    """a new node, or a new shard, writes at most three times the size of the files that it gets"""
+    files = [image(4 * MIB + i) for i in range(20)]
+    with Cluster(0) as cluster:
+        (one,) = cluster.add_shard("a")
+        cluster.start()
+        weft("put", one.url, "album", stdin=b"text")
+        for content in files:
+            equal(put(one, "album", content).status, 201, "a new file")
+        ratios = []
+        for shard in "ab":
+            new = cluster.add(f"new in {shard}")
+            new.shard = shard
+            cluster.start()
+            if shard == "b":
+                cluster.move("0-1023", "b")
+            for content in files:
+                wait_for(new, "album", content)
+            ratios.append(bytes_written(new) / sum(map(len, files)))
+        say(f"a new node wrote {ratios[0]:.2f} times their size, and a new shard {ratios[1]:.2f} times")
+        equal(max(ratios) <= 3, True, "at most three times")
+
+
+run(files_are_copied_once, files_reach_all_nodes, a_missing_file_is_reported, only_images_are_shown, files_have_the_rights_of_their_document,
     files_follow_their_document, files_are_erased_with_their_document)

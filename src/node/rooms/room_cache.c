@@ -132,6 +132,11 @@ void room_close(struct node *node, struct room *room)
         room_discard(node, room);
 }
 
+void room_keep(struct node *node, struct room *room)
+{
+    room->kept_ms = node->now_ms + ROOM_QUIET_MS;
+}
+
 void room_lock_slots(struct node *node, struct slot_set slots)
 {
     node->rooms.locked_slots = slots;
@@ -167,7 +172,8 @@ void room_evict(struct node *node)
         bool over = node->metrics.documents_bytes > most;
         if (!room_is_empty(room) && !room->is_file && !over)
             break;
-        if (room->is_file && ((room->health == ROOM_DAMAGED && !over) || !finish_file(node, room)))
+        bool is_needed = room->health == ROOM_DAMAGED || node->now_ms < room->kept_ms;
+        if (room->is_file && ((is_needed && !over) || !finish_file(node, room)))
             continue;
         if (room->doc && room->tail_bytes > ROOM_EVICT_CHECKPOINT_BYTES &&
             checkpoint_has_time(node))

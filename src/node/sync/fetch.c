@@ -250,10 +250,12 @@ static bool goes_in_batch(const struct fetch *fetch, const struct member *member
 }
 
 /// Returns whether this node can take another batch from a member. While memory is short, it takes
-/// one at a time, because open documents may keep it short for ever.
+/// one at a time, because open documents may keep it short for ever. It does so with large
+/// documents too: many unfinished ones would fill the journal, and be saved again and again.
 static bool may_send_batch(const struct node *node, const struct member *member)
 {
-    return member->fetches < (pull_has_no_memory(node) ? 1U : FETCHES_MAX) &&
+    bool is_single = pull_has_no_memory(node) || member->batch_size == BATCH_SIZE_MIN;
+    return member->fetches < (is_single ? 1U : FETCHES_MAX) &&
            node->store->staged(node->store) < PULL_STAGED_BYTES;
 }
 

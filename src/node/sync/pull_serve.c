@@ -211,7 +211,9 @@ static enum weft_status put_document(struct weft_buffer *out, struct node *node,
         }
         room_settle(node, room);
         *loaded_bytes += was_open ? 0 : room->memory;
-        if (!was_open && !reply.more && room_clean(room))
+        if (reply.more)
+            room_keep(node, room);
+        else if (!was_open && room_clean(room))
             room_close(node, room);
     }
     if (status) {
