@@ -88,3 +88,9 @@ foreach variant : [
   test('sim ' + variant[0], sim, suite: ['sim', 'full'], timeout: 900,
     args: [variant[1], '--seeds', '@0@..@1@'.format(first, first + variant[3] - 1)])
 endforeach
+
+# 10,000 seeds that nobody has tried. They are not in `full`, where a rare old fault would fail an unrelated change.
+foreach name, options : {'renews': ['--renews'], 'forks': ['--forks', '--undeletes']}
+  test('release_sim_' + name, find_program('new_seeds.py'), suite: 'release', timeout: 900,
+    args: [sim, '5000', '--shards', '--notes', options])
+endforeach
