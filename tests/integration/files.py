@@ -248,5 +248,5 @@ def files_are_copied_once():
         equal(max(ratios) <= 3, True, "at most three times")
 
 
-run(files_are_copied_once, files_reach_all_nodes, a_missing_file_is_reported, only_images_are_shown, files_have_the_rights_of_their_document,
-    files_follow_their_document, files_are_erased_with_their_document)
+run(files_are_copied_once, files_reach_all_nodes, a_missing_file_is_reported, only_images_are_shown,
+    files_have_the_rights_of_their_document, files_follow_their_document, files_are_erased_with_their_document)

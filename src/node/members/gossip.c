@@ -14,7 +14,6 @@
 #include "node/members/replicas.h"
 #include "node/rooms/edit.h"
 #include "node/shards/contacts.h"
-#include "node/shards/handover.h"
 #include "node/shards/held.h"
 #include "node/storage/disk.h"
 #include "node/storage/feeds.h"
@@ -167,7 +166,7 @@ void gossip_beat(struct node *node, bool now)
         message.shard = span_of_text(node->shard);
         message.stamp = node->cluster.handover.stamp;
         message.slots = node->cluster.handover.complete;
-        message.foreign = handover_foreign(node);
+        message.foreign = held_foreign(node);
     }
     struct pack_writer writer = node_begin_message(node, &message);
     put_members(node, &writer);

@@ -15,12 +15,22 @@
 
 #define QUICK_FAILURES_MAX 3U // addresses that are tried without a pause
 
-struct contact *contacts_find(const struct node *node, struct span shard)
+bool contacts_is_stranger(const struct node *node, const struct shard_line *line)
 {
-    for (uint32_t i = 0; i < node->cluster.contact_count; i++)
-        if (span_is(shard, node->cluster.contacts[i]->shard))
-            return node->cluster.contacts[i];
-    return NULL;
+    bool is_known = line->kind != SHARD_LINE_NODE || !span_is(line->shard, node->shard) ||
+                    span_is(line->gossip, node->gossip_address);
+    for (uint32_t i = 0; i < node->cluster.member_count && !is_known; i++)
+        is_known = span_is(line->gossip, node->cluster.members[i]->gossip_address);
+    return !is_known;
+}
+
+struct span contacts_find_stranger(const struct node *node)
+{
+    struct shard_line line;
+    for (struct rule_range lines = shard_map_lines(node); shard_map_next_line(&line, &lines);)
+        if (contacts_is_stranger(node, &line))
+            return line.gossip;
+    return (struct span){0};
 }
 
 static void set_address(struct contact *contact, struct span address)

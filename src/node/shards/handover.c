@@ -41,36 +41,7 @@ void handover_finish(struct node *node)
     contacts_finish(node);
 }
 
-struct slot_set handover_foreign(const struct node *node)
-{
-    const struct handover *handover = &node->cluster.handover;
-    if (!shard_map_is_active(node) || !handover->sweep.has_counted || !catch_up_is_serving(node))
-        return slot_set_all();
-    struct slot_set stored = slot_set_union(handover->sweep.occupied, journal_touched(node));
-    return slot_set_difference(slot_set_union(stored, handover->held.slots),
-                               node->access.map->wanted);
-}
-
 // ------------------------------------------------------------------------------------------ events
-
-/// Returns whether a line names a node of this shard that is neither this one nor a member.
-static bool is_stranger(const struct node *node, const struct shard_line *line)
-{
-    bool is_known = line->kind != SHARD_LINE_NODE || !span_is(line->shard, node->shard) ||
-                    span_is(line->gossip, node->gossip_address);
-    for (uint32_t i = 0; i < node->cluster.member_count && !is_known; i++)
-        is_known = span_is(line->gossip, node->cluster.members[i]->gossip_address);
-    return !is_known;
-}
-
-struct span handover_find_stranger(const struct node *node)
-{
-    struct shard_line line;
-    for (struct rule_range lines = shard_map_lines(node); shard_map_next_line(&line, &lines);)
-        if (is_stranger(node, &line))
-            return line.gossip;
-    return (struct span){0};
-}
 
 /// Gives up everything that was offered, confirmed or compared so far.
 static void start_over(struct node *node)
@@ -101,7 +72,7 @@ void handover_map_changed(struct node *node)
     if (handover_has_foreign_map(node))
         return;
     for (struct rule_range lines = shard_map_lines(node); shard_map_next_line(&line, &lines);)
-        if (is_stranger(node, &line) && members_add_seed(node, line.gossip) == WEFT_OK)
+        if (contacts_is_stranger(node, &line) && members_add_seed(node, line.gossip) == WEFT_OK)
             node->cluster.seeds_ms = node->now_ms - 60000; // dialed in the next tick
 }
 
@@ -211,7 +182,7 @@ static void update_draining(struct node *node)
         (!own && node->access.map->count == SHARDS_MAX))
         return;
     struct slot_set draining = own ? own->draining : (struct slot_set){0};
-    struct slot_set foreign = handover_foreign(node);
+    struct slot_set foreign = held_foreign(node);
     if (!slot_set_includes(draining, foreign)) {
         publish(node, shard_map_drain(node, name, slot_set_difference(foreign, draining),
                                       list_agent(node)));
@@ -265,7 +236,7 @@ static bool is_settled(const struct node *node)
 {
     const struct shard_map *map = node->access.map;
     return !map->is_moving && slot_set_equal(node->cluster.handover.complete, map->served) &&
-           slot_set_is_empty(handover_foreign(node));
+           slot_set_is_empty(held_foreign(node));
 }
 
 static void edit_map(struct node *node)
@@ -335,7 +306,7 @@ static bool describe_member(char *out, const struct node *node, struct slot_set 
 
 static bool describe_loss(char *out, const struct node *node)
 {
-    struct span stranger = handover_find_stranger(node);
+    struct span stranger = contacts_find_stranger(node);
     uint32_t count = slot_set_count(held_lost(node));
     if (count > 0 && stranger.size > 0)
         snprintf(out, HANDOVER_STATUS_BYTES,

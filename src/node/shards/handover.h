@@ -35,13 +35,6 @@ void handover_run(struct node *node);
 /// Handles the result of the batch in flight, before the journal does.
 void handover_committed(struct node *node, enum weft_status status);
 
-/// Returns the foreign slots: those of which this node may have something, although its shard
-/// neither serves them nor is getting them.
-struct slot_set handover_foreign(const struct node *node);
-/// Finds a node of this shard that is in the map, but that this node does not know as a member.
-/// @return Its gossip address, borrowed from the map; empty if there is none.
-struct span handover_find_stranger(const struct node *node);
-
 #define HANDOVER_STATUS_BYTES 768
 /// Describes what this node is waiting for.
 /// @return A sentence in `out`; empty if there is nothing to wait for.

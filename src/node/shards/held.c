@@ -6,8 +6,6 @@
 
 #include "base/spans.h"
 #include "node/access/shard_map.h"
-#include "node/members/members.h"
-#include "node/shards/contacts.h"
 #include "node/shards/offers.h"
 #include "node/storage/journal.h"
 #include "node/sync/catch_up.h"
@@ -110,13 +108,6 @@ void held_join(struct node *node)
     held_update(node);
 }
 
-bool held_is_sharded(const struct node *node)
-{
-    const struct handover *handover = &node->cluster.handover;
-    return shard_map_is_active(node) || !shard_map_is_first(node) || handover->is_recorded ||
-           handover->has_joined;
-}
-
 void held_heartbeat(struct node *node, struct member *member, const struct peer_message *heartbeat)
 {
     const struct shard_map *map = node->access.map;
@@ -135,76 +126,4 @@ void held_heartbeat(struct node *node, struct member *member, const struct peer_
     if (!slot_set_includes(node->cluster.handover.complete, slots->compared))
         held_add(node, slots->compared);
     member->must_compare |= !slot_set_includes(node->cluster.handover.complete, slots->held);
-}
-
-// --------------------------------------------------------------------------------------- questions
-
-bool held_includes(const struct node *node, struct span name)
-{
-    const struct shard_map *map = node->access.map;
-    if (!map || slot_is_shared(name))
-        return map || !held_is_sharded(node);
-    uint32_t slot = slot_of(name);
-    return slot_set_has(&map->served, slot) && slot_set_has(&node->cluster.handover.complete, slot);
-}
-
-bool held_expects(const struct node *node, struct span name)
-{
-    const struct shard_map *map = node->access.map;
-    if (!map || !map->is_moving || slot_is_shared(name))
-        return false;
-    uint32_t slot = slot_of(name);
-    for (const struct shard *shard = map->shards; shard < map->shards + map->count; shard++) {
-        if (!slot_set_has(&shard->draining, slot) || strcmp(shard->name, node->shard) == 0)
-            continue;
-        const struct contact *contact = contacts_find(node, span_of_text(shard->name));
-        if (!contact || !slot_set_has(&contact->passed, slot))
-            return true;
-    }
-    return false;
-}
-
-bool held_is_ready(const struct node *node)
-{
-    struct slot_set complete = node->cluster.handover.complete;
-    if (!shard_map_is_active(node))
-        return !held_is_sharded(node);
-    if (slot_set_includes(complete, node->access.map->served))
-        return true;
-    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
-        const struct member *member = node->cluster.members[i];
-        if (members_is_running(member) &&
-            (member->slots.reported_ms == 0 || !slot_set_includes(complete, member->slots.held)))
-            return false;
-    }
-    return !slot_set_is_empty(complete);
-}
-
-struct slot_set held_lost(const struct node *node)
-{
-    static const struct slot_set none;
-    const struct shard_map *map = node->access.map;
-    struct slot_set lost = slot_set_difference(map->served, node->cluster.handover.complete);
-    if (!catch_up_is_serving(node))
-        return none;
-    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
-        const struct member *member = node->cluster.members[i];
-        if (member->state != MEMBER_HERE)
-            continue;
-        if (!members_is_running(member) || member->slots.reported_ms == 0)
-            return none;
-        lost = slot_set_difference(lost, member->slots.held);
-    }
-    for (const struct shard *shard = map->shards; shard < map->shards + map->count; shard++) {
-        const struct contact *contact = contacts_find(node, span_of_text(shard->name));
-        if (strcmp(shard->name, node->shard) == 0 || !shard->url[0])
-            continue;
-        lost = slot_set_difference(lost, shard->draining);
-        if (contact && contact->is_unreachable)
-            continue;
-        if (!contact || !contact->member.met || contact->stamp != map->stamp)
-            return none;
-        lost = slot_set_difference(lost, contact->foreign);
-    }
-    return lost;
 }

@@ -31,11 +31,16 @@ void held_remove(struct node *node, struct slot_set slots);
 
 /// Notes that the cluster has shards already. If this node is new, it then holds no slots.
 void held_join(struct node *node);
-/// Returns whether this node knows that the cluster has shards, even if it has no map yet.
-bool held_is_sharded(const struct node *node);
 /// Notes what a member reports about its slots, and asks for a comparison if it holds more.
 void held_heartbeat(struct node *node, struct member *member, const struct peer_message *heartbeat);
 
+// Questions, in held_read.c.
+
+/// Returns whether this node knows that the cluster has shards, even if it has no map yet.
+bool held_is_sharded(const struct node *node);
+/// Returns the foreign slots: those of which this node may have something, although its shard
+/// neither serves them nor is getting them.
+struct slot_set held_foreign(const struct node *node);
 /// Returns whether this node may answer for a document's slot.
 bool held_includes(const struct node *node, struct span name);
 /// Returns whether another shard may have a document that this node lacks: it is draining the slot,

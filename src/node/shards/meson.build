@@ -3,6 +3,7 @@ node_sources += files(
   'contacts.c',
   'handover.c',
   'held.c',
+  'held_read.c',
   'offers.c',
   'offers_serve.c',
   'sweep.c',

@@ -14,6 +14,7 @@
 #include "node/storage/journal.h"
 #include "node/sync/catch_up.h"
 #include "node/sync/copies.h"
+#include "node/sync/digests.h"
 #include "node/sync/pull.h"
 
 #define PAGE_NAMES 1024U // looked at for one page
@@ -272,6 +273,16 @@ static enum weft_status collect_parts(struct weft_buffer *out, uint32_t *count_o
 }
 
 // ------------------------------------------------------------------------------------------ passes
+
+void offers_digest(struct peer_digest *item_out, struct node *node, struct span name,
+                   bool of_copies, uint64_t *loaded_bytes)
+{
+    *item_out = (struct peer_digest){0};
+    if (of_copies ? copies_digest(&item_out->digest, node, name)
+                  : digests_read(item_out, node, name, loaded_bytes))
+        *item_out = (struct peer_digest){0};
+    item_out->document = name;
+}
 
 /// Writes the digests of the next page.
 static enum weft_status put_page(struct pack_writer *writer, struct node *node,

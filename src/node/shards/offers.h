@@ -43,6 +43,10 @@ bool offers_concern(const struct node *node, const struct contact *contact);
 /// Writes what the offers to a shard are waiting for, if anything.
 /// @param out Has HANDOVER_STATUS_BYTES.
 void offers_describe(char *out, const struct node *node, const struct contact *contact);
+/// Reads the digest of a document, or of its recovery copies. It is all zero if there is none.
+/// @param loaded_bytes Increased by the memory of the document, if it had to be loaded.
+void offers_digest(struct peer_digest *item_out, struct node *node, struct span name,
+                   bool of_copies, uint64_t *loaded_bytes);
 
 // The recipient's side, in offers_serve.c.
 
@@ -53,9 +57,5 @@ void offers_serve(struct node *node, struct pull_id id, const struct peer_messag
 void offers_respond(struct node *node, enum weft_status status, bool may_send);
 /// Returns a number that stands for the processes of this shard: this one, and its members.
 uint64_t offers_roster(const struct node *node);
-/// Reads the digest of a document, or of its recovery copies. It is all zero if there is none.
-/// @param loaded_bytes Increased by the memory of the document, if it had to be loaded.
-void offers_digest(struct peer_digest *item_out, struct node *node, struct span name,
-                   bool of_copies, uint64_t *loaded_bytes);
 
 #endif

@@ -10,7 +10,6 @@
 #include "node/rooms/room.h"
 #include "node/rooms/stage.h"
 #include "node/shards/contacts.h"
-#include "node/shards/handover.h"
 #include "node/shards/held.h"
 #include "node/shards/offers.h"
 #include "node/storage/doc_store.h"
@@ -43,16 +42,6 @@ uint64_t offers_roster(const struct node *node)
         if (node->cluster.members[i]->state == MEMBER_HERE)
             sum += node->cluster.members[i]->incarnation;
     return sum;
-}
-
-void offers_digest(struct peer_digest *item_out, struct node *node, struct span name,
-                   bool of_copies, uint64_t *loaded_bytes)
-{
-    *item_out = (struct peer_digest){0};
-    if (of_copies ? copies_digest(&item_out->digest, node, name)
-                  : digests_read(item_out, node, name, loaded_bytes))
-        *item_out = (struct peer_digest){0};
-    item_out->document = name;
 }
 
 // ---------------------------------------------------------------------------------------- contents
@@ -186,7 +175,7 @@ static bool may_confirm(const struct node *node, const struct peer_message *offe
     // A node in the map may be one that this node has yet to meet, or one that is long gone.
     bool must_meet = node->now_ms - node->started_ms < SHARD_PATIENCE_MS ||
                      (!held_is_ready(node) && !handover->accepts_loss);
-    return !must_meet || handover_find_stranger(node).size == 0;
+    return !must_meet || contacts_find_stranger(node).size == 0;
 }
 
 /// Notes that a holder has offered everything that it has of some slots.

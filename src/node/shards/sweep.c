@@ -8,7 +8,6 @@
 #include "node/access/shard_map.h"
 #include "node/rooms/checkpoint.h"
 #include "node/rooms/room.h"
-#include "node/shards/handover.h"
 #include "node/shards/held.h"
 #include "node/shards/offers.h"
 #include "node/storage/doc_store.h"
@@ -69,7 +68,7 @@ static struct slot_set find_confirmed(const struct node *node)
         return confirmed;
     confirmed = slot_set_difference(confirmed, node->access.map->wanted);
     confirmed = slot_set_difference(confirmed, journal_touched(node));
-    return slot_set_intersection(confirmed, handover_foreign(node));
+    return slot_set_intersection(confirmed, held_foreign(node));
 }
 
 /// Stages the deletion of a document with its recovery copies.
