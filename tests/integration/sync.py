@@ -2,11 +2,13 @@
 # SPDX-License-Identifier: MIT
 """weft sync with real folders and nodes. tests/client/programs.mjs has a random test with crashes."""
 import contextlib
+import hashlib
 import http.server
 import json
 import os
 import pathlib
 import pty
+import shutil
 import subprocess
 import threading
 import time
@@ -14,6 +16,7 @@ import time
 from support.cluster import BINARY, Cluster, Failed, environment, wait_until, weft
 from support.tap import run, slow
 
+PNG = b"\x89PNG\r\n\x1a\n\0"
 RANDOM = "d-3v7k0c9qhx2m5t8w1b4"
 
 
@@ -44,7 +47,13 @@ def start_sync(url, folder, *options, **arguments):
 
 def files(folder):
     return {str(path.relative_to(folder)): path.read_text() for path in folder.rglob("*")
-            if path.is_file() and ".weft" not in path.parts}
+            if path.is_file() and ".weft" not in path.parts and path.suffix != ".png"}
+
+
+def write(folder, contents):
+    for path, content in contents.items():
+        (folder / path).parent.mkdir(parents=True, exist_ok=True)
+        (folder / path).write_bytes(content if isinstance(content, bytes) else content.encode())
 
 
 def names(node):
@@ -133,7 +142,7 @@ def an_upload_during_a_renewal():
 
         file.write_text("zero\none\nmine\nsecret\n")
         sync(other, file.parent)
-        [record] = (file.parent / ".weft").glob("*.json")
+        [record] = (file.parent / ".weft").glob("?" * 32 + ".json")
         fields = json.loads(record.read_text())
         record.write_text(json.dumps({**fields, "uploaded": fields["uploaded"] - 3600}))  # an hour passes
         put(other, "a", "zero\none\nmine\n")
@@ -162,7 +171,7 @@ def proxy(node, intercept, status=None):
                 self.end_headers()
                 self.wfile.write(response.body)
 
-        do_PUT = do_GET
+        do_PUT = do_PATCH = do_GET
 
     class Server(http.server.ThreadingHTTPServer):
         request_queue_size = 128
@@ -190,7 +199,7 @@ def lost_responses_and_late_edits():
             same((file.read_text(), node.text("a")), (text, text))
 
         def edit_once(_, path):
-            if path.startswith("/v1/docs/a") and "late edit" not in file.read_text():
+            if path.startswith("/v1/docs/a?") and "late edit" not in file.read_text():
                 file.write_text(text + "late edit\n")
 
         put(node, "a", "first\n" + text)
@@ -297,6 +306,154 @@ def deleting():
         same((names(node), node.text("deleted-edited")), (["deleted-edited", "removed-edited", "trashed"], "new"))
 
 
+def deleting_most():
+    """--delete stops before it empties the node or another folder"""
+    with node_and_folder() as (node, folder):
+        every, other = dict.fromkeys("abcd", "text"), folder.parent / "other"
+        write(folder, every)
+        for each in (folder, other):
+            sync(node, each)
+        for name in "abc":
+            (folder / name).unlink()
+        same(("--delete-many" in sync(node, folder, "--delete", code=4), names(node)), (True, list(every)))
+        sync(node, folder, "--delete-many")
+        sync(node, other, "--delete", code=4)
+        same((names(node), files(other)), (["d"], every))
+        sync(node, other, "--delete-many")
+        same(files(other), {"d": "text"})
+
+
+def erasing():
+    """.weft keeps no text of an erased document, and its file is not uploaded again"""
+    with node_and_folder() as (node, folder):
+        for name in ("kept", "edited", "deleted-first"):
+            put(node, name, "secret\n", "?rich=1")
+        sync(node, folder)
+        write(folder, {"kept": "secret\n\n[unused]: https://example.org\n"})
+        node.request("DELETE", node.document("deleted-first"))
+        sync(node, folder)
+        for name in ("kept", "edited", "deleted-first"):
+            same(node.request("POST", node.document(name, "/erase")).status, 200)
+        write(folder, {"edited": "secret 2\n", "deleted-first": "secret 3\n"})
+        for _ in range(2):
+            same("edited: skipped: its document was erased" in sync(node, folder), True)
+            same(([path for path in (folder / ".weft").iterdir() if b"secret" in path.read_bytes()], names(node)),
+                 ([], []))
+        sync(node, folder, "--delete")
+        same(set(files(folder)), {"edited", "deleted-first"})
+
+
+def one_cluster_and_one_prefix():
+    """a folder stays with its prefix and its cluster, even if 0.10 has synced it"""
+    with node_and_folder() as (node, folder), Cluster(1).start() as (stranger,):
+        for name in ("team/a", "teammate", "other/b"):
+            put(node, name, name)
+        write(folder, {"c": "c"})
+        sync(node, folder, "--prefix", "team")
+        sync(node, folder)
+        sync(node, folder, "--prefix", "other", code=4)
+        same((files(folder), node.text("team/c")), ({"a": "team/a", "c": "c"}, "c"))
+        old = folder.parent / "old"
+        sync(node, old)
+        (old / ".weft" / "folder.json").unlink()
+        put(stranger, "teammate", "somebody else")
+        for each in (folder, old):
+            same("another cluster" in sync(stranger, each, code=4), True)
+        same(names(stranger), ["teammate"])
+        same(sync(node, old), "0 uploaded, 0 downloaded, 0 deleted\n")
+        sync(stranger, folder, "--new-cluster")
+        sync(node, folder, code=4)
+        same(names(stranger), ["team/a", "team/c", "teammate"])
+
+
+def gitignore():
+    """what git ignores is neither uploaded nor downloaded nor deleted, and git does not see .weft"""
+    with node_and_folder() as (node, folder):
+        write(folder, {"later.log": "x"})
+        sync(node, folder)
+        write(folder, dict.fromkeys(["secret.env", "sub/a.env", "sub/keep.env", "node_modules/x/a.md", "top", "sub/top",
+                                     "build", "sub/build/a", "doc/a/b/tmp1", "doc/tmp2", "sub/own", "own", "#a"], "x"))
+        write(folder, {".gitignore": "# rules\r\n*.env  \n*.log\nnode_modules\n/top\nbuild/\ndoc/**/tmp[0-9]\n\\#a\n",
+                       "sub/.gitignore": "!keep.env\n/own"})
+        put(node, "node_modules/remote", "x")
+        sync(node, folder, "--delete")
+        wanted = ["build", "own", "sub/keep.env", "sub/top"]
+        same(names(node), sorted([*wanted, "later.log", "node_modules/remote"]))
+        same((folder / "node_modules/remote").exists(), False)
+        if shutil.which("git"):
+            listed = subprocess.check_output("git init -q && git ls-files -o --exclude-standard", shell=True,
+                                             cwd=folder, text=True)
+            same(listed.split(), sorted([*wanted, ".gitignore", "sub/.gitignore"]))
+
+
+def moving():
+    """a file that moves keeps its document, also if it was edited, and other folders move theirs"""
+    with node_and_folder() as (node, folder):
+        other, text = folder.parent / "other", "# Plan\n\nWe meet at the station and take the early train.\n"
+        put(node, "a/plan.md", text, "?rich=1")
+        write(folder, {"b.md": "The boat leaves the quay at nine.\n", "c.md": "Something to remove.\n"})
+        for each in (folder, other):
+            sync(node, each)
+        (folder / "a").rename(folder / "done")
+        for name in ("b.md", "c.md"):
+            (folder / name).unlink()
+        write(folder, {"boat.md": "The boat leaves the quay at ten.\n", "new.md": "Quite another text.\n"})
+        write(other, {"a/plan.md": text + "\nBring boots.\n"})
+        sync(node, folder, "--delete")
+        same(names(node), ["a/plan.md", "b.md", "new.md"])
+        write(folder, {"b.md": "A new file.\n"})
+        for each in (folder, other, folder, folder.parent / "third"):
+            sync(node, each, "--delete")
+        for each in (folder, other, folder.parent / "third"):
+            same(files(each), {"done/plan.md": text + "\nBring boots.\n", "b.md": "A new file.\n",
+                               "boat.md": "The boat leaves the quay at ten.\n", "new.md": "Quite another text.\n"})
+        same((names(node), (other / "a").exists()), (["a/plan.md", "b (2).md", "b.md", "new.md"], False))
+        put(node, "new.md", "Quite another text.\n", path="../outside.md")
+        same(sync(node, other), "0 uploaded, 0 downloaded, 0 deleted\n")
+
+
+def images():
+    """the images of plain and rich documents go both ways, but nobody can fetch one by naming it"""
+    with node_and_folder() as (node, folder):
+        other = folder.parent / "other"
+        pasted = hashlib.blake2b(PNG + b"pasted", digest_size=32).hexdigest()
+        put(node, "rich.md", f"![](files/{pasted})\n", "?rich=1")
+        same(node.request("PUT", node.document("rich.md", f"/files/{pasted}"), PNG + b"pasted").status, 201)
+        write(folder, {"sub/plain.md": "![](../pics/a%20b.png) ![](../../out.png)\n", "private.png": PNG})
+        write(folder, {"pics/a b.png": PNG + b"1", "../out.png": PNG})
+        sync(node, folder)
+        rich = f"![](images/{pasted[:16]}.png)\n"
+        same(files(folder)["rich.md"], rich)
+        write(folder, {"rich.md": rich + "\n![](<pics/a b.png>)\n"})
+        put(node, "sub/plain.md", node.text("sub/plain.md") + "![](../private.png)\n")
+        for source, target, content in ((folder, other, PNG + b"1"), (other, folder, PNG + b"2")):
+            write(source, {"pics/a b.png": content})
+            for each in (source, source, target):
+                sync(node, each)
+            same({str(path.relative_to(other)): (target / path.relative_to(other)).read_bytes()
+                  for path in other.rglob("*.png")},
+                 {"pics/a b.png": content, f"images/{pasted[:16]}.png": PNG + b"pasted"})
+            markdown = node.get(node.document("rich.md"), headers={"Accept": "text/markdown"}).body.decode()
+            same(f"/files/{hashlib.blake2b(content, digest_size=32).hexdigest()})" in markdown, True)
+            same((files(target), files(target)["rich.md"]), (files(source), rich + "\n![](<pics/a b.png>)\n"))
+        same(sync(node, folder), "0 uploaded, 0 downloaded, 0 deleted\n")
+
+
+def a_first_sync_of_copies():
+    """line ends alone are no difference, and the command names a copy that has other lines"""
+    with node_and_folder() as (node, folder):
+        for name in ("crlf", "older"):
+            put(node, name, "one\ntwo\n")
+        write(folder, {"crlf": "one\r\ntwo\r\n", "older": "one\r\n2\r\n"})
+        printed = sync(node, folder)
+        same(("crlf" in printed, "older: it differs" in printed, node.text("crlf")), (False, True, "one\ntwo\n"))
+        write(folder, {"crlf": "one\r\ntwo\r\nthree\r\n"})
+        put(node, "crlf", "zero\none\ntwo\n")
+        sync(node, folder)
+        same((node.text("crlf"), node.text("older")), ("zero\none\ntwo\nthree\n", "one\ntwo\n2\n"))
+        same((folder / "crlf").read_bytes(), b"zero\r\none\r\ntwo\r\nthree\r\n")
+
+
 def many_files_twice_at_once():
     """two runs at once import a folder once, and a terminal shows the progress of a slow run"""
     with node_and_folder() as (node, folder):
@@ -335,6 +492,53 @@ def watching():
             watcher.kill()
 
 
+def watching_from_offline():
+    """--watch waits for its node, follows moves, and deletes only what stays gone"""
+    with node_and_folder() as (node, folder):
+        write(folder, {name: f"The file {name * 20}\n" for name in "abcd"})
+        sync(node, folder)
+        node.kill()
+        watcher = start_sync(node.url, folder, "--watch", "--delete", stderr=subprocess.PIPE)
+        try:
+            next(line for line in watcher.stderr if b"retrying" in line)
+            node.start()
+            epoch = node.digest("a")["epoch"]
+            put(node, "ready", "1")
+            wait_until((folder / "ready").exists, 30, "the first pass")
+            (folder / "a").rename(folder / "a.bak")
+            put(node, "ready", "2")
+            wait_until(lambda: (folder / "ready").read_text() == "2", 30, "a pass while the file is away")
+            write(folder, {"a": "saved\n"})
+            (folder / "a.bak").unlink()
+            (folder / "b").unlink()
+            (folder / "sub").mkdir()
+            (folder / "c").rename(folder / "sub/c")
+            wait_until(lambda: json.loads(node.get(node.document("c", "/data")).body) == {"path": "sub/c"} and
+                       names(node) == ["a", "c", "d", "ready"] and node.text("a") == "saved\n", 30, "all changes")
+            same(node.digest("a")["epoch"], epoch)
+        finally:
+            watcher.kill()
+
+
+def watching_costs_one_file():
+    """with --watch, a change of one document reads no other file and no other record"""
+    with node_and_folder() as (node, folder):
+        write(folder, {str(number): "x" * 20000 for number in range(50)})
+        sync(node, folder)
+        watcher = start_sync(node.url, folder, "--watch")
+
+        def bytes_for(text):
+            before = pathlib.Path(f"/proc/{watcher.pid}/io").read_text().split()[1]
+            put(node, "a", text)
+            wait_until(lambda: (folder / "a").exists() and (folder / "a").read_text() == text, 30, "the change")
+            return int(pathlib.Path(f"/proc/{watcher.pid}/io").read_text().split()[1]) - int(before)
+
+        try:
+            same(min(bytes_for(str(number)) for number in range(4)) < 20000, True)
+        finally:
+            watcher.kill()
+
+
 def rights():
     """a token that is not valid fails aloud, and people who may only view get updates but keep their changes"""
     with Cluster(1) as cluster:
@@ -356,5 +560,6 @@ def rights():
 
 
 run(merging, nodes_that_lost_edits, an_upload_during_a_renewal, lost_responses_and_late_edits, responses_of_proxies,
-    markdown_that_does_not_fit, names_and_links, rich_documents, deleting,
-    many_files_twice_at_once, watching, rights)
+    markdown_that_does_not_fit, names_and_links, rich_documents, deleting, deleting_most, erasing,
+    one_cluster_and_one_prefix, gitignore, moving, images, a_first_sync_of_copies, many_files_twice_at_once, watching,
+    watching_from_offline, watching_costs_one_file, rights)

@@ -15,6 +15,7 @@
 #include "doc/merge/merge_doc.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
+#include "node/basics/erasure.h"
 #include "node/members/members.h"
 #include "node/requests/request.h"
 #include "node/rooms/authors.h"
@@ -200,7 +201,7 @@ enum weft_status base_find(struct weft_buffer *out, struct node *node, const str
     struct weft_epoch epoch = wire_epoch_decode(token);
     int order = weft_epoch_compare(&epoch, &room->head.epoch);
     if (order < 0)
-        return WEFT_CONFLICT;
+        return epoch.counter < erasure_before(&room->head.epoch) ? WEFT_INVALID : WEFT_CONFLICT;
     out->size = 0;
     enum weft_status status =
         order > 0 ? WEFT_BEHIND
@@ -225,6 +226,9 @@ void base_refuse(struct node *node, struct request_id id, const struct room *roo
     else if (status == WEFT_NOT_FOUND)
         request_refuse_gone(node, id, "unknown_base",
                             "this node cannot find that version; read the document again");
+    else if (status == WEFT_INVALID)
+        request_refuse_gone(node, id, "erased",
+                            "the document was erased since that version; discard your copy");
     else if (status == WEFT_CONFLICT && weft_doc_stats(room->doc).atoms == 0)
         request_refuse_gone(node, id, "deleted", "the document was deleted since that version");
     else if (status == WEFT_CONFLICT)

@@ -26,7 +26,8 @@ bool base_write_stored_token(struct weft_buffer *out, const struct node *node, s
 /// @param out Replaced.
 /// @param hex The token. Untrusted.
 /// @return WEFT_OK, WEFT_MALFORMED (not a token of this document), WEFT_BEHIND (the version may
-/// still arrive), WEFT_CONFLICT (its epoch has ended), WEFT_NOT_FOUND (this node cannot find it) or
+/// still arrive), WEFT_CONFLICT (its epoch has ended), WEFT_INVALID (it was erased),
+/// WEFT_NOT_FOUND (this node cannot find it) or
 /// WEFT_NO_MEMORY. Cost: O(agents); O(runs) if the token leaves out agents.
 WEFT_MUST_USE enum weft_status base_find(struct weft_buffer *out, struct node *node,
                                          const struct room *room, struct span hex);

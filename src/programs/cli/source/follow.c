@@ -228,7 +228,8 @@ static void take_turns(struct reader *reader, int (*step)(struct reader *, struc
         code = step(reader, &remotes[i]);
         if (code != EXIT_FINE || is_done(reader))
             break;
-        if (!reader->reached && !reader->is_late && waiting_ms(all) - started_ms > REACH_MS)
+        if (!reader->reached && !reader->is_late && !all->follow->is_patient &&
+            waiting_ms(all) - started_ms > REACH_MS)
             code = print_error(EXIT_UNREACHABLE, "%s: no answer", remotes[i].where);
         else if (i + 1 == count)
             pause_ms(all, RETRY_MS);

@@ -13,6 +13,7 @@
 struct follow {
     struct remote_request request; // for each connection
     bool per_shard;                // each shard streams only its own documents
+    bool is_patient;               // wait for a node that does not answer at the start
     /// Prepares `request` for a connection to `remote`. May be NULL.
     /// @param is_late Whether the shard got its slots after the start.
     void (*prepare)(struct follow *follow, bool is_late);

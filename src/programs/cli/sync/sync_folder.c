@@ -20,11 +20,12 @@
 #include "base/hash.h"
 #include "base/hex.h"
 #include "base/utf8.h"
+#include "programs/cli/command.h"
+#include "programs/cli/sync/sync_merge.h"
 
 #define OPEN_FOLDER (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
 #define FILE_BYTES_MAX (1 << 30)
-#define DEPTH_MAX 128 // of folders; a document's name is too short for more
-#define WRITING_S 2   // a file that is open and changed this recently may be incomplete
+#define WRITING_S 2 // a file that is open and changed this recently may be incomplete
 #define HASH_DIGITS 32
 
 /// The files in .weft that belong to one document.
@@ -66,24 +67,39 @@ static int error_of(int result)
     return result < 0 ? errno : 0;
 }
 
-int sync_folder_open(struct sync_folder *folder, const char *path)
-{
-    *folder = (struct sync_folder){-1, -1};
-    if (mkdir(path, 0777) != 0 && errno != EEXIST)
-        return errno;
-    folder->root = open(path, OPEN_FOLDER & ~O_NOFOLLOW);
-    if (folder->root < 0 || (mkdirat(folder->root, ".weft", 0700) != 0 && errno != EEXIST))
-        return errno;
-    folder->records = openat(folder->root, ".weft", OPEN_FOLDER);
-    return folder->records < 0 ? errno : error_of(flock(folder->records, LOCK_EX));
-}
-
 void sync_folder_close(struct sync_folder *folder)
 {
     if (folder->records >= 0)
         close(folder->records);
     if (folder->root >= 0)
         close(folder->root);
+}
+
+uint64_t sync_folder_stamp(const struct sync_folder *folder)
+{
+    struct stat status;
+    if (fstat(folder->records, &status) != 0)
+        return 0;
+    return (uint64_t)status.st_mtim.tv_sec * 1000000000 + (uint64_t)status.st_mtim.tv_nsec;
+}
+
+void *sync_folder_allocate(size_t size)
+{
+    void *memory = malloc(size);
+    if (!memory)
+        _exit(print_status_error(WEFT_NO_MEMORY));
+    return memory;
+}
+
+void sync_folder_hash(char hash_out[SYNC_FOLDER_HASH_SIZE], const json_t *bytes)
+{
+    uint8_t result[HASH_SIZE];
+    struct hash hash;
+    hash_init(&hash, sizeof(result));
+    hash_update(&hash, bytes ? json_string_value(bytes) : "", json_string_length(bytes));
+    hash_finish(&hash, result, sizeof(result));
+    hex_encode(hash_out, result, sizeof(result));
+    hash_out[2 * sizeof(result)] = '\0';
 }
 
 // ------------------------------------------------------------------------------------------- paths
@@ -129,44 +145,6 @@ static int open_parent(const char **leaf_out, const struct sync_folder *folder, 
     }
     *leaf_out = path;
     return parent;
-}
-
-/// @param fd The folder at `path`, which is empty or ends with a slash; taken.
-static uint64_t scan(int fd, char path[PATH_MAX], int depth, json_t *paths)
-{
-    size_t length = strlen(path);
-    uint64_t sum = 0;
-    DIR *entries = fd < 0 ? NULL : fdopendir(fd);
-    if (!entries && errno != ENOENT && paths)
-        json_object_set_new_nocheck(paths, path, json_integer(errno));
-    if (!entries && fd >= 0)
-        close(fd);
-    for (struct dirent *entry; entries && (entry = readdir(entries));) {
-        struct stat status;
-        size_t size = strlen(entry->d_name);
-        if (!allows_part(entry->d_name, size) || length + size + 2 > PATH_MAX ||
-            fstatat(fd, entry->d_name, &status, AT_SYMLINK_NOFOLLOW) != 0)
-            continue;
-        snprintf(path + length, PATH_MAX - length, "%s%s", entry->d_name,
-                 S_ISDIR(status.st_mode) ? "/" : "");
-        if (S_ISDIR(status.st_mode) && depth < DEPTH_MAX) {
-            sum += scan(openat(fd, entry->d_name, OPEN_FOLDER), path, depth + 1, paths);
-        } else if (S_ISREG(status.st_mode)) {
-            int64_t stamp[] = {status.st_ctim.tv_sec, status.st_ctim.tv_nsec, status.st_size};
-            sum += XXH3_64bits_withSeed(path, length + size, XXH3_64bits(stamp, sizeof(stamp)));
-            if (paths)
-                json_object_set_new_nocheck(paths, path, json_true());
-        }
-    }
-    if (entries)
-        closedir(entries);
-    return sum;
-}
-
-uint64_t sync_folder_scan(const char *folder_path, json_t *paths)
-{
-    char path[PATH_MAX] = "";
-    return scan(open(folder_path, OPEN_FOLDER & ~O_NOFOLLOW), path, 0, paths);
 }
 
 // ------------------------------------------------------------------------------------------- files
@@ -215,8 +193,8 @@ static int read_at(json_t **text_out, bool *writer_out, struct stat *status_out,
     return error;
 }
 
-int sync_folder_read(json_t **text_out, const struct sync_folder *folder, const char *path,
-                     const json_t *base)
+static int read_file(json_t **text_out, const struct sync_folder *folder, const char *path,
+                     const json_t *base, bool is_text)
 {
     struct stat status;
     const char *leaf;
@@ -224,16 +202,28 @@ int sync_folder_read(json_t **text_out, const struct sync_folder *folder, const 
     json_t *text = NULL;
     int parent = open_parent(&leaf, folder, path, false);
     int error = parent < 0 ? errno : read_at(&text, &writer, &status, parent, leaf, base);
-    struct span bytes = {(const uint8_t *)json_string_value(text), json_string_length(text)};
+    struct span bytes = span_of_json(text);
     if (!error && writer && time(NULL) - status.st_mtime <= WRITING_S)
         error = EAGAIN;
-    else if (!error && (!utf8_is_valid(bytes) || (!base && memchr(bytes.data, 0, bytes.size))))
+    else if (!error && is_text &&
+             (!utf8_is_valid(bytes) || (!base && memchr(bytes.data, 0, bytes.size))))
         error = EILSEQ;
     if (parent >= 0)
         close(parent);
     *text_out = error ? NULL : json_incref(text);
     json_decref(text);
     return error == ENOENT ? 0 : error;
+}
+
+int sync_folder_read(json_t **text_out, const struct sync_folder *folder, const char *path,
+                     const json_t *base)
+{
+    return read_file(text_out, folder, path, base, true);
+}
+
+int sync_folder_read_bytes(json_t **bytes_out, const struct sync_folder *folder, const char *path)
+{
+    return read_file(bytes_out, folder, path, NULL, false);
 }
 
 /// Returns whether a file has a text, and nobody is about to change it.
@@ -270,6 +260,22 @@ static int write_new(const struct sync_folder *folder, const char *name, const c
     return error;
 }
 
+int sync_folder_open(struct sync_folder *folder, const char *path)
+{
+    *folder = (struct sync_folder){-1, -1};
+    if (mkdir(path, 0777) != 0 && errno != EEXIST)
+        return errno;
+    folder->root = open(path, OPEN_FOLDER & ~O_NOFOLLOW);
+    if (folder->root < 0 || (mkdirat(folder->root, ".weft", 0700) != 0 && errno != EEXIST))
+        return errno;
+    folder->records = openat(folder->root, ".weft", OPEN_FOLDER);
+    if (folder->records < 0 || flock(folder->records, LOCK_EX) != 0)
+        return errno;
+    struct stat status;
+    bool is_hidden = fstatat(folder->records, ".gitignore", &status, 0) == 0 && status.st_size > 0;
+    return is_hidden ? 0 : write_new(folder, ".gitignore", "*\n", 2, NULL);
+}
+
 static int write_record(const struct sync_folder *folder, const char *name, const json_t *record)
 {
     char *text = json_dumps(record, JSON_COMPACT);
@@ -278,7 +284,7 @@ static int write_record(const struct sync_folder *folder, const char *name, cons
     return error;
 }
 
-/// Moves a file from .weft to its place. An old file is exchanged with it and checked afterwards,
+/// Moves a file to its place. An old file is exchanged with it and checked afterwards,
 /// so that a change at the last moment is not lost.
 static int move_in(int records, const char *name, int parent, const char *leaf,
                    const json_t *expected)
@@ -338,6 +344,44 @@ out:
     return concluded ? concluded : error;
 }
 
+int sync_folder_write(const struct sync_folder *folder, const char *name, const char *path,
+                      const json_t *expected, const json_t *bytes)
+{
+    struct record_names names = names_of(name);
+    const char *leaf;
+    int parent = open_parent(&leaf, folder, path, true);
+    if (parent < 0)
+        return errno;
+    int error =
+        write_new(folder, names.file, json_string_value(bytes), json_string_length(bytes), NULL);
+    if (!error)
+        error = move_in(folder->records, names.file, parent, leaf, expected);
+    unlinkat(folder->records, names.file, 0);
+    close(parent);
+    return error;
+}
+
+int sync_folder_move(const struct sync_folder *folder, const char *from, const char *to)
+{
+    const char *from_leaf;
+    const char *to_leaf;
+    char path[PATH_MAX];
+    int source = open_parent(&from_leaf, folder, from, false);
+    int target = source < 0 ? -1 : open_parent(&to_leaf, folder, to, true);
+    int error = target < 0 ? errno : move_in(source, from_leaf, target, to_leaf, NULL);
+    if (source >= 0)
+        close(source);
+    if (target >= 0)
+        close(target);
+    snprintf(path, sizeof(path), "%s", from);
+    for (char *slash; !error && (slash = strrchr(path, '/'));) {
+        *slash = '\0';
+        if (unlinkat(folder->root, path, AT_REMOVEDIR) != 0)
+            break;
+    }
+    return error;
+}
+
 int sync_folder_remove(const struct sync_folder *folder, const char *path, const json_t *expected)
 {
     struct stat status;
@@ -351,19 +395,34 @@ int sync_folder_remove(const struct sync_folder *folder, const char *path, const
     return error;
 }
 
-int sync_folder_rescue(char name_out[SYNC_FOLDER_RESCUED_SIZE], const struct sync_folder *folder,
-                       const json_t *text)
+int sync_folder_rescue(char file_out[SYNC_FOLDER_RESCUED_SIZE], const struct sync_folder *folder,
+                       const char *name, const json_t *text)
 {
     const char *bytes = json_string_value(text);
     size_t size = json_string_length(text);
-    snprintf(name_out, SYNC_FOLDER_RESCUED_SIZE, "%016" PRIx64 ".md",
+    snprintf(file_out, SYNC_FOLDER_RESCUED_SIZE, "%.32s-%016" PRIx64 ".md", names_of(name).record,
              (uint64_t)XXH3_64bits(bytes, size));
-    return write_new(folder, name_out, bytes, size, NULL);
+    return write_new(folder, file_out, bytes, size, NULL);
+}
+
+void sync_folder_drop_rescued(const struct sync_folder *folder, const char *name)
+{
+    struct record_names names = names_of(name);
+    struct dirent **entries;
+    int count = scandirat(folder->records, ".", &entries, NULL, NULL);
+    for (int i = 0; i < count; i++) {
+        const char *file = entries[i]->d_name;
+        if (strncmp(file, names.record, HASH_DIGITS) == 0 && file[HASH_DIGITS] == '-')
+            unlinkat(folder->records, file, 0);
+        free(entries[i]);
+    }
+    if (count >= 0)
+        free(entries);
 }
 
 // ----------------------------------------------------------------------------------------- records
 
-static json_t *load(const struct sync_folder *folder, const char *name)
+static json_t *load_json(const struct sync_folder *folder, const char *name)
 {
     struct stat status;
     json_t *text;
@@ -373,6 +432,37 @@ static json_t *load(const struct sync_folder *folder, const char *name)
         error ? NULL
               : json_loadb(json_string_value(text), json_string_length(text), JSON_ALLOW_NUL, NULL);
     json_decref(text);
+    return record;
+}
+
+json_t *sync_folder_load_binding(const struct sync_folder *folder)
+{
+    return load_json(folder, "folder.json");
+}
+
+int sync_folder_save_binding(const struct sync_folder *folder, const json_t *binding)
+{
+    int records = folder->records;
+    int error = write_record(folder, "folder.next", binding);
+    return error ? error : error_of(renameat(records, "folder.next", records, "folder.json"));
+}
+
+json_t *sync_folder_summarize(json_t *record)
+{
+    static const char *const texts[] = {"text", "before", "previous", "pending"};
+    char hash[SYNC_FOLDER_HASH_SIZE];
+    if (json_is_string(json_object_get(record, "text"))) {
+        sync_folder_hash(hash, json_object_get(record, "text"));
+        json_object_set_new(record, "hash", json_string(hash));
+    }
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+        json_object_del(record, texts[i]);
+    return record;
+}
+
+static json_t *load(const struct sync_folder *folder, const char *name)
+{
+    json_t *record = load_json(folder, name);
     if (string_at(record, "name") && string_at(record, "path"))
         return record;
     json_decref(record);
@@ -391,7 +481,7 @@ static int recover(const struct sync_folder *folder, const struct record_names *
     return error;
 }
 
-int sync_folder_list_records(const struct sync_folder *folder, json_t *paths)
+int sync_folder_list_records(const struct sync_folder *folder, json_t *records)
 {
     struct dirent **entries;
     int count = scandirat(folder->records, ".", &entries, NULL, NULL);
@@ -407,7 +497,7 @@ int sync_folder_list_records(const struct sync_folder *folder, json_t *paths)
                              ? load(folder, names.record)
                              : NULL;
         if (record)
-            json_object_set(paths, string_at(record, "name"), json_object_get(record, "path"));
+            json_object_set(records, string_at(record, "name"), sync_folder_summarize(record));
         json_decref(record);
         free(entries[i]);
     }

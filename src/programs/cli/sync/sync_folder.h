@@ -5,7 +5,8 @@
 //   HASH.json   the record, a JSON object; HASH is that of the document's name
 //   HASH.file   the file's next text, until it takes the file's place
 //   HASH.next   the record that becomes valid at that moment
-//   HASH.md     Markdown that a document could not hold; HASH is that of the text
+//   HASH-N.md   Markdown that the document could not hold
+//   folder.json the binding: the cluster and the prefix that the folder is synced with
 //
 // So a file and its record change together, wherever the program is killed. Texts are JSON strings.
 // Functions that return an int return 0 or a value of errno. May include: base/, jansson.
@@ -17,7 +18,8 @@
 
 #include <jansson.h>
 
-#define SYNC_FOLDER_RESCUED_SIZE 20
+#define SYNC_FOLDER_RESCUED_SIZE 56
+#define SYNC_FOLDER_HASH_SIZE 65
 
 struct sync_folder {
     int root;    // a descriptor
@@ -28,15 +30,17 @@ struct sync_folder {
 /// Always call sync_folder_close() afterwards.
 int sync_folder_open(struct sync_folder *folder, const char *path);
 void sync_folder_close(struct sync_folder *folder);
+/// Returns a number that changes whenever a record does.
+uint64_t sync_folder_stamp(const struct sync_folder *folder);
+/// Like malloc(), but ends the program if memory runs out. That is safe at any moment, unlike
+/// saving half a record.
+void *sync_folder_allocate(size_t size);
+/// Writes the BLAKE2b-256 of a string in hex.
+void sync_folder_hash(char hash_out[SYNC_FOLDER_HASH_SIZE], const json_t *bytes);
 
 /// Returns whether a relative path may be synced: none of its parts is empty, too long or hidden,
 /// or named like an editor's temporary file.
 bool sync_folder_allows(const char *path);
-/// Finds the regular files that may be synced.
-/// @param paths An object; each path is added as a key, with the value true. A folder that cannot
-/// be read is added with a slash at its end, and its errno as the value. May be NULL.
-/// @return A hash that changes when any of these files does.
-uint64_t sync_folder_scan(const char *folder_path, json_t *paths);
 
 /// Reads a file.
 /// @param text_out Owned by the caller; NULL if there is no such file.
@@ -45,22 +49,39 @@ uint64_t sync_folder_scan(const char *folder_path, json_t *paths);
 /// written).
 int sync_folder_read(json_t **text_out, const struct sync_folder *folder, const char *path,
                      const json_t *base);
+/// Does the same for any bytes.
+int sync_folder_read_bytes(json_t **bytes_out, const struct sync_folder *folder, const char *path);
 /// Replaces the file at the record's `path`, and saves the record.
 /// @param expected The text that the file must still have; NULL: it must not exist.
 /// @return Also EAGAIN: the file has changed, so nothing was done.
 int sync_folder_replace(const struct sync_folder *folder, json_t *record, const json_t *expected,
                         const json_t *text);
+/// Does the same for an image of the document `name`, which has no record.
+int sync_folder_write(const struct sync_folder *folder, const char *name, const char *path,
+                      const json_t *expected, const json_t *bytes);
+/// Renames a file, unless that would replace another one. Removes the folders that become empty.
+int sync_folder_move(const struct sync_folder *folder, const char *from, const char *to);
 /// Removes a file.
 /// @return As sync_folder_replace().
 int sync_folder_remove(const struct sync_folder *folder, const char *path, const json_t *expected);
-/// Saves a text in .weft, where it stays until the user removes it.
-/// @param name_out The name of its file there.
-int sync_folder_rescue(char name_out[SYNC_FOLDER_RESCUED_SIZE], const struct sync_folder *folder,
-                       const json_t *text);
+/// Saves a text of the document `name` in .weft, where it stays until the user removes it.
+/// @param file_out The name of its file there.
+int sync_folder_rescue(char file_out[SYNC_FOLDER_RESCUED_SIZE], const struct sync_folder *folder,
+                       const char *name, const json_t *text);
+/// Removes the texts that were saved in this way.
+void sync_folder_drop_rescued(const struct sync_folder *folder, const char *name);
+
+/// Loads the binding.
+/// @return Owned by the caller; NULL if there is none.
+json_t *sync_folder_load_binding(const struct sync_folder *folder);
+int sync_folder_save_binding(const struct sync_folder *folder, const json_t *binding);
 
 /// Completes or discards interrupted replacements, and lists the records.
-/// @param paths An object; the `path` of each record is added under its `name`.
-int sync_folder_list_records(const struct sync_folder *folder, json_t *paths);
+/// @param records An object; the summary of each record is added under its `name`.
+int sync_folder_list_records(const struct sync_folder *folder, json_t *records);
+/// Removes the texts from a record, and adds the `hash` of its `text`.
+/// @return The record, which may be NULL.
+json_t *sync_folder_summarize(json_t *record);
 /// Loads a document's record.
 /// @return Owned by the caller; NULL if there is none that can be read.
 json_t *sync_folder_load(const struct sync_folder *folder, const char *name);

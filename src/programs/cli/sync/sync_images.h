@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: MIT
+// The images that a text refers to, such as ![](pictures/map.png). Each becomes a file of the
+// document, and the value "image/pictures/map.png" of its data has the hash. A rich document refers
+// to that file instead of the address, so that the editor page shows it.
+//
+// An image is uploaded only if its address was written in this folder. Otherwise anybody who may
+// edit one document could fetch any image from the folder. May include: base/, jansson.
+#ifndef WEFT_PROGRAMS_CLI_SYNC_IMAGES_H
+#define WEFT_PROGRAMS_CLI_SYNC_IMAGES_H
+
+#include <jansson.h>
+
+#include "base/bytes.h"
+
+#define SYNC_IMAGE_KEY "image/"
+
+struct sync_job;
+
+/// Returns whether a path ends like that of an image.
+bool sync_images_is_image(struct span path);
+/// Returns whether one of a record's images is among the keys of `paths`.
+bool sync_images_any_in(const json_t *paths, const json_t *record);
+
+/// Records the addresses that are new in the file, and forgets those that it no longer has.
+void sync_images_collect(struct sync_job *job);
+/// Uploads the images that have changed here. The document must exist.
+void sync_images_upload(struct sync_job *job);
+/// Downloads the images that are missing here, or that have changed elsewhere.
+void sync_images_download(struct sync_job *job);
+
+/// Converts the Markdown of a file to that of its rich document, and the other way round. The
+/// latter downloads new images. The caller owns the result, which is NULL if memory runs out.
+json_t *sync_images_to_document(struct sync_job *job, const json_t *text);
+json_t *sync_images_to_file(struct sync_job *job, const json_t *text);
+
+#endif

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: MIT
+// Knows which files a folder has, and which of them have changed. It leaves out what
+// sync_folder_allows() refuses, and what a .gitignore in the folder names.
+//
+// With inotify, only the files that it names are looked at again. A scan of everything follows now
+// and then, because a network file system reports nothing. May include: jansson.
+#ifndef WEFT_PROGRAMS_CLI_SYNC_SCAN_H
+#define WEFT_PROGRAMS_CLI_SYNC_SCAN_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include <jansson.h>
+
+/// Paths are relative. The members of type json_t are owned, and all but `rules` serve as maps.
+struct sync_scan {
+    const char *root; // borrowed
+    json_t *files;    // path of a regular file -> a number that changes with it
+    json_t *changed;  // path -> true if it was created, changed or removed; the caller clears this
+    json_t *errors;   // path of a folder that cannot be read -> errno
+    json_t *rules;    // [folder, line] for all .gitignore files, outer ones first
+    json_t *folders;  // inotify's number -> path, empty or with a slash at its end
+    int notify_fd;    // -1: every update scans everything
+    uint64_t due_ms;  // of the next scan of everything
+};
+
+/// @param watches Whether there will be many updates.
+void sync_scan_init(struct sync_scan *scan, const char *root, bool watches);
+void sync_scan_finish(struct sync_scan *scan);
+/// Brings everything up to date.
+void sync_scan_update(struct sync_scan *scan);
+/// Returns whether a .gitignore names a file, or a folder around it. The file need not exist.
+bool sync_scan_ignores(const struct sync_scan *scan, const char *path);
+
+#endif
