@@ -243,7 +243,7 @@ const offline = [
   "/icon.svg",
   "/weft.webmanifest",
   "/weft_core_full.wasm",
-  ...[...assets.keys()].filter((path) => path.startsWith("/editor/")),
+  ...[...assets.keys()].filter((path) => path.startsWith("/editor/") && !path.includes("/import_word-")),
 ];
 const define = {
   FILES: JSON.stringify(offline.map((path) => (path.endsWith(".wasm") ? pinned(path) : `.${path}`))),

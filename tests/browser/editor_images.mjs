@@ -296,8 +296,12 @@ async function whatIsDownloadedOfflineCanBeImportedAgain() {
   await page.$eval(TEXT, ({ editor }) => editor.commands.insertContentAt(0,
     '<table><tr><th colspan="2">Merged</th></tr>' +
     "<tr><td><ul><li>A list</li></ul></td><td><u>Underlined</u> <mark>marked</mark></td></tr></table>"));
-  const original = await shownJson(page), files = [await download(page, "Markdown"), await download(page, "Web page")];
-  assert.deepEqual(files.map((file) => file.name), ["Plan- A-B.zip", "Plan- A-B.html"]);
+  const original = await shownJson(page), file = await download(page, "Web page");
+  assert.equal(file.name, "Plan- A-B.html");
+  await page.click("#menu");
+  await page.click("#download");
+  await page.getByRole("button", { name: "Markdown" }).click();
+  await page.waitForSelector(".notice >> text=Markdown needs a connection");
   await page.click("#menu");
   await page.click("#download");
   await page.waitForSelector("text=Open suggestions count as rejected");
@@ -305,17 +309,20 @@ async function whatIsDownloadedOfflineCanBeImportedAgain() {
   await page.evaluate(() => (window.print = () => (window.printed = true)));
   await page.getByRole("button", { name: "PDF" }).click();
   await page.waitForFunction(() => window.printed);
-  const names = [];
-  for (const file of files) {
-    await importFiles(page, file);
-    await page.waitForSelector(`${TEXT} .image img`);
-    assert.deepEqual(await shownJson(page), original, file.name);
-    assert.equal(await page.inputValue("#headline_field"), "Plan: A/B");
-    names.push(nameOf(page));
-  }
+  await importFiles(page, file);
+  await page.waitForSelector(`${TEXT} .image img`);
+  assert.deepEqual(await shownJson(page), original);
+  assert.equal(await page.inputValue("#headline_field"), "Plan: A/B");
   await switchOffline(page);
-  for (const each of names)
-    await becomes(async () => (await request(each, `/${imagesIn(original)[0].src}`)).status, 200);
+  await becomes(async () => (await request(nameOf(page), `/${imagesIn(original)[0].src}`)).status, 200);
+  await page.waitForSelector("#state[data-tone=good]", { state: "attached" });
+  const archive = await download(page, "Markdown");
+  assert.equal(archive.name, "Plan- A-B.zip");
+  await page.waitForSelector(".notice >> text=1 table had to be simplified");
+  await importFiles(page, archive);
+  await page.waitForSelector(`${TEXT} .image img`);
+  assert.deepEqual((await shownJson(page)).content.slice(1), original.content.slice(1));
+  assert.equal(await page.inputValue("#headline_field"), "Plan: A/B");
   await leave(page);
 }
 
@@ -326,13 +333,14 @@ async function severalFilesCanBeDroppedOnTheList() {
     ["Dropped 3.html", "<script>alert(1)</script><p onclick='alert(1)'>c"], ["Report.docx", "PK"], ["Binary.txt", "\0"]]
     .map(([name, text]) => ({ name, bytes: Buffer.from(text, "latin1") })) }, "#list");
   assert.equal(await page.textContent(".notice:has-text('Imported') p"), "Imported 3 documents. " +
-    "“Report.docx” couldn't be imported. Choose .md, .html or .txt files. " +
-    "“Binary.txt” couldn't be imported. It doesn't contain text. 1 image couldn't be imported.");
+    "“Report.docx” couldn't be imported. " +
+    "“Binary.txt” couldn't be imported. It doesn't contain text. " +
+    "In “Dropped 2.md”, 1 image couldn't be imported: “gone.png”.");
   await becomes(async () => {
     const rows = JSON.parse(weft("ls", "-o", "json")).filter(({ title }) => title?.startsWith("Dropped"))
       .sort((a, b) => a.title.localeCompare(b.title));
     return Promise.all(rows.map(async ({ document }) => (await request(document)).text()));
-  }, ["\n*a*\n\ncafé", "\n b", "\nc"]);
+  }, ["\n*a*\n\ncafé", "\n\ufffc b", "\nc"]);
   await leave(page);
 }
 

@@ -12,7 +12,7 @@ if web_found and chromium.found()
   browser_page = ['editor_rich', 'editor_images', 'editor_review', 'editor_list', 'editor_titles']
   foreach name : ['editor', 'editor_rich', 'editor_tools', 'editor_offline', 'editor_documents', 'client', 'cluster',
       'bindings_textarea', 'bindings_monaco', 'bindings_codemirror', 'bindings_tiptap', 'login', 'random',
-      'surroundings', 'editor_list', 'editor_titles', 'editor_review', 'editor_images', 'shards']
+      'surroundings', 'editor_list', 'editor_titles', 'editor_review', 'editor_images', 'editor_import', 'shards']
     suites = ['browser']
     suites += name.startswith('bindings') or name == 'random' ? ['bindings'] : []
     suites += name in browser_page ? ['page'] : []

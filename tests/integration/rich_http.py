@@ -306,6 +306,8 @@ def open_suggestions_count_as_rejected():
         equal(get(node, "plan", JSON), before, "suggestions after the same Markdown")
         put(node, "plan", MARKDOWN, markdown.replace("Next", "Next week"))
         equal(get(node, "plan", JSON).replace("Next week", "Next"), before, "after a change")
+        put(node, "unset", JSON, block("doc", line("a"), line("b", insertion=None)))
+        equal(get(node, "unset", MARKDOWN), "a\n\nb\n", "null is no suggestion")
 
 
 def plain_documents_stay_plain():

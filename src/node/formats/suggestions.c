@@ -5,6 +5,7 @@
 // if the break before it is suggested. Deleting that break joins the line to the one before.
 #include <stdlib.h>
 
+#include "base/spans.h"
 #include "node/formats/format.h"
 
 #define SCRATCH_AGENT 1U // nobody ever sees the operations of the copy
@@ -21,12 +22,19 @@ struct search {
     bool can_join;            // the next line may be joined to the last one
 };
 
+/// JSON from ProseMirror has every attribute, and null for those that are not set.
+static bool is_set(struct weft_rich_values values, const char *key)
+{
+    const struct weft_rich_value *value = weft_rich_values_find(values, key);
+    return value && !span_is((struct span){value->json, value->json_size}, "null");
+}
+
 static enum weft_status enter(void *context, const struct weft_rich_node *node)
 {
     struct search *search = context;
     bool is_line = node->kind == WEFT_NODE_LINE;
     struct weft_rich_values values = is_line ? node->values : node->marks;
-    bool inserted = weft_rich_values_find(values, "insertion") != NULL;
+    bool inserted = is_set(values, "insertion");
     struct suggested part = {node->index, node->length, inserted};
     if (is_line) {
         bool is_plain = node->shape == WEFT_SHAPE_PLAIN;
@@ -35,7 +43,7 @@ static enum weft_status enter(void *context, const struct weft_rich_node *node)
     } else if (node->shape == WEFT_SHAPE_CELL) {
         search->can_join = false;
     }
-    if (!inserted && !weft_rich_values_find(values, "deletion"))
+    if (!inserted && !is_set(values, "deletion"))
         return WEFT_OK;
     return weft_buffer_append(&search->found, &part, sizeof(part));
 }

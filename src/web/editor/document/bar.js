@@ -5,15 +5,22 @@ import { wordCount } from "./count.js";
 import { hide, show } from "../shell/dialogs.js";
 import { $, closest, query } from "../shell/dom.js";
 import { named, showKeys } from "../shell/keys_help.js";
-import { createDocument } from "../list/new_document.js";
+import { notice } from "../shell/notices.js";
+import { newName, saveContent, withDocument } from "../list/new_document.js";
 
 /** @import { Sheet } from "./sheet.js" */
 
 // Reads a plain text as Markdown. The original stays as it is, because a program may depend on every byte.
 async function copyFormatted({ heading, text }) {
   const { parseMarkdown } = await import("../rich/markdown.js");
-  const name = await createDocument(heading.title, parseMarkdown(text));
-  if (name !== null) go(name);
+  const name = await newName();
+  if (name === null) return;
+  const fill = async (doc) =>
+    saveContent(doc, { ...(await parseMarkdown(doc, text)), attrs: { title: heading.title } });
+  await withDocument(name, fill).then(
+    () => go(name),
+    ({ message }) => notice("copy", `The copy couldn't be made. ${message}`),
+  );
 }
 
 // The menu's actions. Each closes the menu first, and some take the focus.

@@ -85,7 +85,16 @@ function download(src) {
   return Promise.race([drawn.catch(() => null), new Promise((done) => setTimeout(done, DOWNLOAD_MS, null))]);
 }
 
-const decodeDataUrl = (url) => new Blob([Uint8Array.from(atob(url.split(",")[1]), (byte) => byte.charCodeAt(0))]);
+// An SVG file could run scripts if somebody opened it by itself, so a document gets a picture of it.
+function drawVectors(blob) {
+  const url = URL.createObjectURL(blob);
+  return download(url).finally(() => URL.revokeObjectURL(url));
+}
+
+function decodeDataUrl(url) {
+  const bytes = Uint8Array.from(atob(url.split(",")[1]), (byte) => byte.charCodeAt(0));
+  return new Blob([bytes], { type: url.split(/[:;]/, 2)[1] });
+}
 
 // Resolves to new attributes for an image, which are empty if it stays on its server. copy: from download().
 async function adopt(doc, image, find, copy) {
@@ -95,21 +104,22 @@ async function adopt(doc, image, find, copy) {
   const isHere = path && src.startsWith(location.origin);
   if (isHere && path.endsWith(`/${encodeURIComponent(doc.name)}`)) return { src: `files/${hash}` };
   if (!isHere && !copy && /^https?:\/\//i.test(src)) return {};
-  const findLocal = () => (src.startsWith("data:") ? decodeDataUrl(src) : (copy ?? find(src)));
+  const findLocal = () => (src.startsWith("data:") ? decodeDataUrl(src) : (copy ?? find?.(src)));
   const blob = isHere ? await (await doc.http(`${path}/files/${hash}`)).blob() : findLocal();
-  const added = await addImage(doc, blob);
+  const added = await addImage(doc, blob?.type === "image/svg+xml" ? await drawVectors(blob) : blob);
   return width ? { ...added, width, height: height ?? Math.round((width * added.height) / added.width) } : added;
 }
 
 /**
  * Changes ProseMirror's JSON so that its images are files of a document, unless they are on other servers than
- * Google's. It removes those that cannot be read, and resolves to their number. find(src) returns the blob for a
- * relative address.
+ * Google's. It resolves to the addresses of those that cannot be read. find(src) returns the blob for a relative
+ * address. With it, such an image keeps its place and its address; any other is removed.
  * @param {WeftDocument} doc
  * @param {RichNode} json
  * @param {(src: string) => Blob | null | undefined} [find]
  */
-export async function adoptImages(doc, json, find = () => null) {
+export async function adoptImages(doc, json, find) {
+  /** @type {Set<RichNode>} */
   const lost = new Set();
   const images = imagesIn(json);
   const copies = await Promise.all(images.map(sourceOf).map((src) => (isAtGoogle(src) ? download(src) : null)));
@@ -117,7 +127,7 @@ export async function adoptImages(doc, json, find = () => null) {
     const attrs = await adopt(doc, image, find, copies[index]).catch(() => void lost.add(image));
     image.attrs = { ...image.attrs, alt: image.attrs?.alt || null, ...attrs };
   }
-  remove(json, lost);
+  remove(json, new Set([...lost].filter((image) => !find || /^(\w+:|$)/.test(sourceOf(image)))));
   const { length } = imagesIn(json).map(sourceOf).filter(isAtGoogle);
   if (length > 0) {
     notice(
@@ -126,7 +136,7 @@ export async function adoptImages(doc, json, find = () => null) {
         "Save images to your device, then add them here.",
     );
   }
-  return lost.size;
+  return [...lost].map(sourceOf);
 }
 
 /**

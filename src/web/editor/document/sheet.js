@@ -129,8 +129,16 @@ export class Sheet {
     this.recovery.showCopies();
     this.updateKnown();
     this.showPast(history.state === PAST); // after a reload
-    if (this.match && !doc.synced) await new Promise((done) => doc.on("synced", done)); // the copy here may be older
-    if (!this.isClosed) this.showMatch();
+    const isMissing = this.match || (location.hash && !this.showHeading());
+    if (isMissing && !doc.synced) await new Promise((done) => doc.on("synced", done)); // the copy here may be older
+    await this.begun;
+    if (!this.isClosed && isMissing) this.showMatch();
+  }
+
+  /** Goes to the heading that the address names. Returns whether there is one. */
+  showHeading() {
+    const { visible } = this;
+    return location.hash !== "" && visible?.kind === "rich" && visible.showHeading(location.hash);
   }
 
   // Goes to a word that the list's search has found, once, and marks it until the user does something.
@@ -138,6 +146,7 @@ export class Sheet {
     const { match: word, viewer } = this;
     const { editor } = this;
     this.match = null;
+    this.showHeading();
     const index = word ? this.text.indexOf(word) : -1;
     if (word === null || index < 0) return;
     if (viewer !== null) return viewer.reader?.search(word);
@@ -377,7 +386,7 @@ export class Sheet {
     const { visible } = this;
     // If the formats cannot be loaded, the words can still be saved.
     const formats = visible?.kind === "rich" && (await import("../rich/export.js").catch(() => null));
-    if (formats && visible?.kind === "rich") formats.openDownloadDialog(this.doc, name, visible.editor);
+    if (formats && visible?.kind === "rich") formats.openDownloadDialog(this.doc, name, visible.editor, shown?.version);
     else download(name, this.text);
   }
 

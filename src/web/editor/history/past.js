@@ -39,7 +39,7 @@ function noteOn(versions) {
 }
 
 export class Past {
-  /** @type {{ when: string, text: string } | null} the version on screen */
+  /** @type {{ when: string, text: string, version: Uint8Array } | null} the version on screen */
   shown = null;
   /** @type {ReturnType<typeof changesOf>["pieces"]} of its text */
   pieces = [];
@@ -218,7 +218,7 @@ export class Past {
       .filter(({ kind }) => kind !== "deleted")
       .map((span) => span.text)
       .join("");
-    this.shown = { when: whenOf(version), text: kept };
+    this.shown = { when: whenOf(version), text: kept, version: version.version };
     this.pieces = pieces;
     this.reader.show({ text, json, before: jsonBefore });
     this.mark();

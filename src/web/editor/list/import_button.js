@@ -10,6 +10,11 @@ function startImport(files) {
   );
 }
 
+function folderOrFile(item) {
+  const entry = item.webkitGetAsEntry();
+  return entry?.isDirectory ? entry : (item.getAsFile() ?? []);
+}
+
 export function initImport() {
   $("import").addEventListener("click", () => $("import_files").click());
   $("import_files").addEventListener("change", () => {
@@ -23,7 +28,7 @@ export function initImport() {
       if ($("list").hidden || !data?.types.includes("Files")) return;
       event.preventDefault();
       $("list").classList.toggle("dropping", type === "dragover");
-      if (type === "drop") startImport([...data.files]);
+      if (type === "drop") startImport([...data.items].flatMap(folderOrFile));
     });
   }
 }

@@ -33,12 +33,17 @@ async function findPattern() {
 /** Resolves to whether the user may create documents. */
 export const mayCreate = async () => (await findPattern()) !== null;
 
-/** Resolves to an unused name that the user may write to. If there is none, it says so and resolves to null. */
-export async function newName() {
+/** Resolves to what the names of the user's new documents begin with. If they may create none, it says so: null. */
+export async function findPrefix() {
   const pattern = await findPattern();
-  if (pattern !== null) return randomName(pattern.slice(0, -1));
-  notice("create", "You can't create documents here. Ask the person who invited you.");
-  return null;
+  if (pattern === null) notice("create", "You can't create documents here. Ask the person who invited you.");
+  return pattern?.slice(0, -1) ?? null;
+}
+
+/** Resolves to an unused name that the user may write to, or to null like findPrefix(). */
+export async function newName() {
+  const prefix = await findPrefix();
+  return prefix === null ? null : randomName(prefix);
 }
 
 /** Opens an empty document, with the caret in its title. */
@@ -48,14 +53,11 @@ export async function newDocument() {
 }
 
 /**
- * Creates a rich document, even offline. Resolves to its name, or to null like newName().
- * @param {string} title
- * @param {RichNode} json
- * @param {(doc: WeftDocument) => unknown} [addFiles] is awaited first, and may change the JSON
+ * Opens a document without showing it, even offline, until `use` has finished.
+ * @param {string} name
+ * @param {(doc: WeftDocument) => Promise<unknown>} use
  */
-export async function createDocument(title, json, addFiles = () => {}) {
-  const name = await newName();
-  if (name === null) return null;
+export async function withDocument(name, use) {
   const doc = connect((await nodes()).urls, name, {
     author: me.author,
     connect: !remembered("offline", false),
@@ -63,13 +65,20 @@ export async function createDocument(title, json, addFiles = () => {}) {
   });
   try {
     await doc.ready;
-    await addFiles(doc);
-    doc.rich.replace({ ...json, attrs: { title } });
-    await doc.flush({ level: "kept" }).catch(() => {}); // without storage, it is only on its way to a node
+    await use(doc);
   } finally {
     closeWhenSent(doc);
   }
-  return name;
+}
+
+/**
+ * Fills a document, and waits until this device has saved it.
+ * @param {WeftDocument} doc
+ * @param {RichNode} json
+ */
+export async function saveContent(doc, json) {
+  doc.rich.replace(json);
+  await doc.flush({ level: "kept" }).catch(() => {}); // without storage, it is only on its way to a node
 }
 
 /**

@@ -12,6 +12,7 @@ import { returnFocusWith } from "../shell/dialogs.js";
 import { $, element, LEAVING, queryAll } from "../shell/dom.js";
 import { plainTextOf } from "./copy.js";
 import { Find, Search } from "./find.js";
+import { findTarget } from "./headings.js";
 import { ImageInput } from "./image_input.js";
 import { FirstKeys, Keys } from "./keys.js";
 import { Links } from "./links.js";
@@ -19,7 +20,7 @@ import { Outline } from "./outline.js";
 import { Paste } from "./paste.js";
 import { withoutSuggestedBreaks } from "./print.js";
 import { Review, Reviewing } from "./review.js";
-import { decorating, extensions } from "./schema.js";
+import { decorating, elementAt, extensions } from "./schema.js";
 import { Slash } from "./slash.js";
 import { Suggesting } from "./suggesting.js";
 import { TableHandles } from "./tables.js";
@@ -110,6 +111,19 @@ class Text {
     const { view } = this.editor;
     if (!view.editable) view.dom.focus({ preventScroll: true }); // ProseMirror only restores the selection then
     view.focus();
+  }
+
+  /**
+   * Scrolls to a heading. Returns whether there is one.
+   * @param {string} hash such as "#prices"
+   */
+  showHeading(hash) {
+    const { state, view, commands } = this.editor;
+    const pos = findTarget(state.doc, hash);
+    if (pos === undefined) return false;
+    commands.setTextSelection(pos + 1);
+    elementAt(view, pos).scrollIntoView();
+    return true;
   }
 
   /** @param {string} [text] */

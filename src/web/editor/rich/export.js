@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: MIT
-// Downloads a rich document as PDF, as Markdown or as a web page. It is loaded on first use, and needs no node.
+// Downloads a rich document as PDF, as Markdown or as a web page. It is loaded on first use. Markdown needs a node.
 import { getHTMLFromFragment } from "@tiptap/core";
 import { Transform } from "@tiptap/pm/transform";
+import { homePath } from "../shell/address.js";
 import { hide, showOnce } from "../shell/dialogs.js";
 import { isRightToLeft } from "../document/direction.js";
 import { element, queryAll } from "../shell/dom.js";
 import { extensionOf, fileNameOf, saveFile } from "../shell/download.js";
-import { imagesIn, sourceOf } from "../document/images.js";
+import { imagesIn, Refusal, sourceOf } from "../document/images.js";
 import { notice } from "../shell/notices.js";
 import { plural } from "../shell/words.js";
+import { targetsIn } from "./headings.js";
 import { hashOf } from "./image.js";
+import { fetchMarkdown } from "./markdown.js";
 import { decide } from "./suggestions.js";
 
 /** @import { Editor } from "@tiptap/core" */
@@ -26,6 +29,8 @@ blockquote { margin-inline: 0; padding-inline-start: 1rem; border-inline-start: 
 table { width: 100%; border-collapse: collapse; }
 th, td { padding: .5rem .75rem; border: 1px solid #e4e1da; text-align: start; vertical-align: top; }
 :is(li, th, td) p { margin: 0; }
+[data-type="verbatim"] { font-family: monospace; }
+[data-hidden] { display: none; }
 [data-type="taskList"] { padding: 0; }
 [data-type="taskItem"] { display: flex; gap: .5rem; }
 `;
@@ -43,19 +48,47 @@ async function relocateImages(doc, json, addressOf) {
   }
   if (missing > 0)
     notice("download", `The download lacks ${plural(missing, "image")} that you don't have yet.`, { tone: "bad" });
+  return addresses;
 }
 
-async function saveMarkdown({ doc, title, json, schema }) {
-  const { writeMarkdown } = await import("./markdown_writer.js");
+// A table in Markdown has one header row, and one paragraph in each cell.
+const isSimpleCell = ({ type, attrs, content }, isFirstRow) =>
+  (type === "tableHeader") === isFirstRow &&
+  attrs.colspan * attrs.rowspan === 1 &&
+  content.length === 1 &&
+  content[0].type === "paragraph";
+const countComplexTables = ({ type, content = [] }) =>
+  type === "table"
+    ? Number(!content.every((row, index) => (row.content ?? []).every((cell) => isSimpleCell(cell, index === 0))))
+    : content.reduce((sum, child) => sum + countComplexTables(child), 0);
+
+// Adds the title as a heading, after any front matter.
+function withTitle(markdown, title) {
+  const [front = ""] = /^(---|\+\+\+)\n([^]*?\n)?(\1|\.\.\.)\n+/.exec(markdown) ?? [];
+  return `${front}# ${title.replace(/[\\`*[\]<~$]|\b_|_\b|&(?=\S)|#$/g, "\\$&")}\n\n${markdown.slice(front.length)}`;
+}
+
+async function saveMarkdown({ doc, title, json, version }) {
+  let text = doc.text.length > 0 || !doc.synced || version ? await fetchMarkdown(doc, version) : "";
   /** @type {import("fflate").Zippable} */
   const files = {};
-  await relocateImages(doc, json, async (blob) => {
+  const addresses = await relocateImages(doc, json, async (blob) => {
     const path = `images/${Object.keys(files).length + 1}.${extensionOf(blob)}`;
     files[path] = [new Uint8Array(await blob.arrayBuffer()), { level: 0 }]; // they are compressed already
     return path;
   });
-  const heading = { type: "heading", attrs: { level: 1 }, content: [{ type: "text", text: title }] };
-  const text = `${writeMarkdown({ ...json, content: [heading, ...json.content] }, schema)}\n`;
+  text = text
+    .replace(/\]\([\w%-]+\/(files\/[0-9a-f]{64})/g, (all, src) =>
+      addresses.get(src) ? `](${addresses.get(src)}` : all,
+    )
+    .replaceAll("](?doc=", `](${location.origin}${homePath()}?doc=`);
+  if (title !== doc.data.get("fileTitle")) text = withTitle(text, title);
+  const tables = countComplexTables(json);
+  if (tables > 0)
+    notice(
+      "tables",
+      `${plural(tables, "table")} had to be simplified for Markdown. A web page keeps tables as they are.`,
+    );
   if (Object.keys(files).length === 0) return saveFile(title, "md", new Blob([text], { type: "text/markdown" }));
   const { zipSync } = await import("./zip.js");
   const archive = zipSync({ [`${fileNameOf(title)}.md`]: new TextEncoder().encode(text), ...files });
@@ -71,7 +104,13 @@ async function saveWebPage({ doc, title, json, schema }) {
   const page = document.implementation.createHTMLDocument(title);
   const { head, body } = page;
   await relocateImages(doc, json, dataUrlOf);
-  body.innerHTML = getHTMLFromFragment(schema.nodeFromJSON(json).content, schema);
+  const text = schema.nodeFromJSON(json);
+  const ids = targetsIn(text).flatMap(({ id, label }) => (label === undefined ? [] : id));
+  body.innerHTML = getHTMLFromFragment(text.content, schema);
+  queryAll(body, "h1, h2, h3, h4, h5, h6").forEach((heading, index) => ids[index] && (heading.id = ids[index]));
+  for (const link of body.querySelectorAll("a"))
+    if (link.href.startsWith(`${location.href.split("#")[0]}#`))
+      link.replaceWith(element("a", { href: link.hash }, ...link.childNodes));
   body.prepend(element("h1", {}, title));
   for (const block of queryAll(body, ":scope > *"))
     if (block.localName !== "pre" && isRightToLeft(block.textContent)) block.dir = "rtl";
@@ -87,8 +126,9 @@ async function saveWebPage({ doc, title, json, schema }) {
  * @param {WeftDocument} doc
  * @param {string} title
  * @param {Editor} editor
+ * @param {Uint8Array} [version] if that is an earlier one
  */
-export function openDownloadDialog(doc, title, editor) {
+export function openDownloadDialog(doc, title, editor, version) {
   const choice = (label, hint, save) =>
     element(
       "button",
@@ -99,9 +139,10 @@ export function openDownloadDialog(doc, title, editor) {
           hide(dialog);
           try {
             const json = decide(new Transform(editor.state.doc), false).doc.toJSON();
-            await save({ doc, title, json, schema: editor.schema });
-          } catch {
-            notice("download", "The download failed. Try again, or choose another format.", { tone: "bad" });
+            await save({ doc, title, json, schema: editor.schema, version });
+          } catch (error) {
+            const why = error instanceof Refusal ? error.message : "Try again, or choose another format.";
+            notice("download", `The download failed. ${why}`, { tone: "bad" });
           }
         },
       },

@@ -88,7 +88,7 @@ export function reportLost(count) {
 const insertSlice = (editor, range, slice) =>
   insertLater(editor, range, async ({ adoptImages }) => {
     const json = slice.toJSON();
-    const lost = await adoptImages(editor.rich.doc, json);
+    const { length: lost } = await adoptImages(editor.rich.doc, json);
     reportLost(lost);
     // If only such images were pasted, the selection stays.
     const result = Slice.fromJSON(editor.schema, json);

@@ -1,113 +1,284 @@
 // SPDX-License-Identifier: MIT
-// Creates rich documents from files: Markdown, web pages, plain text, and ZIP files of these with their images. It is
-// loaded on first use, and needs no node.
-import { generateJSON } from "@tiptap/core";
-import { go } from "../shell/address.js";
-import { fileNameOf } from "../shell/download.js";
+// Creates rich documents from files: Markdown, Word, web pages, plain text, and folders or ZIP files of these with
+// their images. It reads and names all of them first, so that the links between them can be rewritten. It is loaded on
+// first use.
 import { adoptImages, Refusal } from "../document/images.js";
-import { createDocument } from "../list/new_document.js";
-import { notice, removeNotice } from "../shell/notices.js";
+import { findPrefix, saveContent, withDocument } from "../list/new_document.js";
+import { decodeAddress, go } from "../shell/address.js";
+import { showOnce } from "../shell/dialogs.js";
+import { element } from "../shell/dom.js";
+import { fileNameOf } from "../shell/download.js";
+import { notice } from "../shell/notices.js";
+import { randomName } from "../shell/titles.js";
 import { plural } from "../shell/words.js";
-import { repairHtml } from "./paste.js";
-import { extensions } from "./schema.js";
+import { convertHtml } from "./import_html.js";
+import { parseMarkdown } from "./markdown.js";
 
-/** @import { RichNode } from "../../client/index.js" */
+/** @import { RichNode, WeftDocument } from "../../client/index.js" */
 
-const BYTES_MAX = 200 << 20; // of a web page or an unpacked ZIP file, with the images
+/**
+ * A file that was chosen.
+ * @typedef {object} Source
+ * @property {string} path
+ * @property {Blob} blob
+ * @property {boolean} [isUsed] it is an image of a document
+ * @property {{ name: string, json: RichNode, anchors?: Map<string, string> }} [document] what it becomes
+ */
+
+/** @typedef {(from: Source, address: string, endings?: string[]) => Source | undefined} Finder */
+
+const BYTES_MAX = 200 << 20; // of a web page, a Word file or an unpacked ZIP file, with the images
 const TEXT_BYTES_MAX = 5 << 20;
-const IMAGE = /\.(png|jpe?g|gif|webp)$/i;
-const TEXT = /\.(md|markdown|html?|txt)$/i;
+const PROBLEMS_SHOWN = 3; // in the notice
+const DOCUMENT = /\.(md|markdown|html?|txt|docx)$/i;
+const IMAGE = /\.(png|jpe?g|gif|webp|svg)$/i;
+const HIDDEN = /(^|\/)(\.[^./]|__MACOSX\/|node_modules\/)/; // in a folder
+const ABSOLUTE = /^([a-z][\w+.-]*:|[/\\]{2}|\?)/i;
+const ROOT = "/chosen/"; // before each path, so that an address that leads out of the folder finds nothing
+const LINK_ENDINGS = ["", ".md", ".html", "/README.md", "/index.md", "/index.html"];
+
+const quoted = (text) => `“${text}”`;
+const failure = (path, error) =>
+  `${quoted(path)} couldn't be imported. ${error instanceof Refusal ? error.message : ""}`.trim();
+
+// --------------------------------------------------------------------------------------------------------------- files
+
+/** @returns {Promise<Source[]>} */
+async function unpack(blob) {
+  const { unzipSync } = await import("./zip.js");
+  let { size } = blob;
+  const filter = ({ name, originalSize }) => {
+    if ((size += originalSize) > BYTES_MAX) throw new Refusal("It is too large.");
+    return !HIDDEN.test(name) && !name.endsWith("/");
+  };
+  const entries = Object.entries(unzipSync(new Uint8Array(await blob.arrayBuffer()), { filter }));
+  if (entries.length === 0) throw new Refusal("It is empty.");
+  return entries.map(([path, bytes]) => ({ path, blob: new Blob([bytes.slice()]) }));
+}
+
+/** @returns {Promise<Source[]>} */
+async function readEntry(entry) {
+  if (entry.isFile) return [{ path: entry.fullPath.slice(1), blob: await new Promise(entry.file.bind(entry)) }];
+  const reader = entry.createReader();
+  const sources = [];
+  for (let batch; (batch = await new Promise(reader.readEntries.bind(reader))).length > 0;)
+    for (const child of batch) if (!HIDDEN.test(`${child.name}/`)) sources.push(...(await readEntry(child)));
+  return sources;
+}
+
+const lastPartOf = (path) => path.slice(path.lastIndexOf("/") + 1);
+
+/**
+ * Returns a function that finds the file at an address, relative to another file. Files that were chosen one by one
+ * have no folders, a site's root is not known, and wikis leave folders out. So in these cases, the end of a path is
+ * enough if only one file has it.
+ * @param {Source[]} sources
+ * @returns {Finder}
+ */
+function createFinder(sources) {
+  const isFlat = sources.every(({ path }) => !path.includes("/"));
+  const byName = new Map();
+  for (const source of sources) {
+    const path = ROOT + source.path.normalize();
+    byName.set(lastPartOf(path), [...(byName.get(lastPartOf(path)) ?? []), { path, source }]);
+  }
+  return (from, address, endings = [""]) => {
+    const base = `https://files${ROOT}${from.path.split("/").map(encodeURIComponent).join("/")}`;
+    const target = decodeAddress(new URL(address, base).pathname).replace(/\/$/, "").normalize();
+    const wanted = [...endings.map((ending) => target + ending), target.replace(/\.html$/, ".md")];
+    const tests = [
+      (path, each) => path === each,
+      (path, each) => (address.startsWith("/") ? path.endsWith(each) : isFlat || !address.includes("/")),
+    ];
+    return tests
+      .flatMap((test) => wanted.map((each) => byName.get(lastPartOf(each))?.filter(({ path }) => test(path, each))))
+      .find((found) => found?.length === 1)?.[0].source;
+  };
+}
+
+// ------------------------------------------------------------------------------------------------------------- reading
 
 async function textOf(blob) {
   const bytes = new Uint8Array(await blob.arrayBuffer());
   const encoding = { "255,254": "utf-16le", "254,255": "utf-16be" }[bytes.subarray(0, 2).join()] ?? "utf-8";
+  let text;
   try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
   } catch {
-    return new TextDecoder("windows-1252").decode(bytes); // as Word and Notepad used to write
+    text = new TextDecoder("windows-1252").decode(bytes); // as Word and Notepad used to write
   }
+  if (text.includes("\0")) throw new Refusal("It doesn't contain text.");
+  return text.replace(/\r\n?/g, "\n");
 }
 
 const paragraphOf = (text) => ({ type: "paragraph", content: text ? [{ type: "text", text }] : [] });
-const wordsOf = (json) => json.text ?? (json.content ?? []).map(wordsOf).join("");
 
-/** @returns {Promise<RichNode>} */
-async function toJson(path, text) {
-  if (/\.html?$/i.test(path)) return { type: "doc", ...generateJSON(repairHtml(text), extensions) };
-  if (/\.txt$/i.test(path)) return { type: "doc", content: text.replace(/\n$/, "").split("\n").map(paragraphOf) };
-  return (await import("./markdown.js")).parseMarkdown(text);
+/**
+ * @param {Source} source
+ * @param {WeftDocument} converter
+ * @returns {Promise<{ json: RichNode, title?: string, anchors?: Map<string, string>, dropped?: string[] }>}
+ */
+async function convert({ path, blob }, converter) {
+  const isText = /\.txt$/i.test(path);
+  if (blob.size > (isText ? TEXT_BYTES_MAX : BYTES_MAX)) throw new Refusal("It is too large.");
+  if (/\.docx$/i.test(path)) {
+    const word = await import("./import_word.js").catch(() => null);
+    if (word === null) throw new Refusal("Word files need a connection. Try again when you're online.");
+    const { html, dropped } = await word.convertWord(blob);
+    const page = convertHtml(html);
+    return { ...page, dropped: [...dropped, ...page.dropped] };
+  }
+  const text = await textOf(blob);
+  if (isText) return { json: { type: "doc", content: text.replace(/\n$/, "").split("\n").map(paragraphOf) } };
+  return /\.html?$/i.test(path) ? convertHtml(text) : { json: await parseMarkdown(converter, text) };
 }
 
-// Returns { title, json }. A first heading that only repeats the title is left out.
-async function parse(path, blob) {
-  const isHtml = /\.html?$/i.test(path);
-  if (blob.size > (isHtml ? BYTES_MAX : TEXT_BYTES_MAX)) throw new Refusal("It is too large.");
-  const text = (await textOf(blob)).replace(/\r\n?/g, "\n");
-  if (text.includes("\0")) throw new Refusal("It doesn't contain text.");
-  const json = { content: [], ...(await toJson(path, text)) };
-  const named = isHtml && new DOMParser().parseFromString(text, "text/html").title;
-  let title =
-    named ||
-    path
-      .split("/")
-      .pop()
-      .replace(/( ?\(\d+\))?\.\w+$/, ""); // browsers number repeated downloads
-  const [first] = json.content;
-  if (first?.type === "heading" && fileNameOf(wordsOf(first)) === fileNameOf(title))
-    title = wordsOf(json.content.shift());
-  if (json.content.length === 0) json.content.push(paragraphOf(""));
-  return { title: title.slice(0, 200), json };
+// Gives a text its title. A first heading that only repeats the title is left out; downloads put it back. If there is
+// no such heading, `fileTitle` tells them not to add one.
+function setTitle(json, path, named) {
+  const folders = path.split("/");
+  const fileTitle = folders.pop().replace(/( ?\(\d+\))?\.\w+$/, ""); // browsers number repeated downloads
+  const title = (named || fileTitle).slice(0, 200);
+  const content = json.content ?? [];
+  const index = content[0]?.attrs?.hidden ? 1 : 0; // after front matter
+  const { type, attrs, content: [words, more] = [] } = content[index] ?? {};
+  const isTitle = type === "heading" && attrs.level === 1 && words?.text && !words.marks && !more;
+  if (isTitle && fileNameOf(words.text) === fileNameOf(title)) {
+    content.splice(index, 1);
+    json.attrs = { title: words.text };
+  } else {
+    json.attrs = named ? { title } : { title, fileTitle: title };
+  }
+  json.content = content.length > 0 ? content : [paragraphOf("")];
 }
 
-// Returns the files in a ZIP file as a map from paths to blobs.
-async function unpack(file) {
-  const { unzipSync } = await import("./zip.js");
-  let size = file.size;
-  const filter = ({ name, originalSize }) => {
-    if ((size += originalSize) > BYTES_MAX) throw new Refusal("It is too large.");
-    return !name.startsWith("__MACOSX/") && (TEXT.test(name) || IMAGE.test(name));
-  };
-  const entries = Object.entries(unzipSync(new Uint8Array(await file.arrayBuffer()), { filter }));
-  return new Map(entries.map(([path, bytes]) => [path, new Blob([bytes.slice()])]));
-}
+// ------------------------------------------------------------------------------------------------------------- writing
 
-// folder: a map from paths to blobs, which may have the images. Returns false if the user may not create documents.
-async function importOne(path, folder, result) {
-  const { title, json } = await parse(path, folder.get(path));
-  const find = (src) => {
-    const wanted = decodeURIComponent(new URL(src, `file:///${encodeURI(path)}`).pathname.slice(1));
-    return folder.get(wanted) ?? folder.get(wanted.split("/").pop());
-  };
-  const name = await createDocument(title, json, async (doc) => (result.lost += await adoptImages(doc, json, find)));
-  if (name !== null) result.names.push(name);
-  return name !== null;
+/**
+ * @param {RichNode} json
+ * @returns {Record<string, unknown>[]} their attributes
+ */
+const linksIn = ({ marks = [], content = [] }) => [
+  ...marks.flatMap(({ type, attrs }) => (type === "link" && attrs ? [attrs] : [])),
+  ...content.flatMap(linksIn),
+];
+
+/**
+ * Points links at the documents that their files become. Returns the addresses that lead to no document.
+ * @param {RichNode} json
+ * @param {Source} source
+ * @param {Finder} findFile
+ */
+function rewriteLinks(json, source, findFile) {
+  const dead = new Set();
+  for (const link of new Set(linksIn(json))) {
+    const href = String(link.href ?? "");
+    const [, address, id] = /^([^#]*)#?(.*)/s.exec(href) ?? [];
+    if (ABSOLUTE.test(href) || href === "") continue;
+    const target = address === "" ? source : findFile(source, address, LINK_ENDINGS);
+    if (!target?.document) {
+      dead.add(address);
+      continue;
+    }
+    const { name, anchors } = target.document;
+    const heading = anchors?.get(decodeAddress(id)) ?? id;
+    const hash = heading && `#${heading}`;
+    link.href = target === source ? hash || "#" : `?doc=${encodeURIComponent(name)}${hash}`;
+  }
+  return [...dead];
 }
 
 /**
- * Imports files, and says how that went. If there was one document, it is opened.
- * @param {File[]} files
+ * @param {Source} source
+ * @param {Finder} findFile
+ * @param {string[]} problems
  */
-export async function importFiles(files) {
-  /** @type {{ names: string[], lost: number }} */
-  const result = { names: [], lost: 0 };
+async function create(source, findFile, problems) {
+  if (!source.document) return;
+  const { name, json } = source.document;
+  const find = (src) => {
+    const image = findFile(source, src);
+    if (!image) return null;
+    image.isUsed = true;
+    return /\.svg$/i.test(image.path) ? new Blob([image.blob], { type: "image/svg+xml" }) : image.blob;
+  };
+  const report = (addresses, noun, what) => {
+    const names = addresses.filter((address) => !address.startsWith("data:")).map(quoted);
+    if (addresses.length > 0)
+      problems.push(
+        `In ${quoted(source.path)}, ${plural(addresses.length, noun)} ${what}${names.length > 0 ? ": " : ""}` +
+          `${names.join(", ")}.`,
+      );
+  };
+  report(rewriteLinks(json, source, findFile), "link", "won't open");
+  await withDocument(name, async (doc) => {
+    report(await adoptImages(doc, json, find), "image", "couldn't be imported");
+    await saveContent(doc, json);
+  });
+}
+
+function showResult(count, problems) {
+  const showAll = () =>
+    showOnce(
+      "Not imported",
+      {},
+      element("ul", { className: "problems", tabIndex: 0 }, ...problems.map((text) => element("li", {}, text))),
+      element("form", { method: "dialog", className: "row" }, element("button", {}, "Close")),
+    );
+  const isLong = problems.length > PROBLEMS_SHOWN || problems.join().length > 400;
+  const done = count > 0 ? [`Imported ${plural(count, "document")}.`] : [];
+  notice("import", [...done, ...(isLong ? ["Some things couldn't be imported."] : problems)].join(" "), {
+    tone: problems.length > 0 ? "bad" : "",
+    actions: isLong ? { "Show what is missing": showAll } : {},
+  });
+}
+
+/**
+ * Imports files, and says what was left out. If there was one document, it is opened.
+ * @param {(File | FileSystemEntry)[]} chosen
+ */
+export async function importFiles(chosen) {
+  const prefix = await findPrefix();
+  if (prefix === null) return;
+  /** @type {Source[]} */
+  const sources = [];
   const problems = [];
-  const chosen = new Map(files.map((file) => [file.name, file]));
-  const hasText = files.some(({ name }) => TEXT.test(name));
   notice("import", "Importing…");
-  for (const file of files.filter(({ name }) => !(hasText && IMAGE.test(name)))) {
+  for (const file of chosen) {
     try {
-      const isZip = /\.zip$/i.test(file.name);
-      const folder = isZip ? await unpack(file) : chosen.set(file.name, file);
-      const paths = (isZip ? [...folder.keys()] : [file.name]).filter((path) => TEXT.test(path));
-      if (paths.length === 0) throw new Refusal("Choose .md, .html or .txt files.");
-      for (const path of paths) if (!(await importOne(path, folder, result))) return removeNotice("import");
+      if (!(file instanceof File)) sources.push(...(await readEntry(file)));
+      else if (/\.zip$/i.test(file.name)) sources.push(...(await unpack(file)));
+      else sources.push({ path: file.webkitRelativePath || file.name, blob: file });
     } catch (error) {
-      problems.push(`“${file.name}” couldn't be imported. ${error instanceof Refusal ? error.message : ""}`.trim());
+      problems.push(failure(file.name, error));
     }
   }
-  const { names, lost } = result;
-  if (lost > 0) problems.push(`${plural(lost, "image")} couldn't be imported.`);
+  const texts = sources.filter(({ path }) => DOCUMENT.test(path));
+  const forEachText = async (verb, act) => {
+    for (const [index, source] of texts.entries()) {
+      if (index > 0) notice("import", `${verb} ${index + 1} of ${texts.length}…`);
+      await act(source).catch((error) => {
+        problems.push(failure(source.path, error));
+        delete source.document;
+      });
+    }
+  };
+  await withDocument(randomName(prefix), (converter) =>
+    forEachText("Reading", async (source) => {
+      const { json, title, anchors, dropped = [] } = await convert(source, converter);
+      setTitle(json, source.path, title);
+      source.document = { name: randomName(prefix), json, anchors };
+      if (dropped.length > 0) problems.push(`${quoted(source.path)} lost its ${dropped.join(", ")}.`);
+    }),
+  );
+  const findFile = createFinder(sources);
+  await forEachText("Importing", (source) => create(source, findFile, problems));
+  for (const { path } of sources.filter(({ path, isUsed }) => !isUsed && !DOCUMENT.test(path))) {
+    const why =
+      IMAGE.test(path) && texts.length > 0 ? "No document shows it." : "Choose .md, .docx, .html or .txt files.";
+    problems.push(failure(path, new Refusal(why)));
+  }
+  const names = texts.flatMap(({ document }) => document?.name ?? []);
   if (names.length === 1 && location.search === "") go(names[0]);
-  const done = names.length > 0 ? [`Imported ${plural(names.length, "document")}.`] : [];
-  notice("import", [...done, ...problems].join(" "), { tone: problems.length > 0 ? "bad" : "" });
+  showResult(names.length, problems);
 }

@@ -2,12 +2,13 @@
 // Links in a rich text: the dialog that asks for an address or a document, and the card at the link with the caret.
 import { Extension, getMarkRange, posToDOMRect } from "@tiptap/core";
 import { Plugin } from "@tiptap/pm/state";
-import { addressOf, urlOf } from "../shell/address.js";
+import { addressOf, goToHeading, urlOf } from "../shell/address.js";
 import { hide } from "../shell/dialogs.js";
 import { findDocuments } from "../list/documents.js";
 import { $, button, element } from "../shell/dom.js";
 import { titleOf } from "../shell/titles.js";
 import { Choices } from "./choices.js";
+import { targetsIn } from "./headings.js";
 import { openPopup, showCard } from "./popup.js";
 import { refuse } from "./suggesting.js";
 
@@ -25,7 +26,7 @@ const selectionOf = ({ view }) => ({
 function addressFrom(text) {
   if (/^[^\s@:/]+@[^\s@/]+\.\w+$/.test(text)) return `mailto:${text}`;
   if (/^[^\s/:?]+(\.[^\s/:.]+|:\d+)+([/?#]\S*)?$/.test(text)) return `https://${text}`;
-  return /^([a-z]+:|\.?[/?])\S/i.test(text) && urlOf(text) !== null ? text : null;
+  return /^([a-z]+:|\.?[/?]|#)\S/i.test(text) && urlOf(text) !== null ? text : null;
 }
 
 // Without a selection, the label is inserted as the link's text.
@@ -34,6 +35,11 @@ function setLink(editor, href, label) {
   if (!editor.state.selection.empty || editor.isActive("link")) chain.setLink({ href }).run();
   else chain.insertContent({ type: "text", text: label, marks: [{ type: "link", attrs: { href } }] }).run();
 }
+
+const findHeadings = (editor, text) =>
+  targetsIn(editor.state.doc)
+    .flatMap(({ id, label }) => (label?.toLowerCase().includes(text.toLowerCase()) ? { label, href: `#${id}` } : []))
+    .slice(0, OFFERED);
 
 /**
  * Asks where the selection, or the link at the caret, should lead.
@@ -59,6 +65,7 @@ export function openLinkDialog(editor) {
       const isAddress = addressFrom(text) !== null;
       wrong.textContent = "";
       choices.show([], -1);
+      if (text.startsWith("#")) return choices.show(findHeadings(editor, text.slice(1)), 0);
       const rows = text === "" ? [] : (await findDocuments(text, OFFERED)).rows;
       if (text !== field.value.trim()) return;
       choices.show(
@@ -124,7 +131,7 @@ function showCards(editor) {
 }
 
 function open(url) {
-  if (url !== null) window.open(url, "_blank", "noopener,noreferrer");
+  if (url !== null && !goToHeading(url)) window.open(url, "_blank", "noopener,noreferrer");
   return url !== null;
 }
 

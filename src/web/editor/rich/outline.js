@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The outline: a document's title and headings, in the left margin. Without room there, the menu offers it.
 import { $, element, query } from "../shell/dom.js";
+import { targetsIn } from "./headings.js";
 import { openMenu } from "./popup.js";
 import { elementAt, perBlock } from "./schema.js";
 
@@ -82,7 +83,10 @@ export class Outline {
 
   #goTo({ target }) {
     const { view, commands } = this.editor;
-    if (view.dom.contains(target)) commands.setTextSelection(view.posAtDOM(target, 0));
+    const start = view.dom.contains(target) ? view.posAtDOM(target, 0) : null;
+    const id = targetsIn(view.state.doc).find(({ pos }) => pos + 1 === start)?.id;
+    history.replaceState(history.state, "", location.search + (id ? `#${id}` : "")); // so that it can be copied
+    if (start !== null) commands.setTextSelection(start);
     if (matchMedia("(pointer: fine)").matches) view.focus(); // a phone would show its keyboard
     target.scrollIntoView();
   }

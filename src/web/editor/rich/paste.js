@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Pasting into a rich text. The schema drops fonts, sizes and colours by itself; this repairs what other programs
-// express in their own ways, and converts text that is clearly Markdown.
+// express in their own ways, and has the node convert text that is clearly Markdown.
 import { Extension } from "@tiptap/core";
 import { Plugin, TextSelection } from "@tiptap/pm/state";
+import { fitJson } from "../../bindings/prosemirror.js";
 import { urlOf } from "../shell/address.js";
 import { element } from "../shell/dom.js";
 import { notice, removeNotice } from "../shell/notices.js";
@@ -107,6 +108,25 @@ function repairGoogleDocs(body) {
     gap.remove();
 }
 
+// ProseMirror would join the lines of coloured code, and the text of blocks that it doesn't know.
+function repairBlocks(body) {
+  for (const code of body.querySelectorAll("pre")) {
+    const [, language] =
+      /\blang(?:uage)?-([\w+#-]+)/.exec(`${code.className} ${code.querySelector("code")?.className}`) ?? [];
+    for (const end of code.querySelectorAll("br")) end.replaceWith("\n");
+    for (const line of [...code.querySelectorAll("div, p, li, tr")].reverse())
+      if (!line.textContent.endsWith("\n") && !line.nextSibling?.textContent.startsWith("\n")) line.append("\n");
+    const text = code.textContent.replace(/\n$/, "");
+    code.replaceChildren(element("code", { className: language ? `language-${language}` : "" }, text));
+  }
+  for (const caption of body.querySelectorAll("table > caption")) caption.parentElement.before(caption);
+  for (const block of body.querySelectorAll("caption, center, details, dt, legend, main, nav, summary")) {
+    const replacement = body.ownerDocument.createElement("div");
+    replacement.append(...block.childNodes);
+    block.replaceWith(replacement);
+  }
+}
+
 /**
  * Rewrites HTML from other programs so that the schema understands it.
  * @param {string} html
@@ -114,7 +134,7 @@ function repairGoogleDocs(body) {
 export function repairHtml(html) {
   if (html.includes("data-pm-slice")) return html; // from an editor like this one
   const { head, body } = new DOMParser().parseFromString(html, "text/html");
-  for (const repair of [repairWord, repairWordOnline, repairGoogleDocs, repairSpreadsheet]) repair(body);
+  for (const repair of [repairWord, repairWordOnline, repairGoogleDocs, repairSpreadsheet, repairBlocks]) repair(body);
   // Pages that were made from Markdown begin each task with a checkbox.
   const boxOf = (item) => item.querySelector(":scope > [type=checkbox], :scope > p > [type=checkbox]");
   for (const {
@@ -145,14 +165,13 @@ function isMarkdown(text) {
 
 async function pasteMarkdown(editor, text) {
   const { doc } = editor.rich;
-  const parts = await Promise.all([import("./markdown.js"), import("../document/images.js")]).catch(() => null);
   const pastePlain = () => editor.isDestroyed || editor.view.pasteText(text);
-  if (parts === null) return void pastePlain();
-  const json = parts[0].parseMarkdown(text);
-  const lost = await parts[1].adoptImages(doc, json);
+  const json = await import("./markdown.js").then(({ parseMarkdown }) => parseMarkdown(doc, text)).catch(() => null);
+  if (json === null) return void pastePlain();
+  const { length: lost } = await (await import("../document/images.js")).adoptImages(doc, json);
   if (editor.isDestroyed) return;
   doc.undo.stop();
-  editor.chain().insertContent(json.content).scrollIntoView().run();
+  editor.chain().insertContent(fitJson(editor.schema, json).toJSON().content).scrollIntoView().run();
   doc.undo.stop();
   reportLost(lost);
   // After another edit, the button would undo that one instead.

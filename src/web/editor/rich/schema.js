@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: MIT
 // What a rich document can contain, and how it is drawn. Writing, viewing, history and print all use this list. The
 // names of its blocks, marks and attributes are those that nodes know (docs/reference/http-api.md).
-import { Extension, InputRule } from "@tiptap/core";
+import { Extension, InputRule, Mark } from "@tiptap/core";
 import { CodeBlock } from "@tiptap/extension-code-block";
 import { Highlight } from "@tiptap/extension-highlight";
 import { Link } from "@tiptap/extension-link";
 import { TaskItem, TaskList } from "@tiptap/extension-list";
+import { Subscript } from "@tiptap/extension-subscript";
+import { Superscript } from "@tiptap/extension-superscript";
 import { TableKit } from "@tiptap/extension-table";
 import { Plugin } from "@tiptap/pm/state";
 import { Decoration, DecorationSet } from "@tiptap/pm/view";
@@ -131,9 +133,38 @@ const PlainLink = Link.extend({
   }),
 });
 
+// Markdown that weft does not model, such as HTML or math. It is shown as source, and written back as it is. A block of
+// it is a code block with the attribute `verbatim`.
+const Verbatim = Mark.create({
+  name: "verbatim",
+  code: true,
+  inclusive: false,
+  parseHTML: () => [{ tag: "span[data-type=verbatim]" }],
+  renderHTML: () => ["span", { "data-type": "verbatim", spellcheck: "false" }, 0],
+});
+
+/**
+ * An attribute that only Markdown needs. It survives copying.
+ * @param {string} name
+ * @param {(text: string) => unknown} parse
+ */
+const kept = (name, parse = String) => ({
+  default: null,
+  parseHTML: ({ dataset }) => (name in dataset ? parse(dataset[name]) : null),
+  renderHTML: (attrs) => ({ [`data-${name}`]: attrs[name] }),
+});
+
 // The button's word is drawn by the style sheet, so that it is not a part of the text.
 const CopyableCode = CodeBlock.extend({
   marks: "insertion deletion",
+  addAttributes() {
+    return {
+      ...this.parent?.(),
+      meta: kept("meta"),
+      verbatim: kept("verbatim", Boolean),
+      hidden: kept("hidden", Boolean),
+    };
+  },
   addNodeView:
     () =>
     ({ node }) => {
@@ -149,9 +180,14 @@ const CopyableCode = CodeBlock.extend({
         onpointerleave: () => (button.dataset.shown = "Copy"),
       });
       return {
-        dom: element("pre", { spellcheck: false }, button, code),
+        dom: element(
+          "pre",
+          { spellcheck: false, ...(node.attrs.verbatim && { "data-type": "verbatim" }) },
+          button,
+          code,
+        ),
         contentDOM: code,
-        update: (next) => next.type === node.type && Boolean((node = next)),
+        update: (next) => next.sameMarkup(node) && Boolean((node = next)),
         stopEvent: ({ target }) => target === button,
         ignoreMutation: ({ type, target }) => type === "attributes" && target === button,
       };
@@ -191,7 +227,7 @@ const Kit = adapt(StarterKit, {
   bold: tightSigns,
   italic: tightSigns,
   strike: tightSigns,
-  code: { excludes: "code bold italic underline strike highlight link" }, // it has no formatting, but can be suggested
+  code: { excludes: "code verbatim" }, // Tiptap's excludes all others, even links
 });
 const Tables = adapt(TableKit, { tableCell: limitedSpans, tableHeader: limitedSpans });
 
@@ -206,6 +242,9 @@ export const extensions = [
   PlainLink.configure({ openOnClick: false, defaultProtocol: "https", isAllowedUri: (href) => urlOf(href) !== null }),
   CopyableCode.configure({ enableTabIndentation: true, tabSize: 2 }),
   Highlight.extend(tightSigns),
+  Superscript.extend({ excludes: "superscript subscript" }),
+  Subscript.extend({ excludes: "superscript subscript" }),
+  Verbatim,
   Image,
   TaskList,
   TaskItem.configure({

@@ -24,6 +24,8 @@ import redo2 from "lucide-static/icons/redo-2.svg";
 import removeFormatting from "lucide-static/icons/remove-formatting.svg";
 import squareCode from "lucide-static/icons/square-code.svg";
 import strikethrough from "lucide-static/icons/strikethrough.svg";
+import subscript from "lucide-static/icons/subscript.svg";
+import superscript from "lucide-static/icons/superscript.svg";
 import table from "lucide-static/icons/table.svg";
 import textQuote from "lucide-static/icons/text-quote.svg";
 import type from "lucide-static/icons/type.svg";
@@ -131,6 +133,8 @@ export const TOOLS = {
   },
   more: { label: "More", icon: ellipsis, menu: () => MORE.map((id) => TOOLS[id]) },
   strike: { label: "Strikethrough", icon: strikethrough, key: "Mod-Shift-s", ...toggle("toggleStrike") },
+  superscript: { label: "Superscript", icon: superscript, key: "Mod-.", ...toggle("toggleSuperscript") },
+  subscript: { label: "Subscript", icon: subscript, key: "Mod-,", ...toggle("toggleSubscript") },
   code: { label: "Code", icon: code, key: "Mod-e", ...toggle("toggleCode") },
   quote: { label: "Quote", icon: textQuote, key: "Mod-Shift-b", ...toggle("toggleBlockquote") },
   codeBlock: { label: "Code block", icon: squareCode, key: "Mod-Alt-c", ...toggle("toggleCodeBlock") },
@@ -161,7 +165,18 @@ export const PHONE_TOOLBAR = [
   ["italic", "underline", "highlight", "redo", "more"],
 ];
 
-const MORE = ["strike", "code", "quote", "codeBlock", "divider", "indent", "outdent", "clear"];
+const MORE = [
+  "strike",
+  "superscript",
+  "subscript",
+  "code",
+  "quote",
+  "codeBlock",
+  "divider",
+  "indent",
+  "outdent",
+  "clear",
+];
 
 /** What typing `/` offers. */
 export const INSERT = [

@@ -29,10 +29,18 @@ export const addressOf = (name) => homePath() + (name === "" ? "" : `?doc=${enco
  */
 export function nameOf({ search }) {
   const [, name] = /(?:^\?|&)doc=([^&]*)/.exec(search) ?? ["", ""];
+  return decodeAddress(name);
+}
+
+/**
+ * Decodes a part of an address. One that is malformed stays as it is.
+ * @param {string} part
+ */
+export function decodeAddress(part) {
   try {
-    return decodeURIComponent(name);
+    return decodeURIComponent(part);
   } catch {
-    return name;
+    return part;
   }
 }
 
@@ -72,13 +80,26 @@ export function go(name, address = addressOf(name)) {
   dispatchEvent(new PopStateEvent("popstate"));
 }
 
+/**
+ * If a URL names a heading of the open document, goes there and returns true.
+ * @param {URL | HTMLAnchorElement} url
+ */
+export function goToHeading({ origin, pathname, search, hash }) {
+  if (hash === "" || origin + pathname + search !== location.href.split("#")[0]) return false;
+  if (hash === location.hash) dispatchEvent(new HashChangeEvent("hashchange"));
+  else location.hash = hash;
+  return true;
+}
+
 /** Opens links to documents in this page, unless the user asks for a new window or tab. */
 export function followLinks() {
   addEventListener("click", (event) => {
     const link = event.target instanceof Element ? event.target.closest("a") : null;
     const { button, altKey, ctrlKey, metaKey, shiftKey } = event;
-    if (link?.origin !== location.origin || link.pathname !== homePath() || link.target !== "") return;
+    if (link?.origin !== location.origin || link.pathname !== homePath() || link.isContentEditable) return;
     if (button !== 0 || altKey || ctrlKey || metaKey || shiftKey) return;
+    if (goToHeading(link)) return event.preventDefault();
+    if (link.target !== "") return;
     event.preventDefault();
     go(nameOf(link), link.pathname + link.search);
   });

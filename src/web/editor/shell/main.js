@@ -89,7 +89,7 @@ async function registerWorker() {
 }
 
 addEventListener("popstate", onNavigate);
-addEventListener("hashchange", () => takeKey() && location.reload()); // a link to the document that is open
+addEventListener("hashchange", () => (takeKey() ? location.reload() : sheet?.showHeading())); // a link to this document
 addEventListener("storage", syncOfflineSwitch);
 addEventListener("pageshow", syncOfflineSwitch); // it may have been frozen
 addEventListener("beforeunload", (event) => (sheet?.unsafe || isBackgroundUnsafe()) && event.preventDefault());

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: MIT
+// What comes into the editor page is kept, or the page says what was dropped.
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { join, relative } from "node:path";
+import { fileURLToPath } from "node:url";
+import { diagnostic } from "./support/tap.mjs";
+import { becomes, colleague, inspect, leave, request, runWithTeam, setOffline, weft } from "./support/team.mjs";
+
+const { zipSync } = createRequire(new URL("../../src/web/package.json", import.meta.url))("fflate");
+const TEXT = "#paper .text";
+const DOCS = fileURLToPath(new URL("../../docs", import.meta.url));
+
+const get = async (name, Accept = "text/markdown") => (await request(name, "", { headers: { Accept } })).text();
+const put = (name, body) =>
+  request(name, "?rich=1", { method: "PUT", headers: { "Content-Type": "text/markdown" }, body });
+const nameOf = (page) => new URL(page.url()).searchParams.get("doc");
+const file = (name, content) => ({ name, mimeType: "text/plain", buffer: Buffer.from(content) });
+const zip = (name, files) =>
+  file(name, zipSync(Object.fromEntries(Object.entries(files).map(([path, each]) => [path, Buffer.from(each)]))));
+
+// Resolves to the page, and to what it says.
+async function importFiles(...files) {
+  const page = await colleague("Anna", "write");
+  await page.waitForSelector("#import");
+  await page.setInputFiles("#import_files", files);
+  return [page, await page.textContent(".notice:has-text('mported') p")];
+}
+
+async function download(page, format) {
+  await page.click("#menu");
+  await page.click("#download");
+  const [saved] = await Promise.all([page.waitForEvent("download"),
+    page.getByRole("button", { name: format }).click()]);
+  return readFileSync(await saved.path(), "utf8");
+}
+
+// The marked words of a page's text, each with the names of its marks.
+const markedWords = (page) => page.$eval(TEXT, ({ editor }) => editor.state.doc.lastChild.children
+  .filter(({ marks }) => marks.length > 0).map(({ text, marks }) => `${text}: ${marks.map(({ type }) => type.name)}`));
+
+async function everyMarkSurvivesMarkdownAndHtml() {
+  await put("marks", "start");
+  const page = await colleague("Anna", "write", "marks");
+  await page.waitForSelector(`${TEXT} >> text=start`);
+  await page.$eval(TEXT, ({ editor }) => {
+    const { schema } = editor, { marks } = schema;
+    const types = Object.values(marks).filter(({ name }) => !["insertion", "deletion", "verbatim"].includes(name));
+    const create = (type) => type.create({ href: "https://example.org/" });
+    const pairs = types.flatMap((a, index) => types.slice(index).map((b) => create(b).addToSet([create(a)])));
+    const words = pairs.flatMap((set, index) => [schema.text(" "), schema.text(`word${index}`, set)]);
+    editor.view.dispatch(editor.state.tr.insert(6, words));
+  });
+  const wanted = await markedWords(page);
+  for (const name of ["superscript", "subscript", "underline", "highlight", "link,code"])
+    assert(wanted.some((word) => word.endsWith(`: ${name}`)), name);
+  const markdown = await download(page, "Markdown");
+  for (const each of [file("a.md", markdown), file("b.html", await download(page, "Web page")),
+    file("c.html", await get("marks", "text/html"))]) {
+    const [copy] = await importFiles(each);
+    await copy.waitForSelector(`${TEXT} >> text=start`);
+    assert.deepEqual(await markedWords(copy), wanted, each.name);
+    await leave(copy);
+  }
+  await leave(page);
+}
+
+async function sourceCanBeEditedAndNeverRuns() {
+  const source = "---\ntitle: Tour\n---\n\n<script>window.ran = true</script>\n\n> [!NOTE]\n> Wrapped\n" +
+    '> lines, $a_1$ and <img src=x onerror="window.ran = true">[^1]\n\n```js title="a"\nb\n```\n\n[^1]: A note\n';
+  const [page, said] = await importFiles(file("notes.md", source));
+  assert.equal(said, "Imported 1 document.");
+  await page.click(`${TEXT} pre >> text=A note`);
+  await page.keyboard.press("Control+End");
+  await page.keyboard.type(" *too*");
+  await page.$eval(TEXT, ({ editor }) => editor.state.doc.descendants((node, pos) =>
+    void (node.text === "$a_1$" && editor.commands.setTextSelection(pos + 4))));
+  await page.keyboard.type("^*");
+  const edited = source.replace("A note", "A note *too*").replace("a_1", "a_1^*");
+  assert.equal(await download(page, "Markdown"), edited);
+  assert.doesNotMatch(await download(page, "Web page"), /<script|<img/);
+  assert.equal(await page.evaluate(() => window.ran), undefined);
+  await inspect(page, "verbatim");
+  await leave(page);
+}
+
+async function pastedMarkdownStaysTextOffline() {
+  await put("pasted", "start");
+  const page = await colleague("Anna", "write", "pasted");
+  await page.click(`${TEXT} >> text=start`);
+  await setOffline(page, true);
+  await page.$eval(TEXT, (text) => {
+    const clipboardData = new DataTransfer();
+    text.editor.commands.selectAll();
+    clipboardData.setData("text/plain", "# Plan\n- [ ] one");
+    text.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true, cancelable: true }));
+  });
+  await becomes(() => page.locator(`${TEXT} > p`).allTextContents(), ["# Plan", "- [ ] one"]);
+  await leave(page);
+}
+
+async function linksLeadToHeadings() {
+  await put("long", `[down](#über-uns-1)\n\n## Über uns!\n\n${"text\n\n".repeat(80)}## Über *uns*\n\nend`);
+  const page = await colleague("Anna", "write", "long");
+  const isAtHeading = () => page.waitForFunction((text) => {
+    const top = document.querySelectorAll(`${text} h2`)[1]?.getBoundingClientRect().top;
+    return top > 0 && top < innerHeight;
+  }, TEXT);
+  await page.click(`${TEXT} a`, { modifiers: ["Control"] });
+  await isAtHeading();
+  await page.reload();
+  await isAtHeading();
+  const html = await download(page, "Web page");
+  assert(html.includes('<h2 id="über-uns-1">') && html.includes(`href="#${encodeURI("über-uns-1")}"`), html);
+  assert((await get("long", "text/html")).includes('<h2 id="über-uns-1">'));
+  await leave(page);
+}
+
+async function webPagesKeepTheirWordsAndLines() {
+  const [page, said] = await importFiles(file("page.html", '<p><b>one</b>\n<a href="#s2">two</a></p><section id="s2">' +
+    '<h2>Next</h2></section><dl><dt>a</dt><dt>b</dt></dl><pre class="language-sh"><div>make</div>' +
+    '<div>make<br>test</div></pre><video src="a.mp4">No video</video><a href="gone.html">gone</a>'));
+  assert.equal(said, "Imported 1 document. “page.html” lost its video and sound. " +
+    "In “page.html”, 1 link won't open: “gone.html”.");
+  await becomes(() => get(nameOf(page)),
+    "**one** [two](#next)\n\n## Next\n\na\n\nb\n\n```sh\nmake\nmake\ntest\n```\n\n[gone](gone.html)\n");
+  await leave(page);
+}
+
+async function wordFilesAreImported() {
+  const part = (root, xml) =>
+    `<w:${root} xmlns:w="http://schemas.openxmlformats.org/wordprocessingml/2006/main">${xml}</w:${root}>`;
+  const run = (text, style = "") => `<w:r><w:rPr>${style}</w:rPr><w:t xml:space="preserve">${text}</w:t></w:r>`;
+  const [page, said] = await importFiles(zip("Report.docx", {
+    "word/document.xml": part("document", '<w:body><w:p><w:pPr><w:pStyle w:val="Heading2"/></w:pPr>' +
+      `${run("Fares")}</w:p><w:p>${run("Take", '<w:u w:val="single"/>')}${run(" 10")}` +
+      `${run("6", '<w:vertAlign w:val="superscript"/>')}</w:p></w:body>`),
+    "word/header1.xml": part("hdr", `<w:p>${run("Draft")}</w:p>`),
+  }));
+  assert.equal(said, "Imported 1 document. “Report.docx” lost its headers and footers.");
+  await becomes(() => get(nameOf(page)), "## Fares\n\n<u>Take</u> 10<sup>6</sup>\n");
+  await leave(page);
+}
+
+async function theDocsImportWithTheirLinksAndImages() {
+  const filesIn = (folder) => readdirSync(folder, { withFileTypes: true })
+    .flatMap((each) => (each.isDirectory() ? filesIn(join(folder, each.name)) : join(folder, each.name)));
+  const paths = filesIn(DOCS);
+  const names = () => JSON.parse(weft("ls", "--prefix", "d-", "-o", "json")).map(({ document }) => document);
+  const count = paths.filter((path) => /\.(md|html|txt)$/.test(path)).length, before = names();
+  const [page, said] = await importFiles(
+    zip("docs.zip", Object.fromEntries(paths.map((path) => [relative(DOCS, path), readFileSync(path)]))));
+  assert.match(said, new RegExp(`^Imported ${count} documents`));
+  await page.click("text=Show what is missing");
+  await inspect(page, "import-problems");
+  const problems = (await page.locator(".problems li").allTextContents()).join("\n");
+  await becomes(() => names().length, before.length + count);
+  const pages = new Map();
+  for (const name of names().filter((each) => !before.includes(each))) pages.set(name, await get(name, "text/html"));
+  let links = 0;
+  for (const [name, html] of pages) {
+    for (const [, href] of html.matchAll(/ (?:href|src)="(?!https?:|mailto:)(.*?)"/g)) {
+      const [, target = name, id] = /^(?:\?doc=([^#]+))?(?:#(.+))?$/.exec(href) ?? [, null];
+      if (href.includes("/files/"))
+        await becomes(async () => (await request(name, href.slice(name.length))).status, 200);
+      else if (target === null) assert(problems.includes(href.split("#")[0]) && !/^(?!\.\.\/)\S+\.md/.test(href), href);
+      else assert(pages.get(target).includes(id ? ` id="${id}"` : ""), `${href} in ${html.slice(0, 80)}`);
+      links += target !== null;
+    }
+  }
+  diagnostic(`${links} links between ${count} documents\n${problems}`);
+  assert(links > 300, `${links} links`);
+  await leave(page);
+}
+
+await runWithTeam([
+  everyMarkSurvivesMarkdownAndHtml,
+  sourceCanBeEditedAndNeverRuns,
+  pastedMarkdownStaysTextOffline,
+  linksLeadToHeadings,
+  webPagesKeepTheirWordsAndLines,
+  wordFilesAreImported,
+  theDocsImportWithTheirLinksAndImages,
+]);
