@@ -2,8 +2,8 @@
 // Divides a document's history into meaningful moments: a few dozen to a few hundred, however long the history is. A
 // moment ends at a pause in the writing. Otherwise it ends with a sentence, line or word, once it has enough text;
 // older moments need more. Text that arrived all at once (a paste, or offline work) counts as only a few keys, so it
-// does not crowd out what was typed before it. Such text is split into moments of its own.
-import { CUT, LATER, MUCH, pauseOf, phrasesOf, WORD } from "./phrases.js";
+// does not crowd out what was typed before it. Such text has moments of its own. No moment ends inside an edit.
+import { CUT, isReserved, LATER, MUCH, pauseOf, phrasesOf, TYPED_ATOMS, WORD } from "./phrases.js";
 import { WordLives } from "./word_lives.js";
 
 /** @import { Phrase } from "./phrases.js" */
@@ -16,7 +16,6 @@ const PAUSE_S = 5; // if they last at least this long
 const LEAST_ATOMS = 5; // minimum size of a moment that does not end at a pause
 const WORDS_ATOMS = 100; // the same, if it ends at a mere word boundary
 const ARRIVED_ATOMS = 200; // the same, if it ends inside text that arrived at once
-const TYPED_ATOMS = 40; // more than this in one second is not typing: it arrived at once
 const AWAY_S = 10; // someone who has not received others' edits for so long was not connected
 const SLIPS = 4; // nobody corrects this many typos in one second
 const STEPS = 4096; // above this, nodes merge old time steps (docs/reference/storage-format.md, Times)
@@ -95,6 +94,8 @@ function split(phrases, part, ends, arrivalOf) {
   let left = weight;
   /** @type {{ second: number, written: number, deleted: number, weight: number, of: Phrase[] }} */
   let since = { second: -1, written: 0, deleted: 0, weight: 0, of: [] };
+  /** @type {Set<bigint>} the agents that are in the middle of an edit */
+  const editing = new Set();
   for (const [index, phrase] of phrases.entries()) {
     const next = phrases[index + 1];
     const share = Math.min(weight / MOMENTS, left / LATEST);
@@ -103,6 +104,10 @@ function split(phrases, part, ends, arrivalOf) {
     since.deleted += phrase.deleted;
     since.weight += weightOf(phrase);
     since.of.push(phrase);
+    if (phrase.torn) editing.add(phrase.agent);
+    else editing.delete(phrase.agent);
+    const isInside = editing.size > 0 || (isReserved(phrase.agent) && isReserved(next?.agent ?? 0n));
+    if (isInside && !ends.has(phrase)) continue;
     if (
       next !== undefined &&
       pauses[index] < long &&

@@ -5,10 +5,14 @@
 //
 //     log       "The tide" by Ada   " is out." by Ada   3 deleted by Ben   "far" by Ben
 //     phrases    The| tide|          is| out.|          ooofar|
+//
+// The log does not say where one edit ends and the next begins. So a phrase is `torn` unless an edit is known to have
+// ended with it: it was typed, or nothing more arrived in that second, or the next run cannot belong to the same edit.
 
 /**
  * @typedef {{ agent: bigint, next: number, second: number, atoms: number, deleted: number, end: number,
- *   began: { second: number, lamport: number }, slips: number, formats: number, late?: boolean }} Phrase
+ *   began: { second: number, lamport: number }, slips: number, formats: number, late?: boolean,
+ *   torn?: boolean }} Phrase
  */
 
 /** Where a phrase ends: anywhere, after a word, or after a sentence (also a line, or a jump to another place). */
@@ -24,7 +28,16 @@ const LONG = 1000; // a phrase ends after this many characters without a word bo
 const WORDS = 4; // a phrase that ends at a mere word boundary must be this many times longer
 /** Before a deletion of more characters than this, a phrase ends, so that the earlier text can be seen. */
 export const MUCH = 12;
+/** More atoms than this in one second were not typed: they arrived at once. */
+export const TYPED_ATOMS = 40;
+const RUN_BYTES = 4096; // a shorter run was not split for its size
 const ROOT = 0n;
+
+/**
+ * Whether an agent is one of those that write a document's first content, all in one edit.
+ * @param {bigint} agent
+ */
+export const isReserved = (agent) => agent >> 63n === 1n;
 
 /** Kinds of runs. */
 export const INSERT = 0;
@@ -136,6 +149,13 @@ class Author {
   inWord = false;
   last = LINE; // the kind of character that was written last
   place = { agent: ROOT, from: 0, to: 0 }; // the atoms last written or referred to
+  previous = { lamport: 0, written: 0 }; // of the run before: the Lamport time after it, and the bytes it inserted
+  /** @type {Set<number>} seqs at which an edit is known to begin */
+  edits = new Set();
+  /** @type {Set<number>} seqs that look like a press of Enter or Backspace after typing */
+  keys = new Set();
+  /** @type {number[]} seqs at which a run of formatting begins */
+  formatted = [];
 
   /**
    * @param {bigint} id
@@ -146,12 +166,43 @@ class Author {
     this.id = id;
     this.marks = marks;
     const pauses = marks
-      .filter(
-        ([next, second], index) =>
-          index + 1 < marks.length && pauseOf(marks[index + 1][1] - second, marks[index + 1][0] - next) > PAUSE_S,
-      )
+      .filter(([next, second], index) => {
+        if (index + 1 === marks.length) return false;
+        const [following, later] = marks[index + 1];
+        const atoms = Math.max(following - next, next - (marks[index - 1]?.[0] ?? 0));
+        return atoms > TYPED_ATOMS || pauseOf(later - second, following - next) > PAUSE_S;
+      })
       .map(([next]) => next);
     this.cuts = [...pauses, ...cuts].sort((a, b) => a - b);
+    this.edits = new Set(cuts);
+  }
+
+  // Records whether a run begins a new edit. It does if its author has received something since the last one. A name,
+  // a label or a comment is an edit by itself.
+  noteEdit({ seq, lamport, kind, atoms, other, to, size }, firstByte) {
+    const { previous } = this;
+    const follows = previous.written > 0 && previous.written < RUN_BYTES && other === this.id && to === seq - 1;
+    if (follows && (kind === DELETE || firstByte === 10)) this.keys.add(seq);
+    if (lamport > previous.lamport || kind > NOTES) this.edits.add(seq);
+    if (kind > NOTES) this.edits.add(seq + atoms);
+    if (this.run.formats) this.formatted.push(seq);
+    this.previous = { lamport: lamport + atoms, written: kind === INSERT ? size : 0 };
+  }
+
+  // Marks the phrases that may end inside an edit. An edit of rich text inserts line by line, and formats last.
+  markTorn() {
+    const { marks, formatted } = this;
+    let mark = 0;
+    let format = 0;
+    for (const phrase of this.phrases.filter(({ atoms }) => atoms > 0).slice(0, -1)) {
+      while (mark < marks.length && marks[mark][0] < phrase.next) mark++;
+      while (formatted[format] < phrase.next) format++;
+      const begin = marks[mark - 1]?.[0] ?? 0;
+      const end = marks[mark]?.[0] ?? this.next;
+      const looksTyped = (end - begin <= TYPED_ATOMS && !isReserved(this.id)) || this.keys.has(phrase.next);
+      const isTyped = looksTyped && !(formatted[format] < end);
+      phrase.torn = phrase.next < end && !isTyped && !this.edits.has(phrase.next);
+    }
   }
 
   secondOf(seq) {
@@ -318,6 +369,7 @@ export function phrasesOf(log, times, cuts, least) {
     // Notes begin with the list of what they refer to. If that is only the root, they set data such as the title.
     const formats = kind === NOTES && !(log[at] === 1 && log[at + 1] === 0);
     author.run = { seq, lamport: run.lamport, silent: kind > UNDELETE && !formats, formats };
+    author.noteEdit(run, log[at]);
     if (kind <= UNDELETE) {
       const { place } = author;
       const slips = other === author.id && to === place.to && (run.backward || atoms === 1);
@@ -332,7 +384,11 @@ export function phrasesOf(log, times, cuts, least) {
       }
     }
     phrases.reach(author, seq + atoms);
+    if (isReserved(run.agent)) phrases.end(author, SENTENCE); // it has no other run
   }
-  for (const author of phrases.authors.values()) phrases.end(author, SENTENCE);
+  for (const author of phrases.authors.values()) {
+    phrases.end(author, SENTENCE);
+    author.markTorn();
+  }
   return phrases;
 }

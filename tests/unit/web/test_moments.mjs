@@ -10,6 +10,7 @@ import { describeMoments } from "../../../src/web/client/moment_descriptions.js"
 import { runsOf } from "../../../src/web/client/phrases.js";
 import { whoWrote } from "../../../src/web/client/who.js";
 import { Core } from "../../../src/web/core/complete.js";
+import { RichDocument } from "../../../src/web/core/rich.js";
 
 const core = await Core.load(fs.readFileSync(process.argv[2]));
 const ADA = 1n, BEN = 2n, DAY_S = 86400, NOON = 1795564800;
@@ -162,6 +163,33 @@ function aTextThatIsReplacedAtOnceIsNotShownInPieces() {
   expect(history.texts.slice(before - 1).every(({ length }) => length >= text.length), "a piece is shown");
 }
 
+function aMomentEndsOnlyWhereAnEditEnded() {
+  const history = new History(), text = SENTENCES.join("\n"), ends = [];
+  history.doc.initial(text.repeat(20));
+  for (const [agent, next] of readVersion(history.doc.version()))
+    history.times[agent.toString(16)] = [[Number(next), NOON - DAY_S]];
+  ends.push(history.doc.text());
+  for (const [agent, second] of [[ADA, NOON], [BEN, NOON], [ADA, NOON + 1]]) {
+    history.by(agent, second, (doc) => {
+      for (const index of [900, 500, 0]) doc.insert(index, text);
+    });
+    ends.push(history.doc.text());
+  }
+  for (const each of history.texts) expect(ends.includes(each), `a text of ${each.length} characters never existed`);
+  expect(history.texts.length >= 3, `${history.texts.length} moments`);
+}
+
+function richTextIsNeverShownWithoutItsFormatting() {
+  const history = new History(), rich = new RichDocument(history.doc);
+  for (const [day, lines] of [["Tide.", "Boats."], SENTENCES].entries()) {
+    history.by(ADA, NOON + day * DAY_S, (doc) => {
+      for (const line of lines) for (const piece of ["\n", line]) doc.insert(doc.length, piece);
+      rich.write((notes) => notes.set(rich.idAt(0), { $type: "heading", level: day + 1 }));
+    });
+  }
+  assert.deepEqual(history.texts, ["\nTide.\nBoats.", history.doc.text()]);
+}
+
 function namesAndLabelsDoNotCreateMoments() {
   const history = new History();
   history.type(ADA, NOON, 0, "One.");
@@ -295,6 +323,7 @@ await run([typingIsShownSentenceBySentence, longHistoriesHaveAManageableNumberOf
   theTextBeforeALargeDeletionIsAMoment, theTextBeforeALargeInsertionIsAMoment,
   deletingEverythingIsShownAsOneStep,
   offlineEditsAreShownInParts, aTextThatIsReplacedAtOnceIsNotShownInPieces,
+  aMomentEndsOnlyWhereAnEditEnded, richTextIsNeverShownWithoutItsFormatting,
   namesAndLabelsDoNotCreateMoments, aMomentCountsItsAddedAndRemovedWords,
   peopleAreToldApartEvenIfBothAreGuests, editsSentLateAreMarked,
   momentsAreGroupedWhileTheSamePeopleWrite, aVersionWithANameIsAMoment,
