@@ -141,7 +141,8 @@ struct record_document {
     struct span title; // shortened
     bool trashed;
     bool rich;
-    uint32_t comments; // open threads
+    uint32_t comments;  // open threads
+    struct span folder; // written only if it is not empty
 };
 WEFT_MUST_USE enum weft_status record_document_encode(struct weft_buffer *out,
                                                       const struct record_document *document);

@@ -64,6 +64,7 @@ io_sources = files(
   'peers/relay_conn.c',
   'peers/seal.c',
   'search/index.c',
+  'search/score.c',
   'search/search_sqlite.c',
   'search/words.c',
   'store/backup.c',

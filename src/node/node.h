@@ -166,6 +166,7 @@ static inline bool request_filter_allows(enum request_filter filter, bool has_pr
     X(base)         /* the token of the version that the request starts from */                    \
     X(comment)      /* its id */                                                                   \
     X(epoch)        /* in hex */                                                                   \
+    X(folder)       /* of the documents in a list */                                               \
     X(from)         /* the document whose history is imported */                                   \
     X(label)        /* of a version */                                                             \
     X(link)         /* the key or the address of a link */                                         \
@@ -203,6 +204,8 @@ struct request_params {
     uint32_t wait_ms;       // reads: how long to wait for a commit before refusing; 0: no limit
     enum request_sort sort; // for lists
     enum request_filter trashed; // the same
+    enum request_filter for_me;  // the same; FILTER_WITHOUT is refused
+    const char *listed_tag;      // set by the node: the kind of tags to list, not documents
     enum doc_format format;      // of the body of the request or of the response
     bool rich;          // Markdown in the body creates a rich document, or converts a plain one
     bool force;         // renews a document even if that drops operations of a later version

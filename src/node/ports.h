@@ -245,16 +245,24 @@ struct search_document {
     struct span label; // the part of the name that is searched
     struct span title;
     struct span text;
+    struct span tags; // a list for span_take(): tag, detail, ...; see node/requests/search_tags.h
     uint64_t changed_ms;
     uint64_t erased_before; // of its epoch; when it grows, all earlier text must leave the file
     bool trashed;
 };
 
-/// Finds the documents in which each of `words` begins some word. Those with all of them in
-/// their label and title come first, then those with some; apart from that, the latest.
+/// Finds the documents in which each of `words` begins some word, and that have its phrases. Those
+/// with all words in their label and title come first, then those with some; apart from that, the
+/// best. Without words, it finds the latest documents that have `tag`. The answer is a list for
+/// span_take(): the name, an excerpt, the tag's detail and a uint32_t score of each document.
+///
+/// With `after_tag`, it finds the tags after that one that begin with `tag`, and that one of these
+/// documents has. The answer then has each tag and its detail.
 struct search_query {
     struct request_id request;
-    struct span words;                  // untrusted UTF-8
+    struct span words; // untrusted UTF-8
+    struct span tag;   // that the documents must have; may be empty if there are words
+    struct span after_tag;
     struct span prefix;                 // of the names
     const struct weft_buffer *patterns; // of the names, for span_next(); sorted, without overlaps
     struct slot_set left_out;           // slots of other shards

@@ -46,6 +46,7 @@ SCHEMAS = {
     "Document": record({"name": STRING}, epoch=STRING, length=INTEGER, digest=STRING, changed_ms=INTEGER,
                        changed_by=STRING, kind=enum("plain rich"), title=STRING, trashed=BOOLEAN, comments=INTEGER,
                        first_line=STRING, excerpt=STRING, here=array(record(name=STRING, color=STRING)),
+                       folder=STRING, score=INTEGER, comment=record(thread=STRING, author=STRING, body=STRING),
                        damaged=BOOLEAN),
     "Change": {"oneOf": [
         record({"find": STRING, "replace": STRING}, all=BOOLEAN), record({"append": STRING}),
@@ -73,6 +74,9 @@ DONE = record(done=BOOLEAN)
 
 # The response of each row, if it succeeds. An EDIT responds with the State, unless it is listed. None: no body.
 RESPONSES = {
+    "list_folders": page("folders", record({"name": STRING}), incomplete=enum("indexing failed off")),
+    "list_colleagues": page("colleagues", record({"person": STRING, "name": STRING}),
+                            incomplete=enum("indexing failed off")),
     "list_documents": page("documents", ref("Document"), incomplete=enum("indexing failed off")),
     "watch_changes watch_document": EVENTS,
     "get_text get_past_text get_newer_text": READ,
@@ -138,6 +142,8 @@ PARAMETERS = {
     "comment": "The id of the comment.",
     "prefix": "Only names that begin with this.",
     "search": "Only documents that have all these words.",
+    "folder": "Only documents in this folder or below it.",
+    "for_me": "1: only documents that mention the requester, or have an open reply to them.",
     "sort": "Start with the latest change, instead of sorting by name.",
     "after": "The value of `next` from the previous page.",
     "limit": "Rows on a page: 100 by default, 1,000 at most.",

@@ -176,7 +176,12 @@ async function bundleEditor() {
   ];
   const main = urlsOf("editor/shell/main.js", "client/rich.js");
   const beyondMain = (source) => urlsOf(source).filter((url) => !main.includes(url));
-  return { main, rich: beyondMain("editor/rich/editor.js"), plain: beyondMain("editor/document/plain.js") };
+  return {
+    main,
+    list: beyondMain("editor/list/list.js"),
+    rich: beyondMain("editor/rich/editor.js"),
+    plain: beyondMain("editor/document/plain.js"),
+  };
 }
 
 // Tries zlib with several block sizes, since each block has its own codes, and keeps the smallest result.

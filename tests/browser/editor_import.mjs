@@ -156,6 +156,8 @@ async function theDocsImportWithTheirLinksAndImages() {
   await inspect(page, "import-problems");
   const problems = (await page.locator(".problems li").allTextContents()).join("\n");
   await becomes(() => names().length, before.length + count);
+  const folderOf = async (name) => (await (await request(name, "/data")).json()).folder;
+  await becomes(async () => (await Promise.all(names().map(folderOf))).includes("guides"), true);
   const pages = new Map();
   for (const name of names().filter((each) => !before.includes(each))) pages.set(name, await get(name, "text/html"));
   let links = 0;

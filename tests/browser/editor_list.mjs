@@ -29,7 +29,7 @@ async function twoWordsOfTheLastParagraphFindADocumentAmong300() {
   const page = await colleague("Anna", "manage"), search = page.getByRole("searchbox");
   await page.waitForSelector("#list_count >> text=More than 50 documents");
   await search.fill("CATERER mull");
-  await becomes(() => titles(page), ["Caterer shortlist", "Summer party", "Board meeting, February"]);
+  await becomes(() => titles(page), ["Caterer shortlist", "Board meeting, February", "Summer party"]);
   await becomes(() => page.textContent("#list_note"), "");
   await page.waitForSelector("#documents li:has-text('Summer party') >> text=1 open comment");
   await inspect(page, "search");

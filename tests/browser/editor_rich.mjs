@@ -289,9 +289,10 @@ async function linksLeadToAddressesAndDocuments() {
   await saved(name, `[one](https://example.org/a) [two](?doc=${target}) [three](https://example.org/b)`);
   await select(page, "tw", { after: true });
   await inspect(page, "link");
-  const [opened] = await Promise.all([page.context().waitForEvent("page"), page.click(".link-card >> text=Open")]);
-  await opened.waitForSelector("#name >> text=Tide tables");
-  await opened.close();
+  await page.click(".link-card >> text=Open");
+  await page.waitForSelector("#name >> text=Tide tables");
+  await page.goBack();
+  await page.waitForSelector(`${TEXT} >> text=three`);
   await select(page, "thr", { after: true });
   await page.click(".link-card >> text=Remove");
   await saved(name, `[one](https://example.org/a) [two](?doc=${target}) three`);

@@ -9,10 +9,11 @@ if web_found and chromium.found()
     'WEFT_CORE': core_modules['weft_core'].full_path(),
   }
   browser_first_tier = ['client', 'bindings_codemirror', 'editor_tools']
-  browser_page = ['editor_rich', 'editor_images', 'editor_review', 'editor_list', 'editor_titles']
+  browser_page = ['editor_rich', 'editor_images', 'editor_review', 'editor_list', 'editor_titles', 'editor_team']
   foreach name : ['editor', 'editor_rich', 'editor_tools', 'editor_offline', 'editor_documents', 'client', 'cluster',
       'bindings_textarea', 'bindings_monaco', 'bindings_codemirror', 'bindings_tiptap', 'login', 'random',
-      'surroundings', 'editor_list', 'editor_titles', 'editor_review', 'editor_images', 'editor_import', 'shards']
+      'surroundings', 'editor_list', 'editor_titles', 'editor_review', 'editor_images', 'editor_import', 'editor_team',
+      'shards']
     suites = ['browser']
     suites += name.startswith('bindings') or name == 'random' ? ['bindings'] : []
     suites += name in browser_page ? ['page'] : []

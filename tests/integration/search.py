@@ -97,7 +97,7 @@ def titles_come_first_and_changes_are_followed():
         put(node, "part", "party", title="The")
         put(node, "whole", "x", title="The party")
         put(node, "e", "the party!")
-        wait_for(node, "the party", ["whole", "part", "c", "b", "e", "d", "a"])
+        wait_for(node, "the party", ["whole", "c", "b", "part", "e", "d", "a"])
         for name in ("part", "whole"):
             node.request("DELETE", node.document(name))
         set_data(node, "a", title="Summer", trashed=True)
@@ -114,6 +114,96 @@ def titles_come_first_and_changes_are_followed():
         put(node, "late", "picnic")
         other.start()
         wait_for(other, "picnic", ["late", "d"])
+
+
+def all_pages(node, words, **options):
+    pages = [search(node, words, **options)]
+    while pages[-1]["next"]:
+        pages.append(search(node, words, after=pages[-1]["next"], **options))
+    return [name for page in pages for name in names(page)]
+
+
+def the_best_matches_come_first():
+    """the latest 1,000 matches are ranked by their own words, older ones follow, and phrases are checked"""
+    with Cluster(1) as cluster:
+        cluster.start()
+        node = cluster[0]
+        put(node, "ancient", "travel expenses, travel expenses")
+        put(node, "handbook", "How to claim travel expenses. Keep receipts for travel expenses.")
+        put(node, "long", "Nothing else happened. " * 3000 + "Travel expenses rose.")
+        put(node, "reversed", "expenses travel; traveller expenses; 议室 会议")
+        put(node, "often", "Travel? Travel! More expenses, expenses. 会议室")
+        put(node, "once", "Chen will travel. Other expenses were approved.")
+        ranked = ["handbook", "ancient", "reversed", "often", "once", "long"]
+        expect(names(search(node, "travel expenses")), ranked, "the order")
+        expect(all_pages(node, "travel expenses", limit=2), ranked, "the same in pages")
+        for words, wanted in {'"travel expenses"': ["handbook", "ancient", "long"],
+                              "“expenses travel”": ["ancient", "reversed"],
+                              'claim "travel exp': ["handbook"], '"claim travel" "travel receipts"': [],
+                              '"会议室"': ["often"]}.items():
+            expect(sorted(all_pages(node, words, limit=1)), sorted(wanted), words)
+        for number in range(995):
+            put(node, f"week {number}", "Chen will travel. Other expenses were approved.")
+        found = all_pages(node, "travel expenses", limit=400)
+        expect([len(found), len(set(found)), found[0], found[-1]], [1001, 1001, "handbook", "ancient"], "all")
+
+
+def folders_colleagues_and_concerns_follow_the_rights():
+    """folders, colleagues and replies are found at another node, and only in documents that one may see"""
+    with Cluster(2) as cluster:
+        secret, key = pathlib.Path(f"{cluster.folder}/secret"), pathlib.Path(f"{cluster.folder}/key")
+        for path in (secret, key):
+            path.write_text(secrets.token_hex(32))
+            path.chmod(0o600)
+        for each in cluster:
+            each.options = [*each.options, "--auth-secret", str(secret), "--cluster-key", str(key)]
+            each.start()
+        node, other = cluster[0], cluster[1]
+
+        def bearer(name, *grants):
+            token = weft("token", "make", "--secret", str(secret), "--sub", name, "--name", name, *grants).stdout
+            return {"Authorization": f"Bearer {token.decode().strip()}"}
+
+        def becomes(path, headers, read, wanted):
+            def check():
+                page = json.loads(other.get(path, headers=headers).body)
+                return "next" in page and "incomplete" not in page and read(page) == wanted
+            wait_until(check, 60, lambda: f"{wanted} in {other.get(path, headers=headers).body}")
+
+        def concerns(page):
+            return [[row["name"], row["comment"]["author"], row["comment"]["body"]] for row in page["documents"]]
+
+        def comment(name, headers, **fields):
+            response = node.request("POST", node.document(name, "/comments"), body=json.dumps(fields), headers=headers)
+            expect(response.status < 300, True, response.body)
+            return json.loads(response.body)
+
+        ada, ben, eve = bearer("Ada", "*=write"), bearer("Ben", "*=view", "team/*=write"), bearer("Eve", "team/b=view")
+        put(node, "team/a", "roof", ada, folder="Projects/Roof")
+        put(node, "team/b", "roof", ben, folder="Projects")
+        put(node, "team/c", "roof", ben, folder="Projects old", trashed=True)
+        put(node, "team/d", "roof", ben, folder="no//folder")
+        put(node, "vault", "pay", bearer("Cem", "*=write"), folder="Board")
+        for who, wanted in ((ada, ["Board", "Projects", "Projects/Roof"]), (eve, ["Projects"])):
+            becomes("/v1/folders", who, lambda page: [row["name"] for row in page["folders"]], wanted)
+        becomes("/v1/folders?limit=1&after=Board", ada, lambda page: page, {"folders": [{"name": "Projects"}],
+                                                                           "next": "Projects"})
+        for query in ("", "&sort=changed", "&search=roof"):
+            becomes(f"/v1/docs?folder=Projects{query}", ada, lambda page: sorted(names(page)), ["team/a", "team/b"])
+        for who, wanted in ((ada, ["Ada", "Ben", "Cem"]), (ben, ["Ada", "Ben"])):
+            becomes("/v1/colleagues", who, lambda page: sorted(row["name"] for row in page["colleagues"]), wanted)
+        expect(b"Ben" in other.get("/v1/colleagues", headers=eve).body, False, "a viewer learns of authors")
+
+        for name in ("vault", "team/a"):  # Ben may now only view the first one
+            thread = comment(name, bearer("Ben", "*=write"), **{"from": 0, "to": 3, "body": "Why?"})["id"]
+            comment(name, ada, thread=thread, body="See\nabove")
+        becomes("/v1/docs?for_me=1", ben, concerns, [["team/a", "Ada", "See above"]])
+        becomes("/v1/docs?for_me=1", ada, concerns, [])
+        comment("team/a", ben, thread=thread, body="Thanks")
+        becomes("/v1/docs?for_me=1", ada, concerns, [["team/a", "Ben", "Thanks"]])
+        becomes("/v1/docs?for_me=1", ben, concerns, [])
+        comment("team/a", ben, thread=thread, resolved=True)
+        becomes("/v1/docs?for_me=1", ada, concerns, [])
 
 
 def people_find_only_what_they_may_view():
@@ -267,6 +357,7 @@ def a_large_text_that_waits_for_the_index_is_reported():
             expect(page.get("incomplete"), "indexing", "a search without the latest edit")
 
 
-run(words_match_in_any_form, titles_come_first_and_changes_are_followed, people_find_only_what_they_may_view,
+run(words_match_in_any_form, titles_come_first_and_changes_are_followed, the_best_matches_come_first,
+    folders_colleagues_and_concerns_follow_the_rights, people_find_only_what_they_may_view,
     viewers_get_no_suggested_or_trashed_text, the_index_is_derived, editing_goes_on_without_the_index,
     a_large_text_that_waits_for_the_index_is_reported)

@@ -11,16 +11,21 @@
 
 #include "base/spans.h"
 #include "base/utf8.h"
+#include "io/search/score.h"
 #include "io/search/words.h"
 
 #define FILE_NAME "search.db"
-#define FORMAT 2 // raise it when the tables or the words change, so that indexes are built again
-#define COUNTER_BITS 19
+#define FORMAT 3 // raise it when the tables or the words change, so that indexes are built again
+#define COUNTER_BITS 18
 #define CHANGED_MS_MAX ((1ULL << 42) - 2)
-#define ID_END (1ULL << 61)             // all ids are below it; `after` is tier * ID_END + id
+#define ID_END (1ULL << 60)             // all ids are below it; `after` is stage * ID_END + id
 #define FREE_BYTES_MIN (32U << 20)      // of the disk, which the index leaves to the store
 #define TEXT_CHARACTERS_MAX (64U << 20) // of one document; the rest is not indexed
 #define EXCERPT_BYTES_MAX (16U << 20)   // of text that one query reads; later rows get no excerpt
+#define RANKED_MAX 1000U // matches of one tier that are scored; older ones follow by their time
+#define SCORED_BYTES_MAX (8U << 20) // of their texts, about 100 ms of work
+#define TIER_SCORE 1000U            // between two tiers
+#define HEADING_SHARE 0.3           // of the score within a tier
 
 // Without prefix indexes, a query of one letter would merge the ids of thousands of words.
 static const char schema[] =
@@ -31,6 +36,8 @@ static const char schema[] =
     "CREATE TABLE IF NOT EXISTS state (format, incarnation, through, erasing);"
     "CREATE TABLE IF NOT EXISTS documents (id INTEGER PRIMARY KEY, name UNIQUE, trashed,"
     "    erased_before);"
+    "CREATE TABLE IF NOT EXISTS tags (tag, id, detail, PRIMARY KEY (tag, id)) WITHOUT ROWID;"
+    "CREATE INDEX IF NOT EXISTS tags_of_documents ON tags (id);"
     "CREATE VIRTUAL TABLE IF NOT EXISTS texts USING fts5 (heading, text,"
     "    tokenize = " WORDS_TOKENIZER ", prefix = '1 2', detail = column, columnsize = 0);";
 
@@ -39,9 +46,14 @@ enum statement {
     WRITE_STATE,
     REMOVE_DOCUMENT,
     REMOVE_TEXT,
+    REMOVE_TAGS,
     ADD_DOCUMENT,
     ADD_TEXT,
+    ADD_TAG,
     MATCH,
+    MATCH_TAG,
+    NEXT_TAG,
+    READ_DOCUMENT,
     READ_HEADING,
     READ_TEXT,
     STATEMENT_COUNT
@@ -53,11 +65,20 @@ static const char *const statements[STATEMENT_COUNT] = {
                     " VALUES (1, ?1, ?2, ?3, ?4)",
     [REMOVE_DOCUMENT] = "DELETE FROM documents WHERE name = ?1 RETURNING id, erased_before",
     [REMOVE_TEXT] = "DELETE FROM texts WHERE rowid = ?1",
+    [REMOVE_TAGS] = "DELETE FROM tags WHERE id = ?1",
     [ADD_DOCUMENT] = "INSERT INTO documents VALUES (coalesce((SELECT max(id) + 1 FROM documents"
                      " WHERE id BETWEEN ?1 AND ?2), ?1), ?3, ?4, ?5)",
     [ADD_TEXT] = "INSERT INTO texts (rowid, heading, text) VALUES (?1, ?2 || ' ' || ?3, ?4)",
+    [ADD_TAG] = "REPLACE INTO tags VALUES (?1, ?2, ?3)",
     [MATCH] = "SELECT id, name, trashed FROM texts CROSS JOIN documents ON id = texts.rowid"
-              " WHERE texts MATCH ?1 AND texts.rowid < ?2 ORDER BY texts.rowid DESC",
+              " WHERE texts MATCH ?1 AND texts.rowid < ?2 AND (?3 = '' OR EXISTS"
+              " (SELECT 1 FROM tags WHERE tag = ?3 AND tags.id = texts.rowid))"
+              " ORDER BY texts.rowid DESC",
+    [MATCH_TAG] = "SELECT id, name, trashed, detail FROM tags CROSS JOIN documents USING (id)"
+                  " WHERE tag = ?3 AND id < ?2 ORDER BY id DESC",
+    [NEXT_TAG] = "SELECT tag FROM tags WHERE tag > ?1 ORDER BY tag LIMIT 1",
+    [READ_DOCUMENT] = "SELECT name, (SELECT detail FROM tags WHERE tag = ?2 AND id = ?1)"
+                      " FROM documents WHERE id = ?1",
     [READ_HEADING] = "SELECT c0 FROM texts_content WHERE id = ?1",
     [READ_TEXT] = "SELECT c1 FROM texts_content WHERE id = ?1",
 };
@@ -222,9 +243,24 @@ static int remove_document(struct index *index, const struct search_document *do
     if (sqlite3_step(remove) != SQLITE_ROW)
         return sqlite3_reset(remove);
     bind_number(index->statements[REMOVE_TEXT], 1, column_number(remove, 0));
+    bind_number(index->statements[REMOVE_TAGS], 1, column_number(remove, 0));
     index->erasing |= document->erased_before > column_number(remove, 1);
     int code = sqlite3_reset(remove);
+    code = code ? code : run(index->statements[REMOVE_TAGS]);
     return code ? code : run(index->statements[REMOVE_TEXT]);
+}
+
+static int add_tags(struct index *index, uint64_t id, struct span tags)
+{
+    sqlite3_stmt *add = index->statements[ADD_TAG];
+    int code = SQLITE_OK;
+    while (tags.size > 0 && code == SQLITE_OK) {
+        bind_text(add, 1, span_take(&tags));
+        bind_number(add, 2, id);
+        bind_text(add, 3, span_take(&tags));
+        code = run(add);
+    }
+    return code;
 }
 
 int index_put(struct index *index, const struct search_document *document)
@@ -252,11 +288,13 @@ int index_put(struct index *index, const struct search_document *document)
     code = run(row);
     if (code)
         return code;
-    bind_number(texts, 1, (uint64_t)sqlite3_last_insert_rowid(index->db));
+    uint64_t id = (uint64_t)sqlite3_last_insert_rowid(index->db);
+    bind_number(texts, 1, id);
     bind_text(texts, 2, document->title);
     bind_text(texts, 3, document->label);
     bind_text(texts, 4, text);
-    return run(texts);
+    code = run(texts);
+    return code ? code : add_tags(index, id, document->tags);
 }
 
 int index_commit(struct index *index, uint64_t through)
@@ -307,19 +345,34 @@ void index_interrupt(struct index *index)
 /// How many of a query's words are in a document's heading. Higher tiers come first.
 enum tier { TIER_NONE, TIER_SOME, TIER_ALL };
 
+/// A list goes down the stages. Each tier has two: its latest matches by score, and then the rest.
+static uint64_t stage_of(enum tier tier, bool ranked)
+{
+    return 2 * (uint64_t)tier + ranked;
+}
+
+struct match {
+    uint64_t id;
+    uint32_t score;
+};
+
 /// A query that is being answered.
 struct page {
     struct index *index;
     const struct search_query *query;
-    struct weft_buffer words;    // of the query, as a list
+    struct score_query words;    // of the query
     struct weft_buffer patterns; // struct span, pointing into the query
     struct weft_buffer missing;  // the words that the current heading lacks, as a list
-    struct weft_buffer excerpt;  // of the current document
+    struct weft_buffer text;     // the current document's excerpt, or the beginning of its text
+    struct score heading;        // of the current document
     struct weft_buffer *hits;
     uint32_t count;
-    size_t read_bytes; // of texts
-    uint64_t last;     // the `after` that follows the last hit
+    size_t read_bytes; // of whole texts
+    uint64_t last;     // the `after` that follows the last match that was dealt with
     bool more;
+    enum tier tier;
+    struct match ranked[RANKED_MAX]; // of that tier
+    uint32_t ranked_count;
 };
 
 /// Compares a name with a pattern, for bsearch().
@@ -341,57 +394,87 @@ static bool is_wanted(const struct page *page, struct span name, bool trashed)
                    compare_with_pattern);
 }
 
-static int read_missing(struct page *page, uint64_t id)
+/// Sets `missing` and `heading` for a document.
+static int read_heading(struct page *page, uint64_t id)
 {
-    sqlite3_stmt *heading = page->index->statements[READ_HEADING];
+    sqlite3_stmt *statement = page->index->statements[READ_HEADING];
+    struct words *words = &page->index->words;
     int code = SQLITE_CORRUPT;
     page->missing.size = 0;
-    bind_number(heading, 1, id);
-    if (sqlite3_step(heading) == SQLITE_ROW)
-        code = words_missing(&page->missing, &page->index->words, column_text(heading, 0),
-                             &page->words);
-    sqlite3_reset(heading);
-    return code;
-}
-
-/// Makes the excerpt. It shows a word that the heading does not show already, if there is one.
-static int read_excerpt(struct page *page, uint64_t id)
-{
-    sqlite3_stmt *statement = page->index->statements[READ_TEXT];
-    int code = SQLITE_CORRUPT;
-    page->excerpt.size = 0;
-    if (page->read_bytes >= EXCERPT_BYTES_MAX)
-        return SQLITE_OK;
     bind_number(statement, 1, id);
     if (sqlite3_step(statement) == SQLITE_ROW) {
-        struct span text = column_text(statement, 0);
-        page->read_bytes += text.size;
-        code = words_excerpt(&page->excerpt, &page->index->words, text,
-                             page->missing.size > 0 ? &page->missing : &page->words);
+        struct span heading = column_text(statement, 0);
+        code = words_missing(&page->missing, words, heading, &page->words.list);
+        code = code ? code : score_text(&page->heading, words, &page->words, heading);
     }
     sqlite3_reset(statement);
     return code;
 }
 
-/// Adds a matching document to the page, unless it belongs to another tier.
-static int add_hit(struct page *page, uint64_t id, struct span name, enum tier tier)
+/// Returns the tier of the heading that was read last.
+static enum tier tier_of_heading(const struct page *page)
 {
-    int code = read_missing(page, id);
-    size_t missing = page->missing.size;
-    enum tier own = missing == 0 ? TIER_ALL : missing < page->words.size ? TIER_SOME : TIER_NONE;
-    if (code || own != tier)
-        return code;
-    page->more = page->count == page->query->limit;
+    if (page->missing.size == 0)
+        return TIER_ALL;
+    return page->missing.size < page->words.list.size ? TIER_SOME : TIER_NONE;
+}
+
+/// Checks the phrases, and makes the excerpt. That shows a word that the heading does not show
+/// already, if there is one. The heading must have been read.
+static int read_text(bool *fits_out, struct page *page, uint64_t id)
+{
+    sqlite3_stmt *statement = page->index->statements[READ_TEXT];
+    struct words *words = &page->index->words;
+    struct score score = {0};
+    int code = SQLITE_CORRUPT;
+    bind_number(statement, 1, id);
+    if (sqlite3_step(statement) == SQLITE_ROW) {
+        struct span text = column_text(statement, 0);
+        page->read_bytes += text.size;
+        code = words_excerpt(&page->text, words, text,
+                             page->missing.size > 0 ? &page->missing : &page->words.list);
+        if (code == SQLITE_OK && page->heading.phrases != page->words.phrase_ends)
+            code = score_text(&score, words, &page->words, text);
+    }
+    sqlite3_reset(statement);
+    *fits_out = (page->heading.phrases | score.phrases) == page->words.phrase_ends;
+    return code;
+}
+
+static int push_hit(struct page *page, struct match match)
+{
+    sqlite3_stmt *statement = page->index->statements[READ_DOCUMENT];
+    struct span score = {(const uint8_t *)&match.score, sizeof(match.score)};
+    int code = SQLITE_CORRUPT;
+    bind_number(statement, 1, match.id);
+    bind_text(statement, 2, page->query->tag);
+    if (sqlite3_step(statement) == SQLITE_ROW) {
+        bool failed = span_push(page->hits, column_text(statement, 0)) ||
+                      span_push(page->hits, span_of_buffer(&page->text)) ||
+                      span_push(page->hits, column_text(statement, 1)) ||
+                      span_push(page->hits, score);
+        code = failed ? SQLITE_NOMEM : SQLITE_OK;
+    }
+    sqlite3_reset(statement);
+    page->count++;
+    return code;
+}
+
+/// Adds a document to the page if it has the phrases, or ends the page. Its heading must have been
+/// read, if the query has words.
+static int add_hit(struct page *page, struct match match, bool ranked)
+{
+    bool may_read = page->read_bytes < EXCERPT_BYTES_MAX;
+    bool fits = true;
+    int code = SQLITE_OK;
+    page->text.size = 0;
+    page->more = page->count == page->query->limit || (!may_read && page->words.phrase_ends != 0);
     if (page->more)
         return SQLITE_OK;
-    code = read_excerpt(page, id);
-    if (code)
-        return code;
-    page->count++;
-    page->last = tier * ID_END + id;
-    return span_push(page->hits, name) || span_push(page->hits, span_of_buffer(&page->excerpt))
-               ? SQLITE_NOMEM
-               : SQLITE_OK;
+    if (may_read && page->words.count > 0)
+        code = read_text(&fits, page, match.id);
+    page->last = stage_of(page->tier, ranked) * ID_END + match.id;
+    return code || !fits ? code : push_hit(page, match);
 }
 
 /// Appends the words as prefixes, joined by an operator of FTS5. They have only letters, digits and
@@ -399,36 +482,196 @@ static int add_hit(struct page *page, uint64_t id, struct span name, enum tier t
 static void append_words(sqlite3_str *expression, const struct page *page, const char *column,
                          const char *between)
 {
-    for (size_t at = 0; at < page->words.size;) {
+    for (size_t at = 0; at < page->words.list.size;) {
         sqlite3_str_appendall(expression, at == 0 ? "(" : between);
-        struct span word = span_next(&page->words, &at);
+        struct span word = span_next(&page->words.list, &at);
         sqlite3_str_appendf(expression, "%s\"%.*s\"*", column, (int)word.size, word.data);
     }
     sqlite3_str_appendall(expression, ")");
 }
 
-/// Continues the page with the matches of one tier whose ids are less than `below`.
-static int add_matches(struct page *page, enum tier tier, uint64_t below)
+/// Goes through the matches of the page's tier whose ids are less than `below`, latest first.
+/// @param ranked Whether to collect them in `ranked` until it is full, or add them to the page.
+static int find_matches(struct page *page, uint64_t below, bool ranked)
 {
-    sqlite3_stmt *match = page->index->statements[MATCH];
+    sqlite3_stmt *statement = page->index->statements[MATCH];
     sqlite3_str *expression = sqlite3_str_new(NULL);
-    if (tier == TIER_SOME) {
+    if (page->tier == TIER_SOME) {
         append_words(expression, page, "heading:", " OR ");
         sqlite3_str_appendall(expression, " AND ");
     }
-    append_words(expression, page, tier == TIER_ALL ? "heading:" : "", " AND ");
+    append_words(expression, page, page->tier == TIER_ALL ? "heading:" : "", " AND ");
     char *text = sqlite3_str_finish(expression);
     if (!text)
         return SQLITE_NOMEM;
-    int code = sqlite3_bind_text(match, 1, text, -1, sqlite3_free);
-    bind_number(match, 2, below);
-    while (code == SQLITE_OK && !page->more && sqlite3_step(match) == SQLITE_ROW) {
-        struct span name = column_text(match, 1);
-        if (is_wanted(page, name, column_number(match, 2)))
-            code = add_hit(page, column_number(match, 0), name, tier);
+    int code = sqlite3_bind_text(statement, 1, text, -1, sqlite3_free);
+    bind_number(statement, 2, below);
+    bind_text(statement, 3, page->query->tag);
+    while (code == SQLITE_OK && !(ranked ? page->ranked_count == RANKED_MAX : page->more) &&
+           sqlite3_step(statement) == SQLITE_ROW) {
+        struct match match = {column_number(statement, 0), page->tier * TIER_SCORE};
+        if (!is_wanted(page, column_text(statement, 1), column_number(statement, 2)))
+            continue;
+        code = read_heading(page, match.id);
+        if (code || tier_of_heading(page) != page->tier)
+            continue;
+        match.score +=
+            ranked ? 1 + (uint32_t)(HEADING_SHARE * page->heading.value * TIER_SCORE) : 0;
+        if (ranked)
+            page->ranked[page->ranked_count++] = match;
+        else
+            code = add_hit(page, match, false);
     }
-    int stepped = sqlite3_reset(match);
+    int stepped = sqlite3_reset(statement);
     return code ? code : stepped;
+}
+
+/// Reads at most `size_max` bytes from the beginning of a document's text into `text`.
+static int read_beginning(struct page *page, sqlite3_blob **blob, uint64_t id, size_t size_max)
+{
+    int code = *blob ? sqlite3_blob_reopen(*blob, (sqlite3_int64)id)
+                     : sqlite3_blob_open(page->index->db, "main", "texts_content", "c1",
+                                         (sqlite3_int64)id, 0, blob);
+    if (code)
+        return code;
+    size_t all = (size_t)sqlite3_blob_bytes(*blob);
+    size_t size = all < size_max ? all : size_max;
+    page->text.size = 0;
+    if (size == 0)
+        return SQLITE_OK;
+    if (weft_buffer_reserve(&page->text, size))
+        return SQLITE_NOMEM;
+    code = sqlite3_blob_read(*blob, page->text.data, (int)size, 0);
+    // Drop the last character, which may be incomplete.
+    while (code == SQLITE_OK && size < all && size > 0 &&
+           (page->text.data[--size] & 0xc0) == 0x80) {
+    }
+    page->text.size = code ? 0 : size;
+    return code;
+}
+
+static int compare_matches(const void *a, const void *b)
+{
+    const struct match *left = a;
+    const struct match *right = b;
+    if (left->score != right->score)
+        return left->score > right->score ? -1 : 1;
+    return left->id > right->id ? -1 : 1;
+}
+
+/// Adds the scores of the texts, and sorts. Each gets an equal share of the bytes that are left.
+static int rank_matches(struct page *page)
+{
+    sqlite3_blob *blob = NULL;
+    size_t left = SCORED_BYTES_MAX;
+    int code = SQLITE_OK;
+    for (uint32_t i = 0; i < page->ranked_count && code == SQLITE_OK; i++) {
+        struct score score = {0};
+        code = read_beginning(page, &blob, page->ranked[i].id, left / (page->ranked_count - i));
+        if (code == SQLITE_OK)
+            code =
+                score_text(&score, &page->index->words, &page->words, span_of_buffer(&page->text));
+        left -= page->text.size;
+        page->ranked[i].score += (uint32_t)((1 - HEADING_SHARE) * score.value * (TIER_SCORE - 2));
+    }
+    sqlite3_blob_close(blob);
+    qsort(page->ranked, page->ranked_count, sizeof(page->ranked[0]), compare_matches);
+    return code;
+}
+
+/// Continues the page with its tier.
+/// @param after Where the previous page ended; UINT64_MAX if there is none.
+static int add_tier(struct page *page, uint64_t after)
+{
+    uint64_t stage = after / ID_END;
+    if (stage == stage_of(page->tier, false))
+        return find_matches(page, after % ID_END, false);
+    page->ranked_count = 0;
+    int code = find_matches(page, ID_END, true);
+    uint64_t oldest = page->ranked_count == RANKED_MAX ? page->ranked[RANKED_MAX - 1].id : 0;
+    code = code ? code : rank_matches(page);
+    // If the previous page's last document has changed since, start again rather than miss any.
+    uint32_t first = 0;
+    for (uint32_t i = 0; stage == stage_of(page->tier, true) && i < page->ranked_count; i++)
+        first = page->ranked[i].id == after % ID_END ? i + 1 : first;
+    for (uint32_t i = first; i < page->ranked_count && code == SQLITE_OK && !page->more; i++) {
+        code = read_heading(page, page->ranked[i].id);
+        code = code ? code : add_hit(page, page->ranked[i], true);
+    }
+    return code || page->more || oldest == 0 ? code : find_matches(page, oldest, false);
+}
+
+static int list_matches(struct page *page, uint64_t after)
+{
+    int code = SQLITE_OK;
+    for (int tier = TIER_ALL; tier >= TIER_NONE && code == SQLITE_OK && !page->more; tier--) {
+        page->tier = (enum tier)tier;
+        if (after / ID_END >= stage_of(page->tier, false) &&
+            (tier != TIER_SOME || page->words.count > 1))
+            code = add_tier(page, after);
+    }
+    return code;
+}
+
+/// Steps MATCH_TAG to its next document that the query may have.
+static bool step_tagged(const struct page *page, sqlite3_stmt *statement)
+{
+    while (sqlite3_step(statement) == SQLITE_ROW)
+        if (is_wanted(page, column_text(statement, 1), column_number(statement, 2)))
+            return true;
+    return false;
+}
+
+/// Lists the documents that have the query's tag, latest first.
+static int list_tagged(struct page *page, uint64_t after)
+{
+    sqlite3_stmt *statement = page->index->statements[MATCH_TAG];
+    int code = SQLITE_OK;
+    bind_number(statement, 2, after < ID_END ? after : ID_END);
+    bind_text(statement, 3, page->query->tag);
+    while (code == SQLITE_OK && !page->more && step_tagged(page, statement))
+        code = add_hit(page, (struct match){.id = column_number(statement, 0)}, false);
+    int stepped = sqlite3_reset(statement);
+    return code ? code : stepped;
+}
+
+/// Adds the tag in `text` to the page, if one of the query's documents has it.
+static int add_tag(struct page *page)
+{
+    sqlite3_stmt *statement = page->index->statements[MATCH_TAG];
+    bool failed = false;
+    bind_number(statement, 2, ID_END);
+    bind_text(statement, 3, span_of_buffer(&page->text));
+    if (step_tagged(page, statement)) {
+        page->more = page->count++ == page->query->limit;
+        failed = !page->more && (span_push(page->hits, span_of_buffer(&page->text)) ||
+                                 span_push(page->hits, column_text(statement, 3)));
+    }
+    int stepped = sqlite3_reset(statement);
+    return failed ? SQLITE_NOMEM : stepped;
+}
+
+/// Lists the tags themselves. It skips from each to the next, so a common tag costs no more than a
+/// rare one.
+static int list_tags(struct page *page)
+{
+    sqlite3_stmt *next = page->index->statements[NEXT_TAG];
+    struct span after = page->query->after_tag;
+    int code = weft_buffer_append(&page->text, after.data, after.size) ? SQLITE_NOMEM : SQLITE_OK;
+    page->last = 1;
+    for (bool found = true; found && code == SQLITE_OK && !page->more;) {
+        sqlite3_bind_text(next, 1, (const char *)page->text.data, (int)page->text.size,
+                          SQLITE_TRANSIENT);
+        found = sqlite3_step(next) == SQLITE_ROW;
+        struct span tag = found ? column_text(next, 0) : (struct span){0};
+        found = found && span_begins(tag, page->query->tag);
+        page->text.size = 0;
+        bool failed = found && weft_buffer_append(&page->text, tag.data, tag.size);
+        code = sqlite3_reset(next);
+        if (code == SQLITE_OK && found)
+            code = failed ? SQLITE_NOMEM : add_tag(page);
+    }
+    return code;
 }
 
 int index_query(struct weft_buffer *hits_out, uint64_t *next_out, struct index *index,
@@ -436,31 +679,28 @@ int index_query(struct weft_buffer *hits_out, uint64_t *next_out, struct index *
 {
     struct page page = {.index = index, .query = query, .hits = hits_out};
     uint64_t after = query->after > 0 ? query->after : UINT64_MAX;
-    weft_buffer_init(&page.words, NULL);
     weft_buffer_init(&page.patterns, NULL);
     weft_buffer_init(&page.missing, NULL);
-    weft_buffer_init(&page.excerpt, NULL);
-    int code = words_split(&page.words, &index->words, query->words);
+    weft_buffer_init(&page.text, NULL);
+    int code = score_query_init(&page.words, &index->words, query->words);
     for (size_t at = 0; at < query->patterns->size && code == SQLITE_OK;) {
         struct span pattern = span_next(query->patterns, &at);
         if (weft_buffer_append(&page.patterns, &pattern, sizeof(pattern)))
             code = SQLITE_NOMEM;
     }
-    if (code || page.words.size == 0 || page.patterns.size == 0)
+    if (code || page.patterns.size == 0)
         goto out;
-    struct span others = span_of_buffer(&page.words);
-    span_take(&others);
-    for (int tier = TIER_ALL; tier >= TIER_NONE && code == SQLITE_OK && !page.more; tier--) {
-        uint64_t start = (uint64_t)tier * ID_END;
-        if (after > start && (tier != TIER_SOME || others.size > 0))
-            code = add_matches(&page, (enum tier)tier,
-                               after - start < ID_END ? after - start : ID_END);
-    }
+    if (query->after_tag.size > 0)
+        code = list_tags(&page);
+    else if (query->words.size == 0)
+        code = list_tagged(&page, after);
+    else if (page.words.count > 0)
+        code = list_matches(&page, after);
 out:
     *next_out = page.more ? page.last : 0;
-    weft_buffer_finish(&page.words);
+    score_query_finish(&page.words);
     weft_buffer_finish(&page.patterns);
     weft_buffer_finish(&page.missing);
-    weft_buffer_finish(&page.excerpt);
+    weft_buffer_finish(&page.text);
     return code;
 }

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // The file of the search index: an SQLite database with a full-text table (FTS5).
 //
-//   documents  id, name, trashed, erased_before      id = changed_ms << 19 | a counter
+//   documents  id, name, trashed, erased_before      id = changed_ms << 18 | a counter
 //   texts      id, heading (title and name), text    and for each word, the ids that have it
+//   tags       tag, id, detail                       see struct search_document
 //   state      incarnation, through, erasing
 //
 // Ids grow with the time of the last change. So FTS5 returns the latest matches first, and a query
-// stops at the end of its page instead of sorting all matches.
+// scores only the latest 1,000 instead of all matches.
 //
 // All calls block, and only one thread may make them. They return SQLite's result codes. After an
 // error, close the index and remove it. May include: base/, node/ports.h, SQLite.
@@ -42,8 +43,8 @@ int index_wipe(struct index *index);
 void index_interrupt(struct index *index);
 
 /// Runs a query.
-/// @param hits_out Gets a name and an excerpt for each document, as a list for span_next().
-/// @param next_out The `after` for the next page; 0 if there is none.
+/// @param hits_out Gets what struct search_query describes, as a list for span_next().
+/// @param next_out The `after` for the next page; 0 if there is none. For tags, it is 0 or 1.
 int index_query(struct weft_buffer *hits_out, uint64_t *next_out, struct index *index,
                 const struct search_query *query);
 

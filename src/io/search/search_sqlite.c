@@ -251,8 +251,9 @@ static bool is_busy(struct search_index *self)
 static enum weft_status put(struct search_index *self, const struct search_document *document)
 {
     struct search_document copy = *document;
-    struct job *job =
-        create_job(JOB_PUT, (struct span *[]){&copy.name, &copy.label, &copy.title, &copy.text}, 4);
+    struct job *job = create_job(
+        JOB_PUT, (struct span *[]){&copy.name, &copy.label, &copy.title, &copy.text, &copy.tags},
+        5);
     if (!job)
         return WEFT_NO_MEMORY;
     job->document = copy;
@@ -274,7 +275,8 @@ static enum weft_status query(struct search_index *self, const struct search_que
     struct search_query copy = *wanted;
     if (search->query_count == QUERIES_MAX)
         return WEFT_LIMIT;
-    struct job *job = create_job(JOB_QUERY, (struct span *[]){&copy.words, &copy.prefix}, 2);
+    struct job *job = create_job(
+        JOB_QUERY, (struct span *[]){&copy.words, &copy.prefix, &copy.tag, &copy.after_tag}, 4);
     if (!job)
         return WEFT_NO_MEMORY;
     job->query = copy;

@@ -12,9 +12,6 @@
 #define EXCERPT_AFTER 120U // characters from the match on
 #define ELLIPSIS "…"
 
-/// Receives a word and its place in the text, as in SQLite's xTokenize().
-typedef int word_visitor(void *context, int flags, const char *word, int size, int start, int end);
-
 struct splitting {
     struct words *words;
     word_visitor *visit;
@@ -68,8 +65,7 @@ static int split_token(void *context, int flags, const char *token, int size, in
     return code;
 }
 
-/// Visits the words of a text until `visit` returns anything but SQLITE_OK.
-static int visit_words(struct words *words, struct span text, word_visitor *visit, void *context)
+int words_visit(struct words *words, struct span text, word_visitor *visit, void *context)
 {
     struct splitting splitting = {words, visit, context};
     if (text.size == 0 || text.size > INT_MAX)
@@ -98,7 +94,7 @@ static int tokenize(Fts5Tokenizer *words, void *context, int flags, const char *
 {
     if (flags & FTS5_TOKENIZE_QUERY) // words_split() has split it already
         return visit(context, 0, text, size, 0, size);
-    return visit_words((struct words *)words, (struct span){(const uint8_t *)text, (size_t)size},
+    return words_visit((struct words *)words, (struct span){(const uint8_t *)text, (size_t)size},
                        visit, context);
 }
 
@@ -150,7 +146,7 @@ static int push_word(void *list, int flags, const char *word, int size, int star
 
 int words_split(struct weft_buffer *list_out, struct words *words, struct span text)
 {
-    return visit_words(words, text, push_word, list_out);
+    return words_visit(words, text, push_word, list_out);
 }
 
 struct finding {
@@ -237,7 +233,7 @@ int words_excerpt(struct weft_buffer *out, struct words *words, struct span text
                   const struct weft_buffer *list)
 {
     struct finding finding = {list, SIZE_MAX};
-    int code = visit_words(words, text, find_word, &finding);
+    int code = words_visit(words, text, find_word, &finding);
     if (finding.start == SIZE_MAX)
         return code;
     while (finding.start > 0 && is_continuation(text, finding.start))

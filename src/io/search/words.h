@@ -31,6 +31,13 @@ int words_open(struct words *words, sqlite3 *db);
 /// Does nothing for a struct that is zeroed or closed.
 void words_close(struct words *words);
 
+/// Receives a word and its place in the text, as in SQLite's xTokenize().
+typedef int word_visitor(void *context, int flags, const char *word, int size, int start, int end);
+
+/// Visits the words of a text until `visit` returns anything but SQLITE_OK.
+/// @return An SQLite result code.
+int words_visit(struct words *words, struct span text, word_visitor *visit, void *context);
+
 /// Appends the words of a query to a list that span_next() reads.
 /// @return An SQLite result code.
 int words_split(struct weft_buffer *list_out, struct words *words, struct span text);

@@ -497,6 +497,7 @@ uint64_t principal_own_right_until(struct right_source *source_out, const struct
 
 /// A search for the first names after `after` that somebody may see.
 struct search {
+    enum right least;
     struct span after;
     struct span pattern; // the best so far
     bool found;
@@ -512,7 +513,7 @@ static void consider(void *context, struct grant grant, uint64_t until_ms, struc
     bool passed = after.size > start.size && after.data[start.size] == 0xff;
     bool ahead = span_compare(start, after) > 0 ||
                  (pattern_is_open(grant.pattern) && span_begins(after, start) && !passed);
-    if (grant.pattern.size == 0 || grant.right == RIGHT_NONE || !ahead)
+    if (grant.pattern.size == 0 || !right_includes(grant.right, search->least) || !ahead)
         return;
     struct span best = pattern_stem(search->pattern);
     int order = search->found ? span_compare(start, best) : -1;
@@ -522,10 +523,10 @@ static void consider(void *context, struct grant grant, uint64_t until_ms, struc
     }
 }
 
-bool principal_next(const struct node *node, const struct principal *principal, struct span after,
-                    struct span *pattern_out)
+bool principal_next(const struct node *node, const struct principal *principal, enum right least,
+                    struct span after, struct span *pattern_out)
 {
-    struct search search = {.after = after};
+    struct search search = {.least = least, .after = after};
     walk_grants(&(struct walk){.node = node,
                                .kind = RULE_GRANT,
                                .name = after,

@@ -76,11 +76,11 @@ struct span principal_name(const struct node *node, const struct principal *prin
 
 /// Returns whether somebody may operate nodes.
 bool principal_operates(const struct node *node, const struct principal *principal);
-/// Finds the pattern with the first names after `after` that somebody may see, so that a list can
-/// skip all others.
+/// Finds the pattern with the first names after `after` that somebody has a right to, so that a
+/// list can skip all others.
 /// @return false if there is none.
-bool principal_next(const struct node *node, const struct principal *principal, struct span after,
-                    struct span *pattern_out);
+bool principal_next(const struct node *node, const struct principal *principal, enum right least,
+                    struct span after, struct span *pattern_out);
 /// Finds a pattern that ends in a star, and under which somebody may write.
 /// @return Borrowed from the principal or the list; empty if there is none among their first
 /// patterns.

@@ -12,6 +12,7 @@ node_sources += files(
   'request_wait.c',
   'response.c',
   'search.c',
+  'search_tags.c',
   'watch.c',
   'handlers/request_access.c',
   'handlers/request_file.c',

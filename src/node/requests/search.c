@@ -4,12 +4,14 @@
 
 #include <string.h>
 
+#include "base/hex.h"
 #include "base/spans.h"
 #include "node/access/principal.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/basics/erasure.h"
 #include "node/requests/request.h"
+#include "node/requests/search_tags.h"
 #include "node/storage/documents.h"
 #include "node/storage/feeds.h"
 #include "node/storage/journal.h"
@@ -78,6 +80,7 @@ static uint32_t make_stamp(const struct node *node, const struct weft_doc *doc,
                            const struct summary_heading *heading)
 {
     uint64_t hash = documents_hash(node, summary_title(heading)) + heading->trashed +
+                    3 * documents_hash(node, summary_folder(heading)) +
                     2 * weft_doc_epoch(doc).counter;
     return (uint32_t)(hash % UINT16_MAX + 1) << 16 | (uint16_t)(node->now_ms / STAMP_UNIT_MS);
 }
@@ -126,17 +129,22 @@ static enum weft_status put_document(struct node *node, struct span name,
     struct search_feed *feed = &node->requests.search;
     struct summary_heading heading;
     struct weft_buffer text;
+    struct weft_buffer tags;
     struct weft_epoch epoch = weft_doc_epoch(doc);
     bool exists = weft_doc_stats(doc).atoms > 0;
     summary_read_heading(&heading, doc);
     weft_buffer_init(&text, &node->allocator);
+    weft_buffer_init(&tags, &node->allocator);
     enum weft_status status = format_write_accepted(&text, doc, weft_doc_length(doc, WEFT_SCALARS));
+    if (status == WEFT_OK)
+        status = search_tags_of(&tags, doc, summary_folder(&heading), span_of_buffer(&text));
     if (status)
         goto out;
     struct search_document document = {.name = name,
                                        .label = exists ? search_name(name) : (struct span){0},
                                        .title = summary_title(&heading),
                                        .text = span_of_buffer(&text),
+                                       .tags = span_of_buffer(&tags),
                                        .changed_ms = changed_ms,
                                        .erased_before = erasure_before(&epoch),
                                        .trashed = heading.trashed};
@@ -146,6 +154,7 @@ static enum weft_status put_document(struct node *node, struct span name,
     status = idmap_set(&feed->stamps[0], documents_hash(node, name),
                        (void *)(uintptr_t)make_stamp(node, doc, &heading));
 out:
+    weft_buffer_finish(&tags);
     weft_buffer_finish(&text);
     return status;
 }
@@ -303,15 +312,15 @@ const char *search_gap(const struct node *node)
     return !feed->index ? "off" : feed->state == SEARCH_FAILED ? "failed" : "indexing";
 }
 
-/// Lists the patterns of all names that somebody may view, in order and without overlaps.
+/// Lists the patterns of all names that somebody has a right to, in order and without overlaps.
 /// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY.
 static enum weft_status list_patterns(struct weft_buffer *out, const struct node *node,
-                                      const struct principal *who)
+                                      const struct principal *who, enum right least)
 {
     uint8_t passed[RECORD_NAME_BYTES_MAX + 2];
     struct span after = {0};
     struct span pattern;
-    for (uint32_t count = 0; principal_next(node, who, after, &pattern); count++) {
+    for (uint32_t count = 0; principal_next(node, who, least, after, &pattern); count++) {
         if (count == LIST_BUDGET_MAX)
             return WEFT_LIMIT;
         bool open = pattern.data[pattern.size - 1] == '*';
@@ -329,6 +338,26 @@ static enum weft_status list_patterns(struct weft_buffer *out, const struct node
     return WEFT_OK;
 }
 
+/// Writes the tag that the documents of a list must have, or after which a list of tags continues.
+/// @return It is empty if there is none.
+static struct span write_tag(uint8_t out[1 + SUMMARY_FOLDER_BYTES_MAX],
+                             const struct request_params *params)
+{
+    const char *kind = params->listed_tag ? params->listed_tag : TAG_FOLDER;
+    struct span value = params->listed_tag ? params->after : params->folder;
+    char person[2 * PERSON_BYTES];
+    if (params->for_me == FILTER_WITH) {
+        hex_encode(person, params->principal->person, PERSON_BYTES);
+        kind = TAG_CONCERN;
+        value = (struct span){(const uint8_t *)person, sizeof(person)};
+    }
+    assert(value.size <= SUMMARY_FOLDER_BYTES_MAX);
+    out[0] = (uint8_t)kind[0];
+    if (value.size > 0)
+        memcpy(out + 1, value.data, value.size);
+    return (struct span){out, value.size > 0 || params->listed_tag ? 1 + value.size : 0};
+}
+
 bool search_submit(struct node *node, struct request_id id, const struct request_params *params,
                    uint64_t after)
 {
@@ -336,15 +365,21 @@ bool search_submit(struct node *node, struct request_id id, const struct request
     struct weft_buffer patterns;
     if (!feed->index || params->without_index)
         return false;
+    // Those who may only view a document learn nothing about its authors and comments.
+    enum right least = params->for_me == FILTER_WITH ? RIGHT_READ : params->endpoint->right;
+    bool needs_texts = params->search.size > 0 || least == RIGHT_READ; // folders are always current
     // The index handles these documents before the query. If so many are being edited that this
     // would delay queries, the next rounds keep them up to date.
-    struct round round = run_round(node, SEARCH_REFRESH_MS, params->principal);
-    if (round.put_count + feed->log.count > SEARCH_EAGER_DOCUMENTS)
+    struct round round = run_round(node, needs_texts ? SEARCH_REFRESH_MS : SEARCH_REFRESH_IDLE_MS,
+                                   params->principal);
+    if (needs_texts && round.put_count + feed->log.count > SEARCH_EAGER_DOCUMENTS)
         feed->eager_until_ms = node->now_ms + SEARCH_EAGER_MS;
     if (feed->state != SEARCH_READY || (feed->lag == SEARCH_LACKS_NAMES && after == 0))
         return false;
     weft_buffer_init(&patterns, &node->allocator);
+    uint8_t tag[1 + SUMMARY_FOLDER_BYTES_MAX];
     struct search_query query = {.request = id,
+                                 .tag = write_tag(tag, params),
                                  .words = params->search,
                                  .prefix = params->prefix,
                                  .patterns = &patterns,
@@ -352,15 +387,19 @@ bool search_submit(struct node *node, struct request_id id, const struct request
                                  .with_others = request_filter_allows(params->trashed, false),
                                  .after = after,
                                  .limit = request_list_limit(params)};
+    if (params->listed_tag) {
+        query.after_tag = query.tag;
+        query.tag.size = 1;
+    }
     if (shard_map_is_active(node)) // slots that are being copied may be served by the time it ends
         query.left_out = slot_set_difference(slot_set_all(), node->access.map->wanted);
-    bool submitted = list_patterns(&patterns, node, params->principal) == WEFT_OK &&
+    bool submitted = list_patterns(&patterns, node, params->principal, least) == WEFT_OK &&
                      feed->index->query(feed->index, &query) == WEFT_OK;
     weft_buffer_finish(&patterns);
     struct request *request = submitted ? request_create(node, id, params) : NULL;
     if (request) {
         request->state = REQUEST_SEARCHING;
-        request->behind = feed->lag != SEARCH_CURRENT || round.is_stale;
+        request->behind = feed->lag != SEARCH_CURRENT || (needs_texts && round.is_stale);
     }
     return submitted;
 }

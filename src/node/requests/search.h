@@ -18,7 +18,8 @@ void search_finish(struct node *node);
 /// Passes changed documents to the index when it is time. Call it every tick and after each commit.
 void search_update(struct node *node);
 
-/// Sends a request for a list to the index. request_list_found() responds later.
+/// Sends a request for a list of documents or tags to the index.
+/// request_list_found() responds later.
 /// @param after Where the previous page ended; 0 for the first page.
 /// @return false if the index cannot answer it now. Nothing was done then.
 bool search_submit(struct node *node, struct request_id id, const struct request_params *params,

@@ -325,6 +325,7 @@ static bool visit_record(const struct listing *listing, struct span name,
                                   .changed_by = record->changed_by,
                                   .first_line = record->first_line,
                                   .title = record->title,
+                                  .folder = record->folder,
                                   .rich = record->rich,
                                   .comments = record->comments};
     fill_head(&head, record);
@@ -457,6 +458,7 @@ static enum weft_status put_head(const struct doc_store *doc_store, struct span 
         record.changed_by = summary_changed_by(summary);
         record.first_line = summary_first_line(summary);
         record.title = summary_title(&summary->heading);
+        record.folder = summary_folder(&summary->heading);
         record.trashed = summary->heading.trashed;
         record.rich = summary->rich;
         record.comments = summary->comments;

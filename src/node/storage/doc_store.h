@@ -49,6 +49,7 @@ struct doc_store_head {
     struct span changed_by;
     struct span first_line;
     struct span title;
+    struct span folder;
     bool rich;
     uint32_t comments;
 };

@@ -119,22 +119,46 @@ static struct span find_json(const struct weft_buffer *values, const char *key)
     return json_scan_trim((struct span){value->json, value->json_size});
 }
 
+/// Returns a value that is a string, without spaces around it; otherwise nothing.
+/// @param text Holds the result.
+static struct span find_string(struct weft_buffer *text, const struct weft_buffer *values,
+                               const char *key)
+{
+    struct span json = find_json(values, key);
+    text->size = 0;
+    if (json.size == 0 || json.data[0] != '"' || json_scan_unquote(text, json))
+        return (struct span){0};
+    return trim(span_of_buffer(text));
+}
+
+/// A folder is one or more names, with a slash between each two.
+static bool is_folder(struct span path)
+{
+    for (size_t i = 0; i < path.size; i++)
+        if (path.data[i] < ' ' ||
+            (path.data[i] == '/' && (i == 0 || i + 1 == path.size || path.data[i - 1] == '/')))
+            return false;
+    return path.size <= SUMMARY_FOLDER_BYTES_MAX;
+}
+
 void summary_read_heading(struct summary_heading *heading_out, const struct weft_doc *doc)
 {
     struct weft_buffer values;
-    struct weft_buffer title;
+    struct weft_buffer text;
     heading_out->trashed = false;
     heading_out->title_size = 0;
+    heading_out->folder_size = 0;
     weft_buffer_init(&values, NULL);
-    weft_buffer_init(&title, NULL);
+    weft_buffer_init(&text, NULL);
     if (has_notes(doc) && weft_rich_get(&values, doc, WEFT_ID_ROOT) == WEFT_OK) {
-        struct span json = find_json(&values, "title");
         heading_out->trashed = span_is(find_json(&values, "trashed"), "true");
-        if (json.size > 0 && json.data[0] == '"' && json_scan_unquote(&title, json) == WEFT_OK)
-            heading_out->title_size = copy_shortened(
-                heading_out->title, trim(span_of_buffer(&title)), SUMMARY_TITLE_CHARACTERS);
+        heading_out->title_size = copy_shortened(
+            heading_out->title, find_string(&text, &values, "title"), SUMMARY_TITLE_CHARACTERS);
+        struct span folder = find_string(&text, &values, "folder");
+        if (is_folder(folder))
+            heading_out->folder_size = copy_shortened(heading_out->folder, folder, UINT64_MAX);
     }
-    weft_buffer_finish(&title);
+    weft_buffer_finish(&text);
     weft_buffer_finish(&values);
 }
 

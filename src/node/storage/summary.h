@@ -15,11 +15,13 @@
 #include "codec/times.h"
 #include "node/limits.h"
 
-/// The values `title` and `trashed` of a document's root.
+/// The values `title`, `folder` and `trashed` of a document's root.
 struct summary_heading {
     bool trashed;
     size_t title_size; // 0: it has no title, or one that is not a string
     uint8_t title[4 * SUMMARY_TITLE_CHARACTERS];
+    size_t folder_size; // 0: it is in none
+    uint8_t folder[SUMMARY_FOLDER_BYTES_MAX];
 };
 
 struct summary {
@@ -50,6 +52,11 @@ static inline bool summary_is_trashed(const struct weft_doc *doc)
 static inline struct span summary_title(const struct summary_heading *heading)
 {
     return (struct span){heading->title, heading->title_size};
+}
+
+static inline struct span summary_folder(const struct summary_heading *heading)
+{
+    return (struct span){heading->folder, heading->folder_size};
 }
 
 static inline struct span summary_changed_by(const struct summary *summary)

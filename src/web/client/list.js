@@ -2,13 +2,14 @@
 // weft-client/list: lists, searches and follows the documents of a cluster, with or without shards. Each shard knows
 // only its own documents, so this asks all of them and merges their answers.
 import { isRedirect, parseSlots, shardUrl, SLOT_COUNT } from "./http.js";
-import { placesOf, wordsOf } from "./search_words.js";
+
+export { placesOf, wordsOf } from "./search_words.js";
 
 /** @typedef {string | (() => string | Promise<string>)} Token */
 
 /**
  * A row of GET /v1/docs. See docs/reference/http-api.md for its other fields.
- * @typedef {{ name: string, title?: string, changed_ms?: number, [field: string]: unknown }} Listed
+ * @typedef {{ name: string, title?: string, changed_ms?: number, score?: number, [field: string]: unknown }} Listed
  */
 
 /**
@@ -19,6 +20,8 @@ import { placesOf, wordsOf } from "./search_words.js";
  * @property {string} [search]
  * @property {string} [prefix]
  * @property {boolean} [trashed]
+ * @property {string} [folder] Only documents in this folder or below it.
+ * @property {boolean} [forMe] Only documents that mention the user, or have an open reply to them.
  * @property {string} [after] In a list by name: the last name of the previous page.
  */
 
@@ -46,7 +49,8 @@ const RETRY_MS = 300;
 const REQUEST_MS = 30000;
 const FOLLOW_MS = 1000; // before a stream that has ended is opened again
 const FIRST_SHARD = "a"; // a cluster without shards becomes this one
-const RANDOM_PART = /d-[0-9a-z]{20}$/; // of a name; nodes don't search it
+
+const EVERYTHING = { limit: Infinity, keep: () => true, pagesMax: Infinity };
 
 const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
 
@@ -69,14 +73,10 @@ export function compareNames(a, b) {
 }
 
 // Returns the comparison by which a node orders the rows of a query.
-function orderOf({ sort, search = "" }) {
-  const words = wordsOf(search);
-  const rankOf = ({ name, title = "" }) => {
-    const found = words.filter((word) => placesOf(`${name.replace(RANDOM_PART, "")} ${title}`, [word]).length > 0);
-    return found.length === words.length ? 2 : Math.min(found.length, 1);
-  };
-  if (sort !== "changed" && search === "") return (a, b) => compareNames(a.name, b.name);
-  return (a, b) => rankOf(b) - rankOf(a) || (b.changed_ms ?? 0) - (a.changed_ms ?? 0) || compareNames(a.name, b.name);
+function orderOf({ sort = "", search = "", forMe = false }) {
+  if (sort !== "changed" && search === "" && !forMe) return (a, b) => compareNames(a.name, b.name);
+  return (a, b) =>
+    (b.score ?? 0) - (a.score ?? 0) || (b.changed_ms ?? 0) - (a.changed_ms ?? 0) || compareNames(a.name, b.name);
 }
 
 /**
@@ -124,12 +124,35 @@ export class Lister {
    *   }} options
    * @returns {Promise<List>}
    */
-  async list({ limit = 100, keep = () => true, pagesMax = Infinity, ...query }) {
+  list({ limit = 100, keep = () => true, pagesMax = Infinity, ...query }) {
+    return this.#list("documents", query, { limit, keep, pagesMax });
+  }
+
+  /**
+   * Resolves to the paths of all folders that have a document which the user may view.
+   * @returns {Promise<{ folders: string[], incomplete: List["incomplete"] }>}
+   */
+  async folders() {
+    const { documents, incomplete } = await this.#list("folders", {}, EVERYTHING);
+    return { folders: documents.map(({ name }) => name), incomplete };
+  }
+
+  /**
+   * Resolves to the verified authors of all documents that the user may read.
+   * @returns {Promise<{ colleagues: { person: string, name: string }[], incomplete: List["incomplete"] }>}
+   */
+  async colleagues() {
+    const { documents, incomplete } = await this.#list("colleagues", {}, EVERYTHING);
+    return { colleagues: documents.map(({ person, name }) => ({ person: String(person), name })), incomplete };
+  }
+
+  /** @returns {Promise<List>} */
+  async #list(subject, query, bounds) {
     for (let tries = 1; ; tries++) {
       const shards = this.#shards;
       const parts = await Promise.all(
         shards.map(({ name, url }) =>
-          this.#read(name, url, query, { limit, keep, pagesMax }).catch((error) => ({ ...emptyPart(name), error })),
+          this.#read(name, url, { subject, ...query }, bounds).catch((error) => ({ ...emptyPart(name), error })),
         ),
       );
       const isWhole = new Set(parts.flatMap(({ slots }) => slots)).size === SLOT_COUNT;
@@ -141,7 +164,7 @@ export class Lister {
         const missing = failed.map(({ name }) => name);
         const gap = missing.length > 0 ? "unreachable" : "moving";
         const incomplete = isWhole ? (parts.find((part) => part.incomplete)?.incomplete ?? null) : gap;
-        return { ...merge(parts, query, limit), incomplete, missing };
+        return { ...merge(parts, query, bounds.limit), incomplete, missing };
       }
       if (!hasChanged) await sleep(RETRY_MS);
     }
@@ -158,17 +181,17 @@ export class Lister {
 
   // Reads more than `limit` rows, because one shard may have all of the first documents. `slots` are those that all
   // pages covered. A page may be empty before the end.
-  async #read(name, url, { after = "", ...query }, { limit, keep, pagesMax }) {
+  async #read(name, url, { subject, after = "", forMe = false, ...query }, { limit, keep, pagesMax }) {
     const part = { ...emptyPart(name), slots: parseSlots(`0-${SLOT_COUNT - 1}`) };
     for (let page = 0; after !== null && part.rows.length <= limit; page++) {
       if (page === pagesMax) return { ...part, incomplete: /** @type {const} */ ("unfinished") };
-      const wanted = { ...query, after, limit: Math.min(limit + 1, PAGE_MAX) };
-      const response = await this.get(`v1/docs?${queryOf(wanted)}`, url);
+      const wanted = { ...query, for_me: forMe ? 1 : undefined, after, limit: Math.min(limit + 1, PAGE_MAX) };
+      const response = await this.get(`v1/${subject === "documents" ? "docs" : subject}?${queryOf(wanted)}`, url);
       const slots = response.headers.get("Weft-Slots");
-      const { documents, next, incomplete } = await response.json();
+      const { [subject]: rows, next, incomplete } = await response.json();
       const served = new Set(parseSlots(slots ?? ""));
       if (slots !== null) part.slots = part.slots.filter((slot) => served.has(slot));
-      part.rows.push(...documents.filter(keep));
+      part.rows.push(...rows.filter(keep));
       part.incomplete ??= incomplete;
       after = next;
     }
@@ -181,7 +204,7 @@ function merge(parts, query, limit) {
   const rows = parts.flatMap((part) => part.rows);
   const names = new Set();
   if (parts.length > 1) rows.sort(orderOf(query));
-  const documents = rows.filter(({ name }) => !names.has(name) && names.add(name));
+  const documents = rows.filter(({ name, person = name }) => !names.has(person) && names.add(person));
   const more = documents.length > limit || parts.some(({ incomplete }) => incomplete === "unfinished");
   return { documents: documents.slice(0, limit), more };
 }
@@ -270,5 +293,3 @@ export async function followChanges(url, handle, { token, prefix, since = {}, si
   }
   await Promise.all(streams.values());
 }
-
-export { placesOf, wordsOf };

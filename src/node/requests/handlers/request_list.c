@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Lists documents by name, or with the latest change first. It loads none of them. A search goes
-// to the index (search.h), and uses the catalog only if the index cannot answer.
+// Lists documents by name, or with the latest change first. It loads none of them. A search or
+// a folder goes to the index (search.h), and uses the catalog only if the index cannot answer.
+// Only the index knows all folders and colleagues, and what concerns a person.
 //
 // There are two ways to find someone's latest documents: read the index of all recent changes and
 // skip the documents of others, or read all of their own documents and sort them. Which is cheaper
@@ -12,6 +13,7 @@
 
 #include "base/fold.h"
 #include "base/spans.h"
+#include "base/utf8.h"
 #include "node/access/principal.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
@@ -19,6 +21,7 @@
 #include "node/clients/here.h"
 #include "node/requests/request.h"
 #include "node/requests/search.h"
+#include "node/requests/search_tags.h"
 #include "node/rooms/room.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
@@ -42,7 +45,9 @@ struct listing {
     struct json *json;
     struct span only;    // the only name to list; empty: all
     struct span search;  // folded; empty: all
-    struct span excerpt; // of the document `only`
+    struct span excerpt; // of the document `only`, as the next two
+    struct span detail;  // of its tag
+    uint32_t score;
     uint32_t count;
     uint32_t limit;
     uint32_t visited;
@@ -117,6 +122,7 @@ static void put_summary(struct json *json, const struct row *row, uint64_t entry
         shown = (struct doc_store_head){.changed_by = summary_changed_by(&summary),
                                         .first_line = summary_first_line(&summary),
                                         .title = summary_title(&summary.heading),
+                                        .folder = summary_folder(&summary.heading),
                                         .trashed = summary.heading.trashed,
                                         .rich = summary.rich,
                                         .comments = summary.comments};
@@ -128,6 +134,7 @@ static void put_summary(struct json *json, const struct row *row, uint64_t entry
         shown.first_line.size = 0;
     json_add_string(json, "kind", span_of_text(shown.rich ? "rich" : "plain"));
     json_add_optional(json, "title", shown.title);
+    json_add_optional(json, "folder", shown.folder);
     if (shown.trashed)
         json_raw(json, ",\"trashed\":true");
     if (may_read && shown.comments > 0)
@@ -135,6 +142,18 @@ static void put_summary(struct json *json, const struct row *row, uint64_t entry
     if (may_read)
         json_add_optional(json, "changed_by", shown.changed_by);
     json_add_optional(json, "first_line", shown.first_line);
+}
+
+/// Writes why a document concerns the requester; see search_tags.h.
+static void put_concern(struct json *json, struct span detail)
+{
+    if (detail.size == 0 || !utf8_is_valid(detail))
+        return;
+    json_raw(json, ",\"comment\":{");
+    json_add_string(json, "thread", span_split(&detail, '\n'));
+    json_add_optional(json, "author", span_split(&detail, '\n'));
+    json_add_string(json, "body", detail);
+    json_raw(json, "}");
 }
 
 static void put_row(struct listing *listing, const struct row *row)
@@ -155,12 +174,24 @@ static void put_row(struct listing *listing, const struct row *row)
     json_add_u64(json, "changed_ms", entry_ms ? entry_ms : head->wall_ms);
     put_summary(json, row, entry_ms, right >= RIGHT_READ);
     json_add_optional(json, "excerpt", listing->excerpt);
-    if (right >= RIGHT_READ)
+    if (listing->score > 0)
+        json_add_u64(json, "score", listing->score);
+    if (right >= RIGHT_READ) {
+        put_concern(json, listing->detail);
         here_put(listing->node, json, row->name);
+    }
     json_raw(json, "}");
 }
 
 // ---------------------------------------------------------------------------------------- visiting
+
+static struct span without_quotes(struct span word)
+{
+    if (word.size > 0 && word.data[0] == '"')
+        word = (struct span){word.data + 1, word.size - 1};
+    word.size -= word.size > 0 && word.data[word.size - 1] == '"';
+    return word;
+}
 
 /// Returns whether each word of the search is somewhere in the name, the title or the first line.
 /// This is how a node searches without its index.
@@ -174,11 +205,18 @@ static bool matches(struct span search, struct span name, const struct doc_store
         folded[size++] = ' ';
     }
     while (search.size > 0) {
-        struct span word = span_split(&search, ' ');
+        struct span word = without_quotes(span_split(&search, ' '));
         if (word.size > 0 && !memmem(folded, size, word.data, word.size))
             return false;
     }
     return true;
+}
+
+/// Returns whether a path is a folder or is below it. Every path is below the empty one.
+static bool is_within(struct span path, struct span folder)
+{
+    return folder.size == 0 || (span_begins(path, folder) &&
+                                (path.size == folder.size || path.data[folder.size] == '/'));
 }
 
 static bool is_wanted(const struct listing *listing, const struct row *row)
@@ -191,6 +229,7 @@ static bool is_wanted(const struct listing *listing, const struct row *row)
     if (is_ahead_of_catalog(row)) {
         summary_read_heading(&heading, row->room->doc);
         shown.title = summary_title(&heading);
+        shown.folder = summary_folder(&heading);
         shown.trashed = heading.trashed;
     }
     // Somebody who may only view a document cannot see its text while it is in the trash.
@@ -199,6 +238,7 @@ static bool is_wanted(const struct listing *listing, const struct row *row)
         return false;
     return !row->empty && span_begins(row->name, listing->params->prefix) &&
            request_filter_allows(listing->params->trashed, shown.trashed) &&
+           is_within(shown.folder, listing->params->folder) &&
            matches(listing->search, row->name, &shown);
 }
 
@@ -275,7 +315,7 @@ static enum weft_status list_allowed(struct listing *listing, struct span after,
         after = (struct span){passed, params->prefix.size + 1};
     }
     while (status == WEFT_OK && !listing->more && !listing->exhausted &&
-           principal_next(node, params->principal, after, &pattern) && spend(listing)) {
+           principal_next(node, params->principal, RIGHT_VIEW, after, &pattern) && spend(listing)) {
         bool open = pattern.data[pattern.size - 1] == '*';
         struct span start = {pattern.data, pattern.size - open};
         size_t common = start.size < params->prefix.size ? start.size : params->prefix.size;
@@ -488,6 +528,35 @@ static void list_catalog(struct node *node, struct request_id id,
     respond(node, id, &json, next, params->search.size > 0 ? search_gap(node) : NULL);
 }
 
+static bool lists_folders(const struct request_params *params)
+{
+    return strcmp(params->listed_tag, TAG_FOLDER) == 0;
+}
+
+/// @param tags As in the index's answer.
+static void respond_tags(struct node *node, struct request_id id,
+                         const struct request_params *params, struct span tags, bool more,
+                         const char *gap)
+{
+    struct weft_buffer body;
+    struct span last = {0};
+    weft_buffer_init(&body, &node->allocator);
+    struct json json = {&body, false};
+    json_raw(&json, lists_folders(params) ? "{\"folders\":[" : "{\"colleagues\":[");
+    while (tags.size > 0) {
+        struct span tag = span_take(&tags);
+        struct span detail = span_take(&tags);
+        if (tag.size < 2 || !utf8_is_valid(tag) || !utf8_is_valid(detail))
+            continue; // the index is damaged
+        json_raw(&json, last.size > 0 ? ",\n{" : "\n{");
+        last = (struct span){tag.data + 1, tag.size - 1};
+        json_add_string(&json, lists_folders(params) ? "name" : "person", last);
+        json_add_optional(&json, "name", detail);
+        json_raw(&json, "}");
+    }
+    respond(node, id, &json, more ? last : (struct span){0}, gap);
+}
+
 void request_list_found(struct node *node, const struct node_event *event)
 {
     struct request *request = request_find(node, event->request);
@@ -504,6 +573,12 @@ void request_list_found(struct node *node, const struct node_event *event)
         request_enqueue(node, request, false);
         return;
     }
+    const char *gap = request->behind ? "indexing" : NULL;
+    if (request->params.listed_tag) {
+        respond_tags(node, request->id, &request->params, event->bytes, event->ticket > 0, gap);
+        request_destroy(node, request);
+        return;
+    }
     weft_buffer_init(&body, &node->allocator);
     struct json json = {&body, false};
     struct listing listing = {
@@ -513,6 +588,8 @@ void request_list_found(struct node *node, const struct node_event *event)
         // The list checks the right again, since it may have ended in the meantime.
         listing.only = span_take(&hits);
         listing.excerpt = span_take(&hits);
+        listing.detail = span_take(&hits);
+        memcpy(&listing.score, span_take(&hits).data, sizeof(listing.score));
         if (record_name_valid(listing.only) &&
             doc_store_list(&node->storage.doc_store, (struct span){0}, listing.only, list_visit,
                            &listing))
@@ -520,7 +597,7 @@ void request_list_found(struct node *node, const struct node_event *event)
     }
     if (event->ticket > 0)
         snprintf(next, sizeof(next), "%llu", (unsigned long long)event->ticket);
-    respond(node, request->id, &json, span_of_text(next), request->behind ? "indexing" : NULL);
+    respond(node, request->id, &json, span_of_text(next), gap);
     request_destroy(node, request);
 }
 
@@ -537,16 +614,38 @@ static bool read_rank(uint64_t *rank_out, struct span after)
     return true;
 }
 
+/// Lists the documents that concern the requester.
+static void list_concerns(struct node *node, struct request_id id,
+                          const struct request_params *params)
+{
+    struct weft_buffer body;
+    uint64_t rank;
+    if (params->for_me == FILTER_WITHOUT || params->folder.size > 0) {
+        request_refuse(node, id, WIRE_BAD_REQUEST, "for_me must be 1, and cannot have a folder");
+    } else if (!read_rank(&rank, params->after)) {
+        request_refuse(node, id, WIRE_BAD_REQUEST, LIST_AFTER_WRONG);
+    } else if (!params->principal || !search_submit(node, id, params, rank)) {
+        weft_buffer_init(&body, &node->allocator);
+        struct json json = {&body, false};
+        json_raw(&json, "{\"documents\":[");
+        respond(node, id, &json, (struct span){0}, params->principal ? search_gap(node) : NULL);
+    }
+}
+
 void handle_list_documents(struct node *node, struct request_id id,
                            const struct request_params *params)
 {
     struct request_params latest = *params;
     uint64_t rank;
     latest.sort = SORT_BY_CHANGE;
-    if (params->search.size == 0)
+    if (params->search.size > LIST_SEARCH_BYTES_MAX ||
+        params->folder.size > SUMMARY_FOLDER_BYTES_MAX)
+        request_refuse(node, id, WIRE_BAD_REQUEST, "search and folder must have at most 256 bytes");
+    else if (params->for_me != FILTER_ALL)
+        list_concerns(node, id, params);
+    else if (params->search.size == 0 &&
+             (params->folder.size == 0 || params->sort != SORT_BY_CHANGE))
         list_catalog(node, id, params);
-    else if (params->search.size > LIST_SEARCH_BYTES_MAX)
-        request_refuse(node, id, WIRE_BAD_REQUEST, "search must have at most 256 bytes");
     else if (!read_rank(&rank, params->after))
         list_catalog(node, id, &latest);
     else if (search_submit(node, id, params, rank))
@@ -555,4 +654,28 @@ void handle_list_documents(struct node *node, struct request_id id,
         request_refuse(node, id, WIRE_BEHIND, "the search index is not available; search again");
     else
         list_catalog(node, id, &latest);
+}
+
+static void list_tags(struct node *node, struct request_id id, const struct request_params *params,
+                      const char *kind)
+{
+    struct request_params tags = *params;
+    tags.listed_tag = kind;
+    tags.trashed = FILTER_WITHOUT;
+    if (params->after.size > SUMMARY_FOLDER_BYTES_MAX)
+        request_refuse(node, id, WIRE_BAD_REQUEST, LIST_AFTER_WRONG);
+    else if (!search_submit(node, id, &tags, 0))
+        respond_tags(node, id, &tags, (struct span){0}, false, search_gap(node));
+}
+
+void handle_list_folders(struct node *node, struct request_id id,
+                         const struct request_params *params)
+{
+    list_tags(node, id, params, TAG_FOLDER);
+}
+
+void handle_list_colleagues(struct node *node, struct request_id id,
+                            const struct request_params *params)
+{
+    list_tags(node, id, params, TAG_COLLEAGUE);
 }

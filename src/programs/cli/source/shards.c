@@ -189,6 +189,16 @@ static const char *next_name(const struct merge *merge, const struct part *part)
     return text_of(json_array_get(part->rows, part->at), merge->list->name);
 }
 
+static json_int_t next_score(const struct part *part)
+{
+    return json_integer_value(json_object_get(json_array_get(part->rows, part->at), "score"));
+}
+
+static bool ranks_higher(const struct part *a, const struct part *b)
+{
+    return next_score(a) != next_score(b) ? next_score(a) > next_score(b) : a->at < b->at;
+}
+
 /// Returns the part whose next row comes first; NULL if no rows are left.
 static struct part *first_part(struct merge *merge)
 {
@@ -197,7 +207,7 @@ static struct part *first_part(struct merge *merge)
         if (part->at == json_array_size(part->rows))
             continue;
         if (!first || (merge->list->order == SHARDS_BY_RANK
-                           ? part->at < first->at
+                           ? ranks_higher(part, first)
                            : strcmp(next_name(merge, part), next_name(merge, first)) < 0))
             first = part;
     }

@@ -37,7 +37,7 @@ const struct shard_info *shards_find(const struct shards *shards, const char *na
 enum shards_order {
     SHARDS_BY_CURSOR, // by name, and `after` is a name; only a page of each shard is in memory
     SHARDS_BY_NAME,
-    SHARDS_BY_RANK, // the first row of each shard, then the second, ...
+    SHARDS_BY_RANK, // the highest score first; of equal ones, a row of each shard in turn
 };
 
 /// A list with pages, such as /v1/docs.

@@ -21,7 +21,7 @@ async function leave() {
     await forget(user, { database, anyway: true });
   }
   await fetch("v1/pass", { method: "DELETE" }).catch(() => {}); // if this fails, the cookie expires anyway
-  for (const key of ["passes", "listed", "linked"]) remember(key, []);
+  for (const key of ["passes", "listed", "linked", "documents", "colleagues"]) remember(key, []);
   remember("writable", null);
   signOut();
 }

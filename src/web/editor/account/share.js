@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The Share dialog: links for editing, commenting and viewing, and a way to revoke all links.
+// The Share dialog: the plain address, links for editing, commenting and viewing, and a way to revoke all links.
 import { addressOf } from "../shell/address.js";
 import { hide, show, showQuestion } from "../shell/dialogs.js";
 import { $, button, element, query, queryAll, speak } from "../shell/dom.js";
@@ -24,7 +24,7 @@ const post = (doc, path, fields) =>
   doc.http(path, { method: "POST", body: JSON.stringify(fields), headers: { "Content-Type": "application/json" } });
 
 // Resolves to { url, expires }. 400 means that this node has no access control, so the plain address is enough.
-async function linkTo(doc, right, seconds) {
+async function requestLink(doc, right, seconds) {
   const response = await post(doc, "/v1/links", { document: doc.name, right, for: seconds });
   if (response.status === 400) return null;
   if (!response.ok) throw new Error(String(response.status));
@@ -70,7 +70,7 @@ function createRow(right, name, meaning) {
 
 // links: one for each right, in order; the rows of the others are hidden. null: there are no links yet.
 function showLinks(links) {
-  queryAll($("share_links"), "li").forEach((row, index) => {
+  queryAll($("share_links"), "li:not(:first-child)").forEach((row, index) => {
     row.hidden = links !== null && index >= links.length;
     query(row, "input").value = links?.[index]?.url ?? "";
     for (const control of [query(row, "input"), ...queryAll(row, "button")]) control.disabled = links === null;
@@ -82,12 +82,15 @@ async function makeLinks(doc) {
   const seconds = Number($("share_for").value) || undefined;
   $("share_wrong").textContent = "";
   showLinks(null);
-  const links = await Promise.all(Object.keys(RIGHTS).map((right) => linkTo(doc, right, seconds))).catch(() => null);
+  const links = await Promise.all(Object.keys(RIGHTS).map((right) => requestLink(doc, right, seconds))).catch(
+    () => null,
+  );
   if (mine !== requests) return;
   if (links === null) $("share_wrong").textContent = "Couldn't make a link. Try again when you're online.";
   else if (links[0] === null) {
     $("share_text").textContent = "Anyone who can reach this server can open and edit this document.";
-    showLinks([{ url: new URL(addressOf(doc.name), location.href).href }]);
+    query($("label_address"), "small").textContent = "";
+    showLinks([]);
   } else if (doc.name.endsWith("*")) {
     $("share_wrong").textContent =
       "You can't share a document whose name ends in an asterisk (*). " +
@@ -96,7 +99,8 @@ async function makeLinks(doc) {
     const { expires } = links[0];
     const isShort = expires < Date.now() / 1000 + (seconds ?? Infinity) - EARLY_S;
     const end = isShort ? ` These links end with your own access, on ${date(expires)}.` : "";
-    $("share_text").textContent = `Anyone with a link can open this document. They don't need an account.${end}`;
+    $("share_text").textContent =
+      `Send the address to people who have access. With one of the other links, anyone can open this document.${end}`;
     $("share_lasting").hidden = false;
     $("share_stop").hidden = doc.access !== "manage";
     showLinks(links);
@@ -116,11 +120,15 @@ async function stopSharing(doc) {
 
 /** @param {() => WeftDocument} current returns the open document */
 export function initShare(current) {
-  $("share_links").append(...Object.entries(RIGHTS).map(([right, [name, meaning]]) => createRow(right, name, meaning)));
+  $("share_links").append(
+    createRow("address", "Address", "Lets nobody new in"),
+    ...Object.entries(RIGHTS).map(([right, [name, meaning]]) => createRow(right, name, meaning)),
+  );
   $("share").addEventListener("click", () => {
     const doc = current();
     const forever = $("share_for").options[1];
     $("share_title").textContent = `Share “${$("name").textContent}”`;
+    query($("share_links"), "input").value = new URL(addressOf(doc.name), location.href).href;
     $("share_stop").hidden = $("share_lasting").hidden = true;
     $("share_for").selectedIndex = 0;
     query($("label_comment"), "small").textContent =

@@ -7,6 +7,7 @@ import { $, closest, query } from "../shell/dom.js";
 import { named, showKeys } from "../shell/keys_help.js";
 import { notice } from "../shell/notices.js";
 import { newName, saveContent, withDocument } from "../list/new_document.js";
+import { memoryOf, updateMemory } from "./memory.js";
 
 /** @import { Sheet } from "./sheet.js" */
 
@@ -23,12 +24,20 @@ async function copyFormatted({ heading, text }) {
   );
 }
 
+const move = ({ doc }) =>
+  import("../list/move.js").then(
+    ({ moveToFolder }) => moveToFolder(doc),
+    () => notice("part", "That didn't load. Try again when you're online."),
+  );
+
 // The menu's actions. Each closes the menu first, and some take the focus.
 function initMenu(current) {
   /** @type {Record<string, { act: (sheet: Sheet) => unknown, elsewhere?: boolean }>} */
   const rows = {
     menu_outline: { act: ({ editor }) => editor?.kind === "rich" && editor.outline.openMenu() },
     menu_share: { act: () => $("share").click() },
+    star: { act: ({ name }) => updateMemory(name, { starred: !memoryOf(name).starred }) },
+    move: { act: move },
     format_copy: { act: copyFormatted, elsewhere: true },
     menu_history: { act: (sheet) => sheet.switchPast() },
     search: { act: (sheet) => sheet.search(), elsewhere: true },
@@ -80,6 +89,8 @@ export function initBar(sheet) {
   $("menu").addEventListener("click", () => {
     const open = sheet();
     $("menu_history").disabled = $("history").disabled;
+    query($("star"), "span").textContent = open && memoryOf(open.name).starred ? "Remove star" : "Add star";
+    $("move").hidden = open?.locked ?? true;
     $("menu_share").hidden = $("share").hidden;
     $("format_copy").hidden = open?.editor?.kind !== "plain" || open.locked;
     $("menu_count").textContent = open?.visible ? wordCount(open.text, open.editor?.selectedText ?? "") : "";

@@ -52,7 +52,9 @@ export class Heading {
     listen($("trash"), "click", () => this.#trash());
     listen($("untrash"), "click", () => this.#restore());
     this.#show();
-    if (takeStarted(doc.name)) $("headline_field").focus();
+    const started = takeStarted(doc.name);
+    if (started) $("headline_field").focus();
+    if (started?.folder) this.#fileLater(started.folder);
     this.#load();
   }
 
@@ -83,6 +85,17 @@ export class Heading {
   close() {
     this.#closed.abort();
     this.#stopPolling();
+  }
+
+  // Puts a new document into its folder with the first edit, because nothing is stored before that.
+  #fileLater(folder) {
+    const { doc } = this;
+    const stop = doc.on("pending", async ({ count }) => {
+      if (count === 0) return;
+      stop();
+      await doc.loadRich();
+      if (!doc.destroyed && doc.data.get("folder") === undefined) doc.undo.ignore(() => doc.data.set("folder", folder));
+    });
   }
 
   async #load() {

@@ -74,6 +74,7 @@ const phrases = EditorState.phrases.of({
   replace: "Replace",
   "replace all": "Replace all",
   "match case": "Match case",
+  "by word": "Whole word",
 });
 
 const common = [
@@ -124,10 +125,11 @@ class Text {
    * Scrolls to where the reader was.
    * @param {Place} place
    */
-  scrollTo({ line, below }) {
+  scrollTo({ line, below, caret }) {
     const { view } = this;
     const { doc } = view.state;
     const { from } = doc.line(Math.min(line + 1, doc.lines));
+    if (caret !== undefined) view.dispatch({ selection: { anchor: Math.min(caret, doc.length) } });
     view.dispatch({ effects: EditorView.scrollIntoView(from, { y: "start" }) });
     view.coordsAtPos(from); // makes the view measure the lines that it scrolled to
     const now = view.lineBlockAt(from).top + view.documentTop - view.scrollDOM.getBoundingClientRect().top;
@@ -190,6 +192,14 @@ export class Editor extends Text {
   /** The caret's index in the text as it is shown. */
   get caret() {
     return this.view.state.selection.main.head;
+  }
+
+  /** @returns {Place} */
+  get place() {
+    const { scrollDOM, documentTop, state } = this.view;
+    const edge = scrollDOM.getBoundingClientRect().top - documentTop;
+    const { from, top } = this.view.lineBlockAtHeight(edge);
+    return { top: scrollDOM.scrollTop, line: state.doc.lineAt(from).number - 1, below: top - edge, caret: this.caret };
   }
 
   get selectedText() {

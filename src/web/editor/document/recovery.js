@@ -9,6 +9,7 @@ import { notice, removeNotice } from "../shell/notices.js";
 import { personOf } from "./people.js";
 import { moment, plural } from "../shell/words.js";
 import { isUnwritten } from "./kinds.js";
+import { updateMemory } from "./memory.js";
 
 /** @import { Copy, WeftDocument } from "../../client/index.js" */
 
@@ -89,6 +90,7 @@ export class Recovery {
   onErased() {
     this.endOffer();
     removeNotice("refused");
+    updateMemory(this.doc.name, { drafts: [] }); // they quote the text
     this.reopen();
     this.onEpoch(null);
     notice("epoch", "This document was erased for everyone. It can't be restored.", { tone: "bad" });

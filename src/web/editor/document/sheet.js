@@ -13,7 +13,6 @@ import { isUnwritten, kindOf, loaded, loadKind } from "./kinds.js";
 import { promptForName, me, postponeQuestion, pickFreeColor } from "../account/me.js";
 import { showMerged } from "./merged.js";
 import { clearNotices, notice, removeNotice } from "../shell/notices.js";
-import { Past } from "../history/past.js";
 import { credentialsFor, dropInvalidPasses, onlyViews } from "../account/passes.js";
 import { personOf, showPeople } from "./people.js";
 import { restoreCopy } from "./restore_copy.js";
@@ -25,14 +24,20 @@ import { setTrashed } from "../shell/trash.js";
 import { isUnsafe, closeWhenSent } from "../shell/unsent.js";
 import { Viewer } from "./viewer.js";
 import { adviceOn, BLOCKED, isDangerous, remedyFor } from "../shell/words.js";
+import { savedPlace, savePlace, updateMemory } from "./memory.js";
+import { nodeTime } from "../shell/nodes.js";
 
 /** @import { Copy, Other, WeftError } from "../../client/index.js" */
 /** @import { AnyEditor } from "./kinds.js" */
+/** @import { Past } from "../history/past.js" */
 
 const ARRIVAL_MS = 3000; // after syncing; people who appear within this time were here first, and keep their colour
 
 /** The state of a browser history entry that shows the document's history. */
 export const PAST = "past";
+
+/** @type {typeof import("../history/past.js") | null} it is loaded on first use */
+let historyView = null;
 
 export class Sheet {
   /** @type {AnyEditor | null} */
@@ -178,7 +183,9 @@ export class Sheet {
     const { Editor } = loaded[kind] ?? (await loadKind(kind));
     if (turn !== this.turn || this.doc.destroyed) return;
     if (kind !== kindOf(this.doc)) return this.begin(writes);
-    const place = removeEarly();
+    // The user may have scrolled the first frame. A word from the list's search says where to go, too.
+    const isFirst = this.editor === null && turn === 1 && this.match === null;
+    const place = removeEarly() ?? (isFirst ? savedPlace(this.name) : null);
     const hadFocus = this.editor?.dom.contains(document.activeElement);
     this.showPast(false);
     this.editor?.destroy();
@@ -201,7 +208,19 @@ export class Sheet {
     return caret;
   }
 
+  /** Records what must outlast the page, since it may be about to close. */
+  noteState() {
+    this.saving.noteUnsent();
+    this.#notePlace();
+  }
+
+  #notePlace() {
+    if (this.doc.status === "connected" && this.visible !== null) updateMemory(this.name, { leftMs: nodeTime() });
+    if (this.editor !== null && this.editor === this.visible) savePlace(this.name, this.editor.place);
+  }
+
   async close() {
+    this.#notePlace();
     for (const part of [this.saving, this.heading, this.restored, this.recovery]) part.close();
     for (const stop of this.listening) stop();
     this.isClosed = true;
@@ -414,9 +433,17 @@ export class Sheet {
     else this.doc.goOnline();
   }
 
+  async #loadPast() {
+    historyView = await import("../history/past.js").catch(() => null);
+    if (this.isClosed || history.state !== PAST) return;
+    if (historyView !== null) return this.showPast(true);
+    history.back();
+    notice("part", "Couldn't load the history. Try again when you're online.");
+  }
+
   switchPast() {
     if (this.editor === null) return;
-    if (this.past === null) history.pushState(PAST, ""); // so that Back closes it
+    if (this.past === null && history.state !== PAST) history.pushState(PAST, ""); // so that Back closes it
     this.showPast(this.past === null);
   }
 
@@ -427,9 +454,10 @@ export class Sheet {
       this.past?.close();
       return;
     }
+    if (historyView === null) return void this.#loadPast();
     this.editor.hidden = true;
     postponeQuestion();
-    this.past = new Past(this.doc, {
+    this.past = new historyView.Past(this.doc, {
       kind: this.editor.kind,
       here: [me, ...this.doc.presence.others].map(personOf),
       closed: () => {

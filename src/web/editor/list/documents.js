@@ -8,12 +8,16 @@ import { hasWords } from "./matches.js";
 import { fetchAny, isRefusal, requestAny } from "../shell/nodes.js";
 import { authorization, credentialsFor, database, entered } from "../account/passes.js";
 import { isRandomName, titleOf } from "../shell/titles.js";
+import { allMemories } from "../document/memory.js";
+import { folderFrom, isWithin } from "./view.js";
 
 /** @import { WeftDocument } from "../../client/index.js" */
+/** @import { View } from "./view.js" */
 
 const PAGES_MAX = 50; // the most pages to read from one shard, unless the user asks for more rows than that
 const SEARCH_CHARACTERS = 64; // a node accepts 256 bytes
 const STORAGE_MS = 10000; // in a damaged browser profile, the storage may never answer
+const STARRED_MS = 30000;
 const REMEMBERED = 500;
 const SYSTEM = ".weft/"; // documents of the nodes themselves, such as the access list
 
@@ -22,6 +26,8 @@ const SYSTEM = ".weft/"; // documents of the nodes themselves, such as the acces
  * @property {string} name
  * @property {string} [kind]
  * @property {string} [title]
+ * @property {string} [folder]
+ * @property {{ thread: string, author?: string, body: string }} [comment]
  * @property {boolean} [trashed]
  * @property {number} [comments]
  * @property {number} [changed_ms]
@@ -44,19 +50,23 @@ const SYSTEM = ".weft/"; // documents of the nodes themselves, such as the acces
 /** @returns {Row[]} */
 const rememberedList = () => remembered("listed", []);
 
+const latestFirst = (a, b) => (b.changed_ms ?? 0) - (a.changed_ms ?? 0);
+
 const lister = new Lister({ url: ownNode(), get: fetchAny });
 
 /**
- * @param {string} search
+ * @param {View} view
  * @param {number} count
- * @param {boolean} inTrash
  * @returns {Promise<Omit<Found, "offline">>}
  */
-async function request(search, count, inTrash) {
+async function request({ tab, folder, search }, count) {
+  if (tab === "starred") return { rows: await starredRows(), more: false };
   const { documents, more, incomplete, missing } = await lister.list({
     sort: "changed",
     limit: count + 1,
-    trashed: Number(inTrash),
+    trashed: Number(tab === "trash"),
+    folder: folder || undefined,
+    forMe: tab === "me",
     search: [...search].slice(0, SEARCH_CHARACTERS).join(""),
     keep: ({ name }) => !name.startsWith(SYSTEM),
     pagesMax: Math.max(count, PAGES_MAX),
@@ -68,7 +78,7 @@ async function request(search, count, inTrash) {
 function rememberRows(rows) {
   const before = rememberedList();
   const names = new Set(rows.map(({ name }) => name));
-  const brief = rows.map(({ here, excerpt, epoch, digest, ...row }) => row);
+  const brief = rows.map(({ here, excerpt, comment, score, epoch, digest, ...row }) => row);
   remember("listed", [...brief, ...before.filter(({ name }) => !names.has(name))].slice(0, REMEMBERED));
 }
 
@@ -80,7 +90,9 @@ export function rememberHeading({ name, data }) {
   const row = rememberedList().find((each) => each.name === name) ?? { name };
   const title = data.get("title");
   const trashed = data.get("trashed") === true || undefined;
-  if (row.title !== title || row.trashed !== trashed) rememberRows([{ ...row, title, trashed }]);
+  const folder = folderFrom(data.get("folder")) || undefined;
+  if (row.title !== title || row.trashed !== trashed || row.folder !== folder)
+    rememberRows([{ ...row, title, trashed, folder }]);
 }
 
 /**
@@ -91,6 +103,25 @@ function rememberedRows(names) {
   const known = new Map(rememberedList().map((row) => [row.name, row]));
   return names.map((name) => known.get(name) ?? { name });
 }
+
+const starredNames = () => [...allMemories()].flatMap(([name, { starred }]) => (starred ? name : []));
+
+/** @type {Map<string, { row: Promise<Row | null>, at: number }>} */
+const starredCache = new Map();
+
+// Each star takes a request, so the answers are kept for a while.
+async function starredRows() {
+  const rows = starredNames().map((name) => {
+    const known = starredCache.get(name);
+    const entry = known && Date.now() - known.at < STARRED_MS ? known : { row: findRow(name), at: Date.now() };
+    starredCache.set(name, entry);
+    return entry.row;
+  });
+  return (await Promise.all(rows)).filter((row) => row !== null).sort(latestFirst);
+}
+
+/** Makes the next list of starred documents a fresh one. */
+export const forgetStarredRows = () => starredCache.clear();
 
 const unsentRows = () => rememberedRows(remembered("unsent", []));
 
@@ -106,38 +137,77 @@ async function savedNames() {
 }
 
 /**
- * Finds the first documents that have all words of `search`. Those with unsent edits were edited here most recently, so
- * they come first.
- * @param {string} search
+ * Finds the first documents of a view. Those with unsent edits were edited here most recently, so they come first.
+ * @param {View} view
  * @param {number} count
- * @param {boolean} [inTrash]
  * @returns {Promise<Found>}
  */
-export async function findDocuments(search, count, inTrash = false) {
+export async function findDocuments(view, count) {
+  const { tab, folder, search } = view;
   const unsentBefore = unsentRows(); // these edits may reach the node only after it has answered
   /** @type {Omit<Found, "offline"> | null} */
   const answer = remembered("offline", false)
     ? null
-    : await request(search, count, inTrash).catch((error) => (isRefusal(error) ? { rows: [], more: false } : null));
+    : await request(view, count).catch((error) => (isRefusal(error) ? { rows: [], more: false } : null));
   const offline = answer === null;
   const names = offline ? await savedNames() : [];
   const unsent = new Map([...unsentBefore, ...unsentRows()].map((row) => [row.name, row]));
   const isSent = ({ name }) => !unsent.has(name);
   const matches = (/** @type {Row} */ { name, title }) =>
     hasWords(`${titleOf(name, title)} ${isRandomName(name) ? "" : name}`, search);
-  const listed =
-    answer?.rows ??
-    rememberedRows(names.sort())
-      .filter(matches)
-      .sort((a, b) => (b.changed_ms ?? 0) - (a.changed_ms ?? 0));
-  const first = [...unsent.values()].flatMap(({ name, title, trashed }) => {
+  const starred = new Set(tab === "starred" ? starredNames() : []);
+  const belongs = (/** @type {Row} */ row) =>
+    tab !== "me" && (tab !== "starred" || starred.has(row.name)) && matches(row); // only nodes know about mentions
+  const known = answer?.rows ?? rememberedRows(names.sort()).sort(latestFirst);
+  const listed = offline || tab === "starred" ? known.filter(belongs) : known;
+  const first = [...unsent.values()].flatMap(({ name, title, trashed, folder: own }) => {
     const row = listed.find((each) => each.name === name);
-    return row || matches({ name, title }) ? [{ ...row, name, title, trashed }] : [];
+    return row || belongs({ name, title }) ? [{ ...row, name, title, trashed, folder: own }] : [];
   });
   if (!offline) rememberRows(listed.filter(isSent));
-  const rows = [...first, ...listed.filter(isSent)].filter(({ trashed = false }) => trashed === inTrash);
+  const rows = [...first, ...listed.filter(isSent)].filter(
+    (row) => Boolean(row.trashed) === (tab === "trash") && isWithin(row.folder ?? "", folder),
+  );
   const more = rows.length > count || answer?.more === true;
   return { rows: rows.slice(0, count), more, offline, gap: answer?.gap, missing: answer?.missing };
+}
+
+/**
+ * Resolves to the row of one document; to null if the user may not view it, or it does not exist.
+ * @param {string} name
+ * @returns {Promise<Row | null>}
+ */
+export async function findRow(name) {
+  const known = rememberedList().find((row) => row.name === name) ?? null;
+  if (remembered("offline", false)) return known;
+  const answer = await lister.list({ prefix: name, limit: 1 }).catch(() => null);
+  return answer?.documents.find((row) => row.name === name) ?? (answer?.incomplete === null ? null : known);
+}
+
+/** @param {string} name */
+export const findTitle = (name) => findRow(name).then((row) => row && titleOf(name, row.title));
+
+/** Resolves to the paths of all folders. If the nodes cannot say, it adds those of the rows that were listed before. */
+export async function findFolders() {
+  const answer = remembered("offline", false) ? null : await lister.folders().catch(() => null);
+  const rows = answer?.incomplete === null ? unsentRows() : rememberedList();
+  return [
+    ...new Set([
+      ...(answer?.folders ?? []),
+      ...rows.flatMap(({ folder, trashed }) => (folder && !trashed ? folder : [])),
+    ]),
+  ];
+}
+
+/** @returns {{ person: string, name: string }[]} */
+export const rememberedColleagues = () => remembered("colleagues", []);
+
+/** Brings rememberedColleagues() up to date, if a node answers. */
+export async function findColleagues() {
+  const answer = remembered("offline", false) ? null : await lister.colleagues().catch(() => null);
+  if (answer === null) return;
+  const all = [...(answer.incomplete === null ? [] : rememberedColleagues()), ...answer.colleagues];
+  remember("colleagues", [...new Map(all.map((each) => [each.person, each])).values()]);
 }
 
 /** Whether the user manages all documents of a node with access control. */

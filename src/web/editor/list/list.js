@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
-// The list of documents, most recently changed first, with its search and its trash.
+// The list of documents, most recently changed first, with its search, its folders and its tabs.
 import ellipsis from "lucide-static/icons/ellipsis.svg";
 import fileText from "lucide-static/icons/file-text.svg";
 import messageSquare from "lucide-static/icons/message-square.svg";
+import star from "lucide-static/icons/star.svg";
 import { wordsOf } from "../../client/list.js";
 import { explainAccount, showAccount } from "../account/account.js";
-import { addressOf } from "../shell/address.js";
-import { findDocuments, followDocuments, isManager, isStranger } from "./documents.js";
+import { addressOf, nameOf } from "../shell/address.js";
+import { findDocuments, findFolders, followDocuments, forgetStarredRows, isManager, isStranger } from "./documents.js";
 import { $, element, icon, query, queryAll, remembered, required } from "../shell/dom.js";
 import { firstMatch, withMarks } from "./matches.js";
 import { mayCreate, newDocument } from "./new_document.js";
@@ -15,12 +16,22 @@ import { disc, personOf } from "../document/people.js";
 import { titleOf } from "../shell/titles.js";
 import { ago, plural } from "../shell/words.js";
 import { unsentNames } from "../shell/unsent.js";
+import { signedIn } from "../account/login.js";
+import { ownName } from "../account/me.js";
+import { entered, hasPasses } from "../account/passes.js";
+import { allMemories } from "../document/memory.js";
+import { showFolders } from "./folders.js";
+import { addressOfView, currentView, TABS } from "./view.js";
 
 /** @import { Found, Row } from "./documents.js" */
+/** @import { Memory } from "../document/memory.js" */
+/** @import { View } from "./view.js" */
 
 const SHOWN = 50; // rows at first, and with each "Show more"
 const DISCS = 3;
 const RENEW_MS = 5000; // people come and go even when no document changes
+const AROUND_MS = 30000; // between two updates of the folders, and of the dot on "For me"
+const SCROLLED_MS = 250; // before the place in the list is saved
 const PATIENCE_MS = 300; // before the loading state is shown
 const INDEXING_MS = 1000; // before a search is repeated that the node could not complete yet
 const UNSENT = "Not sent yet";
@@ -33,7 +44,12 @@ const GAPS = {
 };
 
 let limit = SHOWN;
-let inTrash = false;
+/** @type {View} */
+let view = { tab: "all", folder: "", search: "" };
+/** @type {string[]} */
+let folders = [];
+/** @type {Map<string, Memory>} as of the last drawing */
+let memories = new Map();
 /** @type {(Found & { search: string, stranger: boolean }) | null} what is shown; null: nothing was loaded yet */
 let found = null;
 let requests = 0; // counts requests, so that only the latest answer is shown
@@ -74,6 +90,19 @@ function whenOf({ name, damaged, changed_ms: changed = 0, changed_by: by = "" })
   return `${by.replace(/^Guest \d+$/, "Guest")}, ${time}`;
 }
 
+// Whether somebody else has changed a document since the user last saw it. unseen: the answer if they never did.
+function isNew(/** @type {Row} */ { name, changed_ms: changed = 0, changed_by: by }, unseen) {
+  const { leftMs } = memories.get(name) ?? {};
+  return leftMs === undefined ? unseen : changed > leftMs && ownName(by ?? null) === undefined;
+}
+
+/** @param {Row} row */
+function lineOf({ kind, comment, excerpt, first_line: line = "" }) {
+  if (comment) return `${comment.author ?? "Guest"}: ${comment.body}`;
+  if (view.tab === "me") return "You're mentioned in the text.";
+  return excerpt ?? (kind === "rich" ? line : plain(line));
+}
+
 // Strips Markdown marks, which are only noise here.
 const plain = (line) =>
   line.replace(/^(#{1,6}|>|[-*+]( \[[ xX]\])?|\d+[.)]) +/, "").replace(/(\*\*|~~|`)(.+?)\1/g, "$2");
@@ -81,6 +110,11 @@ const plain = (line) =>
 // Imports a module that is loaded on first use.
 const loadPart = (module, use) =>
   module.then(use, () => notice("part", "That didn't load. Try again when you're online."));
+
+const signsOf = ({ starred, changed }) => [
+  ...(starred ? [icon(star), element("span", { className: "spoken" }, "Starred.")] : []),
+  ...(changed ? [element("span", { className: "spoken" }, "Changed since you last looked.")] : []),
+];
 
 function createItem(name) {
   const part = (className) => element("span", { className });
@@ -92,7 +126,7 @@ function createItem(name) {
       "aria-haspopup": "dialog",
       onclick: () =>
         loadPart(import("./list_menu.js"), ({ openRowMenu }) =>
-          openRowMenu(menu, rowOf.get(item), found?.offline, reload),
+          openRowMenu(menu, rowOf.get(item), found?.offline, reloadAll),
         ),
     },
     icon(ellipsis),
@@ -106,7 +140,15 @@ function createItem(name) {
       icon(fileText),
       element("bdi", { className: "name" }),
       element("bdi", { className: "line" }),
-      element("span", { className: "facts" }, part("here"), part("comments"), part("when")),
+      element(
+        "span",
+        { className: "facts" },
+        part("signs"),
+        element("bdi", { className: "folder" }),
+        part("here"),
+        part("comments"),
+        part("when"),
+      ),
     ),
     menu,
   );
@@ -119,11 +161,12 @@ function createItem(name) {
  * @param {Row} row
  */
 function fill(item, row) {
-  const { name, here = [], comments = 0, excerpt, first_line: line = "" } = row;
+  const { name, here = [], comments = 0, excerpt, comment, folder = "" } = row;
   const { search } = required(found);
   rowOf.set(item, row);
   const title = titleOf(name, row.title);
-  const text = excerpt ?? (row.kind === "rich" ? line : plain(line));
+  const text = lineOf(row);
+  const signs = { starred: memories.get(name)?.starred, changed: isNew(row, view.tab === "me") };
   const when = whenOf(row);
   const match = firstMatch(excerpt ?? "", search);
   const put = (selector, values, create) => {
@@ -134,6 +177,9 @@ function fill(item, row) {
   };
   put(".name", [title, search], () => withMarks(title, search));
   put(".line", [text, search], () => withMarks(text.replaceAll("\ufffc", ""), search));
+  put(".signs", signs, () => signsOf(signs));
+  put(".folder", [folder, view.folder], () => (folder === view.folder ? [] : [folder.split("/").at(-1)]));
+  item.classList.toggle("new", signs.changed);
   put(".here", here, () => presenceOf(here));
   put(".comments", comments, () =>
     comments === 0
@@ -146,7 +192,8 @@ function fill(item, row) {
   );
   put(".when", when, () => [when]);
   query(item, ".when").classList.toggle("unsent", when === UNSENT);
-  query(item, "a").href = addressOf(name) + (match === null ? "" : `&find=${encodeURIComponent(match)}`);
+  const place = match === null ? "" : `&find=${encodeURIComponent(match)}`;
+  query(item, "a").href = addressOf(name) + (comment ? `&comment=${encodeURIComponent(comment.thread)}` : place);
   query(item, "button").setAttribute("aria-label", `Menu for ${title}`);
 }
 
@@ -178,6 +225,9 @@ function updateRows(rows) {
 const setText = (id, text) => $(id).textContent !== text && ($(id).textContent = text);
 
 function explainGap({ gap, missing }) {
+  if (view.tab === "me" && (gap === "off" || gap === "failed"))
+    return "This server can't look for mentions and replies right now.";
+  if (found?.search === "" && (gap === "off" || gap === "failed")) return "";
   if (gap !== "unreachable") return GAPS[gap] ?? "";
   const groups = new Intl.ListFormat("en").format(missing.map((name) => `“${name}”`));
   return `Some documents are missing here, because the servers in group ${groups} aren't responding.`;
@@ -208,7 +258,16 @@ function explainNone({ search, offline, gap, stranger }) {
       ? "Check the spelling, or try fewer words."
       : "Search finds words and numbers, but no symbols or emoji.";
   if (search !== "") return [`${nothing} for “${search}”`, advice];
-  if (inTrash) return ["The trash is empty", "Documents stay in the trash until a manager deletes them forever."];
+  if (view.tab === "me") {
+    return offline || gap
+      ? ["Nothing found yet", "This page will keep trying."]
+      : ["Nothing for you right now", "Mentions of you, and replies to your comments, appear here."];
+  }
+  if (view.tab === "starred")
+    return ["No starred documents", "Choose “Add star” in a document's menu. Stars stay on this device."];
+  if (view.folder !== "") return ["This folder is empty", "A folder is listed as long as a document is in it."];
+  if (view.tab === "trash")
+    return ["The trash is empty", "Documents stay in the trash until a manager deletes them forever."];
   return offline
     ? ["No documents on this device", "You can start one now. It will be sent when you're back online."]
     : ["No documents yet", "Write notes and plans with other people. Your documents will appear here."];
@@ -217,6 +276,7 @@ function explainNone({ search, offline, gap, stranger }) {
 /** Shows what was found. `still`: the rows keep their places. */
 function show(still) {
   const { search, rows, more, offline, gap, missing, stranger } = required(found);
+  memories = allMemories();
   if (still) updateRows(rows);
   else replaceRows(rows);
   const count = $("documents").childElementCount;
@@ -245,10 +305,10 @@ const isPointedAt = () =>
 /** `byUser`: the user asked for different rows, as opposed to a background refresh. */
 async function load(byUser) {
   const mine = ++requests;
-  const search = $("wanted").value.trim();
+  const search = view.search.trim();
   const patience = found === null ? setTimeout(showLoading, PATIENCE_MS) : 0;
   pendingRequests++;
-  const now = await findDocuments(search, limit, inTrash);
+  const now = await findDocuments({ ...view, search }, limit);
   pendingRequests--;
   clearTimeout(patience);
   const stranger = now.rows.length === 0 && search === "" && !now.offline && (await isStranger());
@@ -259,6 +319,39 @@ async function load(byUser) {
 }
 
 const reload = () => (loading = load(true));
+
+const drawFolders = () => showFolders(view.folder, view.tab === "all" ? folders : []);
+
+// Updates what is around the rows: the folders, and the dot on "For me".
+async function loadAround() {
+  if ($("list").hidden || document.hidden) return;
+  await entered;
+  $("tab_me").hidden = !signedIn() && !hasPasses() && view.tab !== "me"; // without access control, nobody is known
+  folders = await findFolders();
+  drawFolders();
+  const { rows = [] } = $("tab_me").hidden ? {} : await findDocuments({ tab: "me", folder: "", search: "" }, SHOWN);
+  memories = allMemories();
+  const hasNews = rows.some((row) => isNew(row, true));
+  $("tab_me").classList.toggle("new", hasNews);
+  $("tab_me").setAttribute("aria-description", hasNews ? "Something is new" : "");
+}
+
+function reloadAll() {
+  forgetStarredRows();
+  loadAround();
+  return reload();
+}
+
+// Keeps the view in the address, and the place in the browser's history. The bar's arrow leads back to that view.
+function noteView() {
+  if ($("list").hidden || nameOf(location) !== "") return;
+  query(document, ".bar > a").setAttribute("href", addressOfView(view));
+  try {
+    history.replaceState({ limit, top: scrollY }, "", addressOfView(view));
+  } catch {
+    // Safari allows this only a few times a second
+  }
+}
 
 function renew() {
   if (!$("list").hidden && !document.hidden && pendingRequests === 0) load(false);
@@ -280,26 +373,34 @@ async function open(event) {
   if (found?.search) $("documents").querySelector("a")?.click();
 }
 
-function chooseTab(isTrash) {
-  inTrash = isTrash;
-  limit = SHOWN;
-  for (const tab of [$("tab_all"), $("tab_trash")]) {
-    const isChosen = (tab === $("tab_trash")) === isTrash;
-    tab.setAttribute("aria-selected", String(isChosen));
-    tab.tabIndex = isChosen ? 0 : -1;
-    if (isChosen) $("list_panel").setAttribute("aria-labelledby", tab.id);
+function showTabs() {
+  for (const name of TABS) {
+    const tab = $(`tab_${name}`);
+    tab.setAttribute("aria-selected", String(name === view.tab));
+    tab.tabIndex = name === view.tab ? 0 : -1;
   }
+  $("list_panel").setAttribute("aria-labelledby", `tab_${view.tab}`);
+  drawFolders();
+}
+
+/** @param {Partial<View>} changes */
+function changeView(changes) {
+  view = { ...view, ...changes };
+  limit = SHOWN;
+  $("list_wrong").textContent = "";
+  showTabs();
+  noteView();
   reload();
 }
 
 function initTabs() {
-  for (const [tab, other] of [
-    [$("tab_all"), $("tab_trash")],
-    [$("tab_trash"), $("tab_all")],
-  ]) {
-    tab.addEventListener("click", () => chooseTab(tab === $("tab_trash")));
-    tab.addEventListener("keydown", ({ key }) => {
-      if (key !== "ArrowLeft" && key !== "ArrowRight") return;
+  for (const tab of TABS) {
+    $(`tab_${tab}`).addEventListener("click", () => changeView({ tab, folder: "" }));
+    $(`tab_${tab}`).addEventListener("keydown", ({ key }) => {
+      const shown = TABS.filter((each) => !$(`tab_${each}`).hidden);
+      const step = { ArrowLeft: -1, ArrowRight: 1 }[key];
+      if (step === undefined) return;
+      const other = $(`tab_${shown.at((shown.indexOf(tab) + step) % shown.length)}`);
       other.focus();
       other.click();
     });
@@ -308,6 +409,7 @@ function initTabs() {
 
 /** @param {string} wrong why the requested document cannot be opened, or "" */
 export function showList(wrong) {
+  $("list").hidden = false;
   showAccount();
   found = null;
   isManager().then((manages) => ($("invite").hidden = !manages));
@@ -319,9 +421,13 @@ export function showList(wrong) {
   $("list_wrong").textContent = wrong;
   $("documents").replaceChildren();
   $("documents").hidden = $("none").hidden = true;
-  $("wanted").value = "";
+  const { limit: shown = SHOWN, top = 0 } = history.state ?? {};
+  view = currentView();
+  limit = shown;
+  $("wanted").value = view.search;
   if (matchMedia("(pointer: fine)").matches) $("wanted").focus(); // a phone would show its keyboard
-  chooseTab(false);
+  showTabs();
+  reloadAll().then(() => top > 0 && !$("list").hidden && scrollTo(0, top));
   follow();
 }
 
@@ -331,13 +437,15 @@ export function hideList() {
 }
 
 export function initList() {
-  $("wanted").addEventListener("input", () => {
-    limit = SHOWN;
-    $("list_wrong").textContent = "";
-    reload();
+  let scrolled = 0;
+  $("wanted").addEventListener("input", () => changeView({ search: $("wanted").value }));
+  $("list").addEventListener("click", noteView); // before a link is followed
+  addEventListener("scroll", () => {
+    clearTimeout(scrolled);
+    scrolled = setTimeout(() => found !== null && noteView(), SCROLLED_MS);
   });
   $("find").addEventListener("submit", open);
-  $("create").addEventListener("click", newDocument);
+  $("create").addEventListener("click", () => newDocument(view.folder));
   $("invite").addEventListener("click", () =>
     loadPart(import("../account/invitations.js"), ({ showPeople }) => showPeople()),
   );
@@ -352,4 +460,5 @@ export function initList() {
     $("documents").addEventListener(leaving, () => setTimeout(() => found && !isPointedAt() && show(false)));
   document.addEventListener("visibilitychange", follow);
   setInterval(renew, RENEW_MS);
+  setInterval(loadAround, AROUND_MS);
 }

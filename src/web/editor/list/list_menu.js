@@ -2,7 +2,9 @@
 // The menu of a row in the list of documents. It is loaded on first use. Its actions edit a replica of the document, as
 // the editor does, so they also work offline.
 import copyIcon from "lucide-static/icons/copy.svg";
+import folderIcon from "lucide-static/icons/folder.svg";
 import pencil from "lucide-static/icons/pencil.svg";
+import starIcon from "lucide-static/icons/star.svg";
 import trashIcon from "lucide-static/icons/trash-2.svg";
 import undoIcon from "lucide-static/icons/undo-2.svg";
 import { connect } from "../../client/index.js";
@@ -21,6 +23,8 @@ import { titleOf } from "../shell/titles.js";
 import { announceTrashed, setTrashed } from "../shell/trash.js";
 import { closeWhenSent } from "../shell/unsent.js";
 import { plural } from "../shell/words.js";
+import { memoryOf, updateMemory } from "../document/memory.js";
+import { moveToFolder } from "./move.js";
 
 /** @import { WeftDocument } from "../../client/index.js" */
 /** @import { Row } from "./documents.js" */
@@ -94,6 +98,7 @@ async function copy(from, isOffline) {
       doc.text.insert(0, from.text.toString());
       doc.data.set("title", title);
     }
+    doc.data.set("folder", from.data.get("folder"));
     const Open = () => {
       removeNotice("row");
       go(name);
@@ -121,12 +126,19 @@ export function openRowMenu(button, { name, title, trashed }, isOffline, changed
     setTrashed(doc, true);
     announceTrashed(titleOf(name, title), restore);
   });
+  const { starred } = memoryOf(name);
+  const star = () => {
+    updateMemory(name, { starred: !starred });
+    changed();
+  };
   openMenu(
     button,
     trashed
       ? [{ label: "Restore", icon: undoIcon, run: restore }]
       : [
           { label: "Rename", icon: pencil, run: edit(rename) },
+          { label: starred ? "Remove star" : "Add star", icon: starIcon, run: star },
+          { label: "Move to folder…", icon: folderIcon, run: edit(moveToFolder) },
           { label: "Make a copy", icon: copyIcon, run: use((doc) => copy(doc, isOffline)) },
           { label: "Move to trash", icon: trashIcon, run: trash },
         ],

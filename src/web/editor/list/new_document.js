@@ -12,7 +12,7 @@ import { closeWhenSent } from "../shell/unsent.js";
 
 /** @import { RichNode, WeftDocument } from "../../client/index.js" */
 
-/** @type {string | null} the name of the document that the user has just started */
+/** @type {{ name: string, folder: string } | null} the document that the user has just started */
 let started = null;
 
 // The pattern under which the user may create documents, or null. Offline, the node's last answer counts.
@@ -46,10 +46,15 @@ export async function newName() {
   return prefix === null ? null : randomName(prefix);
 }
 
-/** Opens an empty document, with the caret in its title. */
-export async function newDocument() {
-  started = await newName();
-  if (started !== null) go(started);
+/**
+ * Opens an empty document, with the caret in its title.
+ * @param {string} folder
+ */
+export async function newDocument(folder) {
+  const name = await newName();
+  if (name === null) return;
+  started = { name, folder };
+  go(name);
 }
 
 /**
@@ -82,11 +87,11 @@ export async function saveContent(doc, json) {
 }
 
 /**
- * Whether newDocument() is opening this document. It is true only once.
+ * If newDocument() is opening this document, returns its name and folder, once. Otherwise null.
  * @param {string} name
  */
 export function takeStarted(name) {
-  const isStarted = name === started;
+  const own = name === started?.name ? started : null;
   started = null;
-  return isStarted;
+  return own;
 }

@@ -7,6 +7,8 @@ import { button, element, icon, iconButton } from "../shell/dom.js";
 import { disc } from "../document/people.js";
 import { ago } from "../shell/words.js";
 import { openMenu } from "./popup.js";
+import { drawComment } from "./comment_text.js";
+import { offerColleagues } from "./mentions.js";
 
 /** @import { Item, Message, Review } from "./review.js" */
 
@@ -24,8 +26,9 @@ export const shorten = (text) => (text.length > SHOWN_MAX ? `${text.slice(0, SHO
  * @param {string} [options.value]
  * @param {(text: string) => unknown} options.send returns whether it worked
  * @param {() => void} options.cancel
+ * @param {(text: string) => void} [options.changed]
  */
-function createForm({ label, action, value = "", send, cancel }) {
+function createForm({ label, action, value = "", send, cancel, changed }) {
   const field = element("textarea", {
     placeholder: label,
     "aria-label": label,
@@ -34,15 +37,19 @@ function createForm({ label, action, value = "", send, cancel }) {
     value,
     maxLength: BODY_MAX,
     required: true,
-    oninput: fit,
+    oninput: onInput,
   });
   function fit() {
     field.style.height = "";
     if (field.value !== "") field.style.height = `${field.scrollHeight + 2}px`;
   }
+  function onInput() {
+    fit();
+    changed?.(field.value);
+  }
   const clear = () => {
     field.value = "";
-    fit();
+    onInput();
   };
   const form = element(
     "form",
@@ -96,13 +103,17 @@ export class Card {
       action,
       send: (body) => review.send(this.item, body),
       cancel: () => review.cancel(this.item),
+      value: listed ? "" : review.drafts.textOf(item.id),
+      changed: (text) => listed || review.saveDraft(this.item.id, text),
     });
+    offerColleagues(this.form.field);
     this.element = element(
       "article",
       { className: item.isDraft ? "card draft" : "card", tabIndex: 0 },
       this.#content,
       this.form,
     );
+    if (this.hasDraft) requestAnimationFrame(this.form.fit);
     if (!listed) this.element.id = `card_${item.id}`;
   }
 
@@ -179,7 +190,11 @@ export class Card {
 
   #message(message, isFirst) {
     const { item, review } = this;
-    const body = element("p", { dir: "auto", "data-comment": message.id }, message.body);
+    const body = element(
+      "p",
+      { dir: "auto", "data-comment": message.id },
+      ...drawComment(message.body, message.mentioned),
+    );
     const own = [
       { label: "Edit", run: () => this.#edit(message) },
       { label: "Delete", run: () => review.remove(item, message) },

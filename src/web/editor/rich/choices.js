@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
-// A list to choose from while the focus stays where people type: in the text after `/`, or in the field for a link.
-import { element } from "../shell/dom.js";
-import { rowOf, STEPS } from "./popup.js";
+// A list to choose from while the focus stays where people type: in the text after `/` or `@`, or in a field.
+import { $, element } from "../shell/dom.js";
+import { placeBeside, rowOf, STEPS } from "./popup.js";
 
 /** @import { Row } from "./popup.js" */
+/** @import { SuggestionProps } from "@tiptap/suggestion" */
 
 /** @template {Row} Choice */
 export class Choices {
@@ -73,4 +74,41 @@ export class Choices {
     this.field.removeAttribute("aria-controls");
     this.element.remove();
   }
+}
+
+/**
+ * Shows choices at the caret, as `render` of Tiptap's Suggestion. The items come from here, because Suggestion would
+ * deliver them only after the next key may have come.
+ * @param {string} label
+ * @param {(props: SuggestionProps, changed: () => void) => Row[]} itemsOf calls changed() if it has others later
+ */
+export function renderChoices(label, itemsOf) {
+  /** @type {Choices<Row> | null} */
+  let choices = null;
+  /** @type {SuggestionProps} */
+  let current;
+  let stop = () => {};
+  const update = () => choices?.show(itemsOf(current, update), 0);
+  return {
+    onStart(props) {
+      const { dom } = props.editor.view;
+      current = props;
+      choices = new Choices(label, dom, (item) => current.command(item));
+      choices.element.classList.add("popup");
+      choices.element.tabIndex = 0; // it may have to scroll
+      $("paper").append(choices.element);
+      update();
+      stop = placeBeside(choices.element, { contextElement: dom, getBoundingClientRect: props.clientRect });
+    },
+    onUpdate(props) {
+      current = props;
+      update();
+    },
+    onKeyDown: ({ event }) => choices?.onKey(event) ?? false,
+    onExit() {
+      stop();
+      choices?.destroy();
+      choices = null;
+    },
+  };
 }

@@ -14,6 +14,7 @@ function textOf(node) {
   const { name } = node.type;
   const { children } = node;
   if (node.isText) return node.text;
+  if (name === "mention") return `@${node.attrs.label}`;
   if (name === "hardBreak") return "\n";
   if (name === "tableRow") return children.map((cell) => textOf(cell).replace(/[\t\n]/g, " ")).join("\t");
   if (name.endsWith("List")) return children.map((item, index) => itemOf(signOf(node, item, index), item)).join("\n");

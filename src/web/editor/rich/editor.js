@@ -18,7 +18,7 @@ import { FirstKeys, Keys } from "./keys.js";
 import { Links } from "./links.js";
 import { Outline } from "./outline.js";
 import { Paste } from "./paste.js";
-import { withoutSuggestedBreaks } from "./print.js";
+import { fitTablesToPage, withoutSuggestedBreaks } from "./print.js";
 import { Review, Reviewing } from "./review.js";
 import { decorating, elementAt, extensions } from "./schema.js";
 import { Slash } from "./slash.js";
@@ -27,6 +27,9 @@ import { TableHandles } from "./tables.js";
 import { Toolbar } from "./toolbar.js";
 import { MODES } from "./tools.js";
 import { decorationsOf, reformatted } from "./versions.js";
+import { memoryOf, updateMemory } from "../document/memory.js";
+import { CodeColors } from "./code_colors.js";
+import { Mentioning } from "./mentions.js";
 
 /** @import { AnyExtension } from "@tiptap/core" */
 /** @import { WeftDocument } from "../../client/index.js" */
@@ -45,6 +48,7 @@ const behaviourOf = (/** @type {Sheet} */ sheet) => [
   Keys,
   FirstKeys,
   Slash,
+  Mentioning,
   Links,
   TableHandles,
   ImageInput,
@@ -80,7 +84,7 @@ class Text {
     this.dom = $("paper").appendChild(element("div", { className: "page" }, parent));
     this.editor = new Tiptap({
       element: parent,
-      extensions: [...extensions, decorating("marks", marks), Search, ...more],
+      extensions: [...extensions, decorating("marks", marks), Search, CodeColors, ...more],
       injectCSS: false,
       enablePasteRules: ["link"],
       editorProps: {
@@ -102,8 +106,12 @@ class Text {
     view.dispatch(state.tr.setMeta(marks, DecorationSet.create(state.doc, decorations)));
   }
 
-  /** @param {Pick<Place, "top">} place */
-  scrollTo({ top }) {
+  /** @param {Partial<Place> & Pick<Place, "top">} place */
+  scrollTo({ top, caret, query }) {
+    const { state, view } = this.editor;
+    const $caret = caret === undefined ? null : state.doc.resolve(Math.min(caret, state.doc.content.size));
+    if ($caret) view.dispatch(state.tr.setSelection(Selection.near($caret)));
+    if (query) this.find.restore(query);
     $("paper").scrollTop = top;
   }
 
@@ -163,6 +171,8 @@ export class Editor extends Text {
     this.sizes.observe($("paper"));
     this.editor.on("transaction", () => (this.#frame ||= requestAnimationFrame(() => this.#drawNames())));
     this.dom.addEventListener("mousedown", (event) => this.#onMouseDown(event));
+    const { mode = "editing" } = memoryOf(this.doc.name);
+    if (mode !== this.mode && mode in MODES) this.mode = mode;
   }
 
   get mode() {
@@ -171,6 +181,7 @@ export class Editor extends Text {
 
   set mode(mode) {
     this.#mode = mode;
+    updateMemory(this.doc.name, { mode });
     this.editor.storage.suggesting.on = mode === "suggesting";
     this.locked = this.#locked;
   }
@@ -198,7 +209,14 @@ export class Editor extends Text {
 
   /** An element to print instead of the editor, or null. */
   get printed() {
+    fitTablesToPage(this.dom);
     return withoutSuggestedBreaks(this.editor.view.dom);
+  }
+
+  /** @returns {Place} */
+  get place() {
+    const caret = this.editor.state.selection.head;
+    return { top: $("paper").scrollTop, line: 0, below: 0, caret, query: this.find.query };
   }
 
   get selectedText() {
@@ -289,6 +307,7 @@ export class Reader extends Text {
 
   /** A reader prints as it is. */
   get printed() {
+    fitTablesToPage(this.dom);
     return null;
   }
 

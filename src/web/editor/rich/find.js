@@ -1,17 +1,28 @@
 // SPDX-License-Identifier: MIT
-// Find and replace in a rich text: one row above it, and a second one for replacing.
-import { Extension } from "@tiptap/core";
-import { TextSelection } from "@tiptap/pm/state";
+// Find and replace in a rich text: one row above it, and a second one for replacing. Only the matches near the screen
+// are drawn, because a single letter has tens of thousands in a long text.
+import { PluginKey, TextSelection } from "@tiptap/pm/state";
+import { Decoration, DecorationSet } from "@tiptap/pm/view";
+import caseSensitive from "lucide-static/icons/case-sensitive.svg";
 import chevronDown from "lucide-static/icons/chevron-down.svg";
 import chevronUp from "lucide-static/icons/chevron-up.svg";
+import wholeWord from "lucide-static/icons/whole-word.svg";
 import x from "lucide-static/icons/x.svg";
-import { findNext, findPrev, getMatchHighlights, search, SearchQuery, setSearchState } from "prosemirror-search";
 import { $, button, element, iconButton } from "../shell/dom.js";
+import { matcherFor } from "./matches.js";
+import { decorating } from "./schema.js";
 
 /** @import { Editor } from "@tiptap/core" */
 /** @import { Properties } from "../shell/dom.js" */
+/** @import { Match } from "./matches.js" */
 
-export const Search = Extension.create({ name: "search", addProseMirrorPlugins: () => [search()] });
+const AROUND_PX = 400; // matches this far above and below the screen are drawn, too
+
+/** @type {PluginKey<DecorationSet>} */
+const key = new PluginKey("search");
+
+/** Shows the matches of a Find. */
+export const Search = decorating("search", key);
 
 /**
  * @param {string} label
@@ -22,16 +33,36 @@ const field = (label, properties) =>
 const onEnter = (run) => (event) => {
   if (event.key === "Enter" && !event.isComposing) run(event);
 };
+const isPressed = (toggle) => toggle.getAttribute("aria-pressed") === "true";
+
+// The index of the first item that passes a test which all later ones pass too; the length if there is none.
+function firstWhere(items, test) {
+  let low = 0;
+  for (let high = items.length; low < high;) {
+    const middle = (low + high) >> 1;
+    if (test(items[middle])) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}
 
 export class Find {
+  #matcher = matcherFor("");
+  /** @type {Match[]} */
+  #matches = [];
+  #drawn = ""; // which matches have decorations
+  #frame = 0;
+
   /** @param {Editor} editor with the extension Search */
   constructor(editor) {
     this.editor = editor;
     this.wanted = field("Find", {
       enterKeyHint: "search",
       oninput: () => this.#search(),
-      onkeydown: onEnter(({ shiftKey }) => this.#run(shiftKey ? findPrev : findNext)),
+      onkeydown: onEnter(({ shiftKey }) => this.#step(shiftKey ? -1 : 1)),
     });
+    this.matchCase = this.#createToggle("Match case", caseSensitive);
+    this.wholeWord = this.#createToggle("Whole word", wholeWord);
     this.replacement = field("Replace with", { onkeydown: onEnter(() => this.#replaceCurrent()) });
     this.count = element("span", { role: "status", className: "small quiet" });
     this.more = button("Replace", () => this.#showReplace(this.second.hidden));
@@ -50,37 +81,79 @@ export class Find {
         {},
         this.wanted,
         this.count,
-        iconButton("Previous", () => this.#run(findPrev), chevronUp),
-        iconButton("Next", () => this.#run(findNext), chevronDown),
-        this.more,
+        element("p", {}, this.matchCase, this.wholeWord, this.more),
+        iconButton("Previous", () => this.#step(-1), chevronUp),
+        iconButton("Next", () => this.#step(1), chevronDown),
         iconButton("Close", () => this.#leave(), x),
       ),
       this.second,
     );
-    editor.on("transaction", () => this.element.isConnected && this.#update());
+    editor.on("transaction", ({ transaction }) => {
+      if (!this.element.isConnected || transaction.getMeta(key)) return;
+      this.#matches = this.#matcher(editor.state.doc);
+      this.#showCount();
+      this.#drawSoon();
+    });
+  }
+
+  /** What is being searched for; undefined while the row is closed. */
+  get query() {
+    if (!this.element.isConnected) return undefined;
+    return { text: this.wanted.value, matchCase: isPressed(this.matchCase), wholeWord: isPressed(this.wholeWord) };
   }
 
   /**
-   * Shows the row, and goes to the first match of `text`. Default: the selected text, or the last search.
-   * @param {string} [text]
+   * Shows the row, and goes to the first match.
+   * @param {string} [text] Default: the selected text, or the last search.
    */
   open(text) {
-    const {
-      doc,
-      selection: { $from, $to, from, to },
-    } = this.editor.state;
+    const { doc, selection } = this.editor.state;
+    const { $from, $to, from, to } = selection;
     this.wanted.value = text ?? (($from.sameParent($to) && doc.textBetween(from, to)) || this.wanted.value);
-    if (!this.element.isConnected) this.#showReplace(false);
-    $("paper").before(this.element);
+    this.#show();
     this.wanted.focus();
     this.wanted.select();
     this.#search();
   }
 
+  /**
+   * Shows the row as it was, without moving the focus or the text.
+   * @param {NonNullable<Find["query"]>} query
+   */
+  restore({ text, matchCase, wholeWord }) {
+    this.wanted.value = text;
+    this.matchCase.setAttribute("aria-pressed", String(matchCase));
+    this.wholeWord.setAttribute("aria-pressed", String(wholeWord));
+    this.#show();
+    this.#match();
+    this.#drawSoon();
+  }
+
   close() {
     if (!this.element.isConnected) return;
     this.element.remove();
-    this.#setQuery("");
+    $("paper").removeEventListener("scroll", this.#drawSoon);
+    removeEventListener("resize", this.#drawSoon);
+    this.#matches = [];
+    this.#draw();
+  }
+
+  #show() {
+    if (this.element.isConnected) return;
+    this.#showReplace(false);
+    $("paper").before(this.element);
+    $("paper").addEventListener("scroll", this.#drawSoon, { passive: true });
+    addEventListener("resize", this.#drawSoon);
+  }
+
+  #createToggle(label, svg) {
+    const flip = () => {
+      toggle.setAttribute("aria-pressed", String(!isPressed(toggle)));
+      this.#search();
+    };
+    const toggle = iconButton(label, flip, svg);
+    toggle.setAttribute("aria-pressed", "false");
+    return toggle;
   }
 
   #leave() {
@@ -100,63 +173,87 @@ export class Find {
     if (shown) this.replacement.focus();
   }
 
-  #setQuery(search = this.wanted.value) {
-    this.editor.view.dispatch(setSearchState(this.editor.state.tr, new SearchQuery({ search, literal: true })));
+  // The index of the first match that begins at a position or after it.
+  #indexFrom(pos) {
+    return firstWhere(this.#matches, ({ from }) => from >= pos);
   }
 
-  get #matches() {
-    return getMatchHighlights(this.editor.state)
-      .find()
-      .sort((a, b) => a.from - b.from);
-  }
-
+  // The index of the match that is selected, or -1.
   get #current() {
     const { from, to } = this.editor.state.selection;
-    return this.#matches.filter((match) => match.from === from && match.to === to);
+    const index = this.#indexFrom(from);
+    return this.#matches[index]?.from === from && this.#matches[index].to === to ? index : -1;
   }
 
-  // The library's own commands would take "$1" in a replacement for a part of the match.
   #replace(matches) {
     const { tr } = this.editor.state;
     const { undo } = this.editor.rich.doc;
-    for (const { from, to } of matches.reverse()) tr.insertText(this.replacement.value, from, to);
+    for (const { from, to } of [...matches].reverse()) tr.insertText(this.replacement.value, from, to);
     undo.stop();
     this.editor.view.dispatch(tr);
     undo.stop();
   }
 
   #replaceCurrent() {
-    this.#replace(this.#current);
-    this.#run(findNext);
+    if (this.#current >= 0) this.#replace([this.#matches[this.#current]]);
+    this.#step(1);
+  }
+
+  #match() {
+    this.#matcher = matcherFor(this.wanted.value, this.query);
+    this.#matches = this.#matcher(this.editor.state.doc);
+    this.#showCount();
   }
 
   // Selects the first match from where the current one begins, so that typing on stays with it.
   #search() {
-    this.#setQuery();
-    const { state, view } = this.editor;
-    const matches = this.#matches;
-    const match = matches.find(({ from }) => from >= state.selection.from) ?? matches[0];
-    if (match) view.dispatch(state.tr.setSelection(TextSelection.create(state.doc, match.from, match.to)));
-    this.#reveal();
+    this.#match();
+    this.#select(this.#indexFrom(this.editor.state.selection.from));
   }
 
-  #run(command) {
-    command(this.editor.state, this.editor.view.dispatch);
-    this.#reveal();
+  #step(direction) {
+    const { from, to } = this.editor.state.selection;
+    this.#select(direction > 0 ? this.#indexFrom(to) : this.#indexFrom(from) - 1);
   }
 
   // ProseMirror scrolls to its selection only while it has the focus.
-  #reveal() {
-    this.editor.view.dom.querySelector(".ProseMirror-active-search-match")?.scrollIntoView({ block: "nearest" });
+  #select(index) {
+    const { state, view } = this.editor;
+    const match = this.#matches.at(index % this.#matches.length);
+    if (match) view.dispatch(state.tr.setSelection(TextSelection.create(state.doc, match.from, match.to)));
+    this.#draw();
+    view.dom.querySelector(".ProseMirror-active-search-match")?.scrollIntoView({ block: "nearest" });
   }
 
-  #update() {
-    const { state, isEditable } = this.editor;
+  #drawSoon = () => (this.#frame ||= requestAnimationFrame(() => this.#draw()));
+
+  #draw() {
+    cancelAnimationFrame(this.#frame);
+    this.#frame = 0;
+    if (this.editor.isDestroyed) return;
+    const { state, view } = this.editor;
+    if (view.composing && this.element.isConnected) return; // new decorations would disturb the input method
     const matches = this.#matches;
-    const isAt = this.#current.length > 0;
-    const number = matches.filter(({ from }) => from <= state.selection.from).length;
-    const count = isAt ? `${number} of ${matches.length}` : `${matches.length} found`;
-    const result = matches.length === 0 ? "No results" : count;
+    const current = this.#current;
+    const firstBelow = (y) => firstWhere(matches, ({ from }) => view.coordsAtPos(from).top > y);
+    const shown = new Set(matches.slice(firstBelow(-AROUND_PX), firstBelow(innerHeight + AROUND_PX)));
+    if (current >= 0) shown.add(matches[current]);
+    const drawn = JSON.stringify([current, ...shown]);
+    if (drawn === this.#drawn) return;
+    this.#drawn = drawn;
+    const decorations = [...shown].map((match) =>
+      Decoration.inline(match.from, match.to, {
+        class: match === matches[current] ? "ProseMirror-active-search-match" : "ProseMirror-search-match",
+      }),
+    );
+    view.dispatch(state.tr.setMeta(key, DecorationSet.create(state.doc, decorations)));
+  }
+
+  #showCount() {
+    const { isEditable } = this.editor;
+    const { length } = this.#matches;
+    const count = this.#current >= 0 ? `${this.#current + 1} of ${length}` : `${length} found`;
+    const result = length === 0 ? "No results" : count;
     const text = this.wanted.value === "" ? "" : result;
     if (this.count.textContent !== text) this.count.textContent = text;
     this.more.hidden = !isEditable;

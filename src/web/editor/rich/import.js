@@ -4,7 +4,7 @@
 // first use.
 import { adoptImages, Refusal } from "../document/images.js";
 import { findPrefix, saveContent, withDocument } from "../list/new_document.js";
-import { decodeAddress, go } from "../shell/address.js";
+import { decodeAddress, go, nameOf } from "../shell/address.js";
 import { showOnce } from "../shell/dialogs.js";
 import { element } from "../shell/dom.js";
 import { fileNameOf } from "../shell/download.js";
@@ -13,6 +13,7 @@ import { randomName } from "../shell/titles.js";
 import { plural } from "../shell/words.js";
 import { convertHtml } from "./import_html.js";
 import { parseMarkdown } from "./markdown.js";
+import { folderFrom } from "../list/view.js";
 
 /** @import { RichNode, WeftDocument } from "../../client/index.js" */
 
@@ -133,8 +134,8 @@ async function convert({ path, blob }, converter) {
   return /\.html?$/i.test(path) ? convertHtml(text) : { json: await parseMarkdown(converter, text) };
 }
 
-// Gives a text its title. A first heading that only repeats the title is left out; downloads put it back. If there is
-// no such heading, `fileTitle` tells them not to add one.
+// Gives a text its title and folder. A first heading that only repeats the title is left out; downloads put it back.
+// If there is no such heading, `fileTitle` tells them not to add one.
 function setTitle(json, path, named) {
   const folders = path.split("/");
   const fileTitle = folders.pop().replace(/( ?\(\d+\))?\.\w+$/, ""); // browsers number repeated downloads
@@ -149,6 +150,7 @@ function setTitle(json, path, named) {
   } else {
     json.attrs = named ? { title } : { title, fileTitle: title };
   }
+  if (folders.length > 0) json.attrs.folder = folderFrom(folders.join("/"));
   json.content = content.length > 0 ? content : [paragraphOf("")];
 }
 
@@ -279,6 +281,6 @@ export async function importFiles(chosen) {
     problems.push(failure(path, new Refusal(why)));
   }
   const names = texts.flatMap(({ document }) => document?.name ?? []);
-  if (names.length === 1 && location.search === "") go(names[0]);
+  if (names.length === 1 && nameOf(location) === "") go(names[0]);
   showResult(names.length, problems);
 }

@@ -2,9 +2,10 @@
 // Links in a rich text: the dialog that asks for an address or a document, and the card at the link with the caret.
 import { Extension, getMarkRange, posToDOMRect } from "@tiptap/core";
 import { Plugin } from "@tiptap/pm/state";
-import { addressOf, goToHeading, urlOf } from "../shell/address.js";
+import fileText from "lucide-static/icons/file-text.svg";
+import { addressOf, isOwnPage, linkTo, nameOf, openLink, urlOf } from "../shell/address.js";
 import { hide } from "../shell/dialogs.js";
-import { findDocuments } from "../list/documents.js";
+import { findDocuments, findTitle } from "../list/documents.js";
 import { $, button, element } from "../shell/dom.js";
 import { titleOf } from "../shell/titles.js";
 import { Choices } from "./choices.js";
@@ -60,22 +61,28 @@ export function openLinkDialog(editor) {
     spellcheck: false,
     enterKeyHint: "done",
     onkeydown: (event) => void (choices.onKey(event) && event.preventDefault()),
-    async oninput() {
-      const text = field.value.trim();
-      const isAddress = addressFrom(text) !== null;
-      wrong.textContent = "";
-      choices.show([], -1);
-      if (text.startsWith("#")) return choices.show(findHeadings(editor, text.slice(1)), 0);
-      const rows = text === "" ? [] : (await findDocuments(text, OFFERED)).rows;
-      if (text !== field.value.trim()) return;
-      choices.show(
-        rows
-          .filter(({ trashed }) => !trashed)
-          .map(({ name, title }) => ({ label: titleOf(name, title), href: addressOf(name).replace(/^[^?]*/, "") })),
-        isAddress ? -1 : 0,
-      );
-    },
+    oninput: offer,
   });
+  // Without a text, it offers the latest documents.
+  async function offer() {
+    const text = field.value.trim();
+    wrong.textContent = "";
+    choices.show([], -1);
+    if (text.startsWith("#")) return choices.show(findHeadings(editor, text.slice(1)), 0);
+    const { rows } = await findDocuments({ tab: "all", folder: "", search: text }, OFFERED + 1);
+    if (text !== field.value.trim()) return;
+    choices.show(
+      rows
+        .filter(({ name }) => name !== editor.rich.doc.name)
+        .slice(0, OFFERED)
+        .map(({ name, title }) => ({
+          label: titleOf(name, title),
+          icon: fileText,
+          href: addressOf(name).replace(/^[^?]*/, ""),
+        })),
+      text === "" || addressFrom(text) !== null ? -1 : 0,
+    );
+  }
   const choices = new Choices("Documents", field, finish);
   const wrong = element("p", { className: "bad small", role: "alert" });
   const form = element(
@@ -94,12 +101,25 @@ export function openLinkDialog(editor) {
   );
   const dialog = openPopup(selectionOf(editor), "linking", "Link", form, wrong, choices.element);
   field.select();
+  if (field.value === "") offer();
   return true;
 }
 
+// A document is shown by its title.
+function labelOf(url) {
+  const label = element(
+    "span",
+    { className: "quiet", dir: "auto" },
+    url.href.replace(/^(https:\/\/|mailto:)|\/$/g, ""),
+  );
+  if (isOwnPage(url) && nameOf(url) !== "")
+    findTitle(nameOf(url)).then((title) => title && (label.textContent = title));
+  return label;
+}
+
 const cardOf = (editor, url) => [
-  element("span", { className: "quiet" }, url.href.replace(/^(https:\/\/|mailto:)|\/$/g, "")),
-  element("a", { className: "button", href: url.href, target: "_blank", rel: "noopener noreferrer" }, "Open"),
+  labelOf(url),
+  element("a", { className: "button", ...linkTo(url) }, "Open"),
   button("Edit", () => openLinkDialog(editor)),
   button("Remove", () => editor.chain().focus().unsetLink().run()),
 ];
@@ -131,7 +151,7 @@ function showCards(editor) {
 }
 
 function open(url) {
-  if (url !== null && !goToHeading(url)) window.open(url, "_blank", "noopener,noreferrer");
+  if (url !== null) setTimeout(openLink, 0, url); // another document would end this editor in the middle of its event
   return url !== null;
 }
 

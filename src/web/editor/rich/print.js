@@ -1,7 +1,26 @@
 // SPDX-License-Identifier: MIT
-// In print, open suggestions count as rejected. Styles can hide suggested text, but they cannot join paragraphs.
+// What styles alone cannot do for print: fit wide tables on the page, and reject suggested breaks between paragraphs.
+import { query, queryAll } from "../shell/dom.js";
 
 const LINES = "p, h1, h2, h3, h4, h5, h6";
+const PAGE_PX = 620; // A4 within its margins, less some room for borders, which don't shrink; Letter is wider
+const SCALE_MIN = 0.6; // smaller text could not be read, so words have to break
+
+/**
+ * Scales each table so that it fits on the page without breaking words.
+ * @param {HTMLElement} page
+ */
+export function fitTablesToPage(page) {
+  const wrappers = queryAll(page, ".tableWrapper");
+  page.classList.add("measured"); // see print.css
+  const widths = wrappers.map((wrapper) => query(wrapper, "table").offsetWidth);
+  page.classList.remove("measured");
+  wrappers.forEach((wrapper, index) => {
+    const scale = Math.min(1, PAGE_PX / widths[index]);
+    wrapper.style.setProperty("--fit", String(Math.max(scale, SCALE_MIN)));
+    wrapper.toggleAttribute("data-fits", scale >= SCALE_MIN);
+  });
+}
 
 /**
  * Returns a copy of the editor's element without the suggested paragraph breaks; null if it has none.

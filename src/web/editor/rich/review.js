@@ -19,12 +19,14 @@ import { ReviewList } from "./review_list.js";
 import { decorating } from "./schema.js";
 import { ALLOWED } from "./suggesting.js";
 import { cursorOf, decide, listSuggestions } from "./suggestions.js";
+import { Drafts } from "./drafts.js";
+import { mentionsIn } from "./mentions.js";
 
 /** @import { Comments, Thread } from "../../client/index.js" */
 /** @import { Editor } from "./editor.js" */
 /** @import { Suggestion } from "./suggestions.js" */
 
-/** @typedef {{ id: string, body: string, author: string | null, time: number | null }} Message */
+/** @typedef {{ id: string, body: string, author: string | null, time: number | null, mentioned: string[] }} Message */
 /** @typedef {{ from: number, to: number }} Range */
 
 /**
@@ -67,7 +69,13 @@ const textOf = (value) => (typeof value === "string" ? value : "");
 /** @type {(thread: Thread) => Record<string, unknown>} */
 const dataOf = ({ data }) => (typeof data === "object" ? { ...data } : {});
 const messagesOf = (thread) =>
-  [thread, ...thread.replies].map(({ id, body, author, data }) => ({ id, body, author, time: timeOf(data?.time) }));
+  [thread, ...thread.replies].map(({ id, body, author, data }) => ({
+    id,
+    body,
+    author,
+    time: timeOf(data?.time),
+    mentioned: Object.values(data?.mentions ?? {}).filter(textOf),
+  }));
 const quoteOf = (doc, { from, to }) => doc.textBetween(from, Math.min(to, from + QUOTE_MAX), " ", "(image)");
 const selecting = (state, { from, to }) =>
   state.apply(state.tr.setSelection(TextSelection.create(state.doc, from, to)));
@@ -145,6 +153,7 @@ export class Review {
     this.rich = rich;
     this.editor = editor;
     this.doc = doc;
+    this.drafts = new Drafts(doc.name);
     this.list = new ReviewList(this);
     this.margin = new Margin(this, dom);
     this.clock = setInterval(refresh, CLOCK_MS);
@@ -238,17 +247,14 @@ export class Review {
     return [...suggestions, ...others, ...drafts].sort((a, b) => a.from - b.from);
   }
 
-  #hasDraft = ({ id }) => this.margin.cards.get(id)?.hasDraft;
+  #hasDraft = ({ id }) => this.drafts.textOf(id) !== "" || this.margin.cards.get(id)?.hasDraft;
   #belongsInMargin = (item) => (!item.resolved && !item.isOrphan) || this.#hasDraft(item);
 
   // If a suggestion or thread goes while the user is replying, the reply becomes a comment about what is there now.
   #stranded(present) {
     const { doc } = this.editor.state;
     return this.items
-      .filter(
-        ({ id }) =>
-          id !== DRAFT && this.margin.cards.get(id)?.form.field.value && !present.some((item) => item.id === id),
-      )
+      .filter(({ id }) => id !== DRAFT && this.drafts.textOf(id) !== "" && !present.some((item) => item.id === id))
       .map(({ id, from, to }) => ({ id, ...(from < to ? { from, to } : textNear(doc, from)) }));
   }
 
@@ -268,6 +274,7 @@ export class Review {
     this.#timer = 0;
     if (this.doc.destroyed || this.editor.isDestroyed) return;
     this.#readSelection();
+    if (this.#known === null) this.#restoreDrafts();
     this.items = this.#read();
     const shown = this.#shown;
     if (!shown.some(({ id }) => id === this.openId)) this.openId = null;
@@ -294,6 +301,26 @@ export class Review {
     this.#announceNews();
     this.#settleConflicts();
     this.#followLink();
+  }
+
+  // Brings back what the user was writing when the page was closed. #read() takes it for items that were here before.
+  #restoreDrafts() {
+    const { doc } = this.editor.state;
+    const ranges = this.drafts.locate(doc);
+    const own = ranges.find(({ id }) => id === DRAFT);
+    this.items = ranges.map((range) => this.#createItem({ ...range, author: me.author }, []));
+    if (own) this.#draft ??= own.from < own.to ? own : textNear(doc, own.from);
+    this.openId ??= (own ?? ranges[0])?.id ?? null;
+  }
+
+  /**
+   * Keeps what the user has written in the card of an item.
+   * @param {string} id
+   * @param {string} text
+   */
+  saveDraft(id, text) {
+    const item = this.items.find((each) => each.id === id) ?? { id, from: 0, to: 0 };
+    this.drafts.save(this.editor.state.doc, item, text);
   }
 
   #announceNews() {
@@ -497,10 +524,11 @@ export class Review {
    */
   send({ id, threads: [thread], suggestion, isDraft }, body) {
     const time = Date.now();
-    if (thread) return this.attempt((all) => all.reply(thread, body, { time }));
+    const mentions = mentionsIn(body);
+    if (thread) return this.attempt((all) => all.reply(thread, body, { time, mentions }));
     const { state } = this.editor;
     const range = required(this.items.find((item) => item.id === id));
-    const data = { time, quote: quoteOf(state.doc, range), ...(suggestion ? { suggestion: id } : {}) };
+    const data = { time, mentions, quote: quoteOf(state.doc, range), ...(suggestion ? { suggestion: id } : {}) };
     const selected = selecting(state, range);
     if (!addComment(body)(selected)) {
       notice("review", "That text was deleted. Select some other text to comment on.");

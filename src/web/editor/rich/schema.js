@@ -6,13 +6,14 @@ import { CodeBlock } from "@tiptap/extension-code-block";
 import { Highlight } from "@tiptap/extension-highlight";
 import { Link } from "@tiptap/extension-link";
 import { TaskItem, TaskList } from "@tiptap/extension-list";
+import { Mention } from "@tiptap/extension-mention";
 import { Subscript } from "@tiptap/extension-subscript";
 import { Superscript } from "@tiptap/extension-superscript";
 import { TableKit } from "@tiptap/extension-table";
 import { Plugin } from "@tiptap/pm/state";
 import { Decoration, DecorationSet } from "@tiptap/pm/view";
 import { StarterKit } from "@tiptap/starter-kit";
-import { urlOf } from "../shell/address.js";
+import { linkTo, urlOf } from "../shell/address.js";
 import { isRightToLeft } from "../document/direction.js";
 import { copyText, element, required, speak } from "../shell/dom.js";
 import { Image } from "./image.js";
@@ -22,7 +23,7 @@ import { Suggestions } from "./suggestion_schema.js";
 /** @import { PluginKey } from "@tiptap/pm/state" */
 /** @import { EditorView } from "@tiptap/pm/view" */
 
-const CELL_PX = 96; // the least width of a column; early.js has the same
+const CELL_PX = 48; // the least width of a column; text.css has the same
 const SPAN_MAX = 100; // drawing a table takes time for each row and column that a cell covers
 const FILE_NAME = /^[^/@]+\.(md|py|sh|rs|pl|cc|so|ps|zip|mov)$/i; // these endings are top-level domains, too
 
@@ -127,7 +128,10 @@ const PlainLink = Link.extend({
     href: {
       default: null,
       parseHTML: (link) => link.getAttribute("href"),
-      renderHTML: ({ href }) => ({ href: urlOf(href)?.href }),
+      renderHTML({ href }) {
+        const url = urlOf(href);
+        return url && linkTo(url);
+      },
     },
     title: { default: null },
   }),
@@ -152,6 +156,11 @@ const kept = (name, parse = String) => ({
   default: null,
   parseHTML: ({ dataset }) => (name in dataset ? parse(dataset[name]) : null),
   renderHTML: (attrs) => ({ [`data-${name}`]: attrs[name] }),
+});
+
+// mentions.js offers the people.
+const PlainMention = Mention.extend({ addProseMirrorPlugins: () => [] }).configure({
+  deleteTriggerWithBackspace: true,
 });
 
 // The button's word is drawn by the style sheet, so that it is not a part of the text.
@@ -246,6 +255,7 @@ export const extensions = [
   Subscript.extend({ excludes: "superscript subscript" }),
   Verbatim,
   Image,
+  PlainMention,
   TaskList,
   TaskItem.configure({
     nested: true,

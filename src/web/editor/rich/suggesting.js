@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The mode Suggesting turns typing, deleting, pasting and dropping into suggestions, and refuses every other change.
 import { Extension } from "@tiptap/core";
-import { Plugin, Selection, TextSelection } from "@tiptap/pm/state";
+import { Plugin, PluginKey, Selection, TextSelection } from "@tiptap/pm/state";
 import { ReplaceStep } from "@tiptap/pm/transform";
 import { fromDocument } from "../../bindings/prosemirror.js";
 import { me } from "../account/me.js";
@@ -10,11 +10,15 @@ import { randomName } from "../shell/titles.js";
 import { cursorOf, endBefore, KINDS, linesOf, suggest, suggestionAt, textRange } from "./suggestions.js";
 
 /** @import { EditorProps } from "@tiptap/pm/view" */
+/** @import { Range } from "./review.js" */
 
 export const ONLY_EDITING = "Switch to Editing to change this.";
 
 /** A transaction with this meta may change the text while the user is suggesting. */
 export const ALLOWED = "allowed while suggesting";
+
+/** @type {PluginKey<Range | null>} what an input method writes, and the text that it replaces */
+const composed = new PluginKey("composed");
 
 const isAllowed = (tr) => !tr.docChanged || Boolean(tr.getMeta(ALLOWED) || tr.getMeta(fromDocument));
 const fresh = () => ({ id: randomName(), author: me.author, time: Date.now() });
@@ -60,7 +64,7 @@ function convert(original, { tr, selection }) {
     const [from, to] = [step.from, step.to].map((pos) => tr.mapping.map(back.map(pos)));
     const range = textRange(tr.doc, from, to);
     if (range === null) return null;
-    const end = suggest(tr, range.from, range.to, lines, fresh());
+    const end = suggest(tr, range.from, range.to, lines, fresh(), original.getMeta("composition") !== undefined);
     const isBackward = lines.length === 0 && !(selection.empty && selection.from === step.from);
     tr.setSelection(Selection.near(tr.doc.resolve(isBackward ? range.from : end)));
   }
@@ -101,9 +105,15 @@ const handlers = {
 };
 
 const events = {
-  // An input method stops if its text moves into another element, so it must begin inside the mark.
+  // An input method stops if its text moves into another element, so it must begin inside the mark. Browsers expect its
+  // text where the selection began, so selected text is replaced only at the end.
   compositionstart(view) {
-    if (!view.state.selection.empty) replaceSelection(view, []);
+    const { empty, from: start, to } = view.state.selection;
+    const range = empty ? null : textRange(view.state.doc, start, to);
+    if (range) {
+      const caret = TextSelection.create(view.state.doc, range.from);
+      view.dispatch(view.state.tr.setSelection(caret).setMeta(composed, { from: range.from, to: range.to }));
+    }
     const {
       tr,
       doc,
@@ -114,6 +124,18 @@ const events = {
       return;
     const mark = schema.marks.insertion.create(suggestionAt(doc, from, from, fresh()));
     view.dispatch(tr.setStoredMarks(mark.addToSet(schema.marks.deletion.removeFromSet($cursor.marks()))));
+  },
+
+  compositionend(view) {
+    // ProseMirror has yet to see this event.
+    queueMicrotask(() => {
+      const range = composed.getState(view.state);
+      if (!range || view.isDestroyed) return;
+      const { doc, tr, selection } = view.state;
+      const written = selection.from <= range.to ? linesOf(doc.slice(range.from, selection.from)) : [];
+      view.dispatch(tr.setMeta(composed, null));
+      replace(view, range.from, range.to, written);
+    });
   },
 
   click(view, event) {
@@ -152,6 +174,14 @@ export const Suggesting = Extension.create({
       );
     return [
       new Plugin({
+        key: composed,
+        state: {
+          init: /** @returns {Range | null} */ () => null,
+          apply(tr, range) {
+            if (tr.getMeta(composed) !== undefined) return tr.getMeta(composed);
+            return range && { from: tr.mapping.map(range.from, -1), to: tr.mapping.map(range.to, -1) };
+          },
+        },
         filterTransaction: (tr) => !this.storage.on || isAllowed(tr), // plugins append theirs without dispatching them
         appendTransaction: (transactions, before, state) => (this.storage.on ? null : leaveSuggestion(state)),
         props: { ...whileOn(handlers), handleDOMEvents: whileOn(events) },

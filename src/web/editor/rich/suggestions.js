@@ -118,9 +118,10 @@ function split(tr, pos, suggestion) {
  * @param {number} to
  * @param {Node[][]} lines of inline nodes, with a break between each two; empty to insert nothing
  * @param {Origin} fresh in case this starts a new suggestion
+ * @param {boolean} [inPlace] the new text stays before text that is struck through, instead of following it
  * @returns {number} the position after the change
  */
-export function suggest(tr, from, to, lines, fresh) {
+export function suggest(tr, from, to, lines, fresh, inPlace = false) {
   const suggestion = suggestionAt(tr.doc, from, to, fresh);
   const { schema } = tr.doc.type;
   const first = tr.steps.length;
@@ -132,7 +133,7 @@ export function suggest(tr, from, to, lines, fresh) {
   let pos = tr.mapping.slice(first).map(to);
   if (lines.length === 0) return pos;
   // New text follows old text.
-  for (let next; (next = tr.doc.nodeAt(pos)) && schema.marks.deletion.isInSet(next.marks);)
+  for (let next; !inPlace && (next = tr.doc.nodeAt(pos)) && schema.marks.deletion.isInSet(next.marks);)
     pos += next.nodeSize - tr.doc.resolve(pos).textOffset;
   const { type } = tr.doc.resolve(pos).parent;
   const mark = schema.marks.insertion.create(suggestion);

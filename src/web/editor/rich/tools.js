@@ -42,6 +42,7 @@ import { TABLE_TOOLS } from "./tables.js";
  * @typedef {object} Tool
  * @property {string} label
  * @property {string} [icon]
+ * @property {string[]} [aliases] other words that find it after `/`
  * @property {string} [key] only to show it; Tiptap or the tool's own extension handles the key
  * @property {(editor: Editor) => unknown} [run] applies it
  * @property {(editor: Editor) => Tool[] | false} [menu] the tools that it offers instead
@@ -68,6 +69,7 @@ const toggle = (name, attributes) => ({
 
 const heading = (level, icon) => ({
   label: `Heading ${level}`,
+  aliases: [`h${level}`, `heading${level}`],
   icon,
   key: `Mod-Alt-${level}`,
   ...toggle("toggleHeading", { level }),
@@ -113,10 +115,28 @@ export const TOOLS = {
   underline: { label: "Underline", icon: underline, key: "Mod-u", ...toggle("toggleUnderline") },
   highlight: { label: "Highlight", icon: highlighter, key: "Mod-Shift-h", ...toggle("toggleHighlight") },
   link: { label: "Link", icon: link, key: "Mod-k", run: openLinkDialog },
-  bullets: { label: "Bulleted list", icon: list, key: "Mod-Shift-8", ...toggle("toggleBulletList") },
-  numbers: { label: "Numbered list", icon: listOrdered, key: "Mod-Shift-7", ...toggle("toggleOrderedList") },
-  tasks: { label: "Task list", icon: listTodo, key: "Mod-Shift-9", ...toggle("toggleTaskList") },
-  image: { label: "Image", icon: image, run: chooseImages },
+  bullets: {
+    label: "Bulleted list",
+    aliases: ["ul", "bullets", "unordered"],
+    icon: list,
+    key: "Mod-Shift-8",
+    ...toggle("toggleBulletList"),
+  },
+  numbers: {
+    label: "Numbered list",
+    aliases: ["ol", "numbers", "ordered"],
+    icon: listOrdered,
+    key: "Mod-Shift-7",
+    ...toggle("toggleOrderedList"),
+  },
+  tasks: {
+    label: "Task list",
+    aliases: ["todo", "to-do", "to do", "tasks", "checklist", "checkbox"],
+    icon: listTodo,
+    key: "Mod-Shift-9",
+    ...toggle("toggleTaskList"),
+  },
+  image: { label: "Image", aliases: ["img", "picture", "photo"], icon: image, run: chooseImages },
   table: {
     label: "Table",
     icon: table,
@@ -136,9 +156,26 @@ export const TOOLS = {
   superscript: { label: "Superscript", icon: superscript, key: "Mod-.", ...toggle("toggleSuperscript") },
   subscript: { label: "Subscript", icon: subscript, key: "Mod-,", ...toggle("toggleSubscript") },
   code: { label: "Code", icon: code, key: "Mod-e", ...toggle("toggleCode") },
-  quote: { label: "Quote", icon: textQuote, key: "Mod-Shift-b", ...toggle("toggleBlockquote") },
-  codeBlock: { label: "Code block", icon: squareCode, key: "Mod-Alt-c", ...toggle("toggleCodeBlock") },
-  divider: { label: "Divider", icon: minus, ...command("setHorizontalRule") },
+  quote: {
+    label: "Quote",
+    aliases: ["blockquote"],
+    icon: textQuote,
+    key: "Mod-Shift-b",
+    ...toggle("toggleBlockquote"),
+  },
+  codeBlock: {
+    label: "Code block",
+    aliases: ["codeblock", "pre"],
+    icon: squareCode,
+    key: "Mod-Alt-c",
+    ...toggle("toggleCodeBlock"),
+  },
+  divider: {
+    label: "Divider",
+    aliases: ["hr", "line", "rule", "separator"],
+    icon: minus,
+    ...command("setHorizontalRule"),
+  },
   indent: { label: "Indent", icon: listIndentIncrease, key: "Tab", ...nesting("sinkListItem") },
   outdent: { label: "Outdent", icon: listIndentDecrease, key: "Shift-Tab", ...nesting("liftListItem") },
   clear: {

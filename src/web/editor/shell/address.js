@@ -91,16 +91,39 @@ export function goToHeading({ origin, pathname, search, hash }) {
   return true;
 }
 
-/** Opens links to documents in this page, unless the user asks for a new window or tab. */
+/**
+ * Whether a URL leads to a document or to the list of this page. One with a link's key has to load the page again.
+ * @param {{ origin: string, pathname: string, hash: string }} url
+ */
+export const isOwnPage = ({ origin, pathname, hash }) =>
+  origin === location.origin && pathname === homePath() && !hash.startsWith("#k=");
+
+/**
+ * Opens a link: documents in this page, and everything else in a new tab.
+ * @param {URL | HTMLAnchorElement} url
+ */
+export function openLink(url) {
+  if (goToHeading(url)) return;
+  if (isOwnPage(url)) go(nameOf(url), url.pathname + url.search + url.hash);
+  else window.open(url.href, "_blank", "noopener,noreferrer");
+}
+
+/**
+ * The attributes with which an element `a` opens a URL in the same way.
+ * @param {URL} url
+ */
+export const linkTo = (url) => ({ href: url.href, target: isOwnPage(url) ? "" : "_blank", rel: "noopener noreferrer" });
+
+/** Opens links to documents in this page, unless the user asks for a new window or tab, or is editing the link. */
 export function followLinks() {
   addEventListener("click", (event) => {
     const link = event.target instanceof Element ? event.target.closest("a") : null;
     const { button, altKey, ctrlKey, metaKey, shiftKey } = event;
-    if (link?.origin !== location.origin || link.pathname !== homePath() || link.isContentEditable) return;
+    if (link === null || !isOwnPage(link) || link.isContentEditable) return;
     if (button !== 0 || altKey || ctrlKey || metaKey || shiftKey) return;
     if (goToHeading(link)) return event.preventDefault();
     if (link.target !== "") return;
     event.preventDefault();
-    go(nameOf(link), link.pathname + link.search);
+    openLink(link);
   });
 }

@@ -10,7 +10,6 @@ import { isRandomName } from "./titles.js";
 
 /* global CORE_URL, MODULES -- bundle.mjs fills them in */
 const FOLLOWS = ["v1/cluster/members", CORE_URL]; // the editor fetches these when it opens a document
-const CELL_PX = 96; // as in rich/schema.js
 const WAIT_MS = 400; // then the editor starts anyway: a background tab never paints
 
 // Resolves after the first frame, or after a timeout if there is none.
@@ -41,8 +40,11 @@ function draw(name) {
   title.remove();
   early.className = "page";
   content.className = "text";
-  for (const table of content.querySelectorAll("table"))
-    table.style.minWidth = `${CELL_PX * table.rows[0]?.cells.length}px`;
+  for (const table of content.querySelectorAll("table")) {
+    const wrapper = element("div", { className: "tableWrapper" });
+    table.before(wrapper);
+    wrapper.append(table);
+  }
   for (const block of queryAll(content, ":scope > *"))
     if (block.localName !== "pre" && isRightToLeft(block.textContent)) block.dir = "rtl";
 }
@@ -71,7 +73,8 @@ async function begin() {
   $("name").textContent = query($("headline"), "p").textContent || (isRandomName(name) ? "" : name);
   const isRich = $("sheet").dataset.kind === "rich" || (isEmpty && isRandomName(name));
   const plain = isEmpty ? [] : MODULES.plain;
-  for (const href of [...MODULES.main, ...(isRich ? MODULES.rich : plain)])
+  const editor = isRich ? MODULES.rich : plain;
+  for (const href of [...MODULES.main, ...(name === "" ? MODULES.list : editor)])
     document.head.append(element("link", { rel: "modulepreload", href }));
   import(MODULES.main[0]);
   for (const href of name === "" ? [] : FOLLOWS)

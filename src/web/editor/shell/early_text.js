@@ -13,6 +13,8 @@ const EMPTY_MS = 10000; // and if it has none
  * @property {number} top the scroll position
  * @property {number} line the first visible line of a plain text
  * @property {number} below its distance from the upper edge, in pixels
+ * @property {number} [caret] its position in the editor
+ * @property {{ text: string, matchCase: boolean, wholeWord: boolean }} [query] of Find, if that is open
  */
 
 /** The element with the text; null once it has been removed. */

@@ -10,7 +10,6 @@ import { takeKey } from "../account/keys.js";
 import { initKeys } from "./keys_help.js";
 import { removeEarlyUnlessOf } from "./early_text.js";
 import { initImport } from "../list/import_button.js";
-import { initList, hideList, showList } from "../list/list.js";
 import { returned } from "../account/login.js";
 import { initMe, useAccountName } from "../account/me.js";
 import { nodes } from "./nodes.js";
@@ -23,12 +22,22 @@ import { isBackgroundUnsafe, noteOffline, sendUnsent, setBackgroundOffline, upda
 import { validateName } from "./words.js";
 
 const UNSENT_MS = 2000; // wait until the page has loaded its own content
+const LIST_MS = 5000; // after a document has opened, so that the way back works without a node
 const WORKER_MS = 1000; // the service worker caches for the next visit, and must not slow down this one
 
 /** @type {Sheet | null} */
 let sheet = null;
 let offline = remembered("offline", false); // the switch applies to all documents and tabs of this browser
 let turn = 0; // the address can change faster than documents open
+
+/** @type {typeof import("../list/list.js") | null} */
+let list = null;
+
+async function loadList() {
+  const loaded = await import("../list/list.js");
+  if (list === null) loaded.initList();
+  return (list = loaded);
+}
 
 async function route() {
   const mine = ++turn;
@@ -39,18 +48,19 @@ async function route() {
   sheet = null;
   removeEarlyUnlessOf(name);
   closeDialogs();
-  $("list").hidden = open;
   $("sheet").hidden = !open;
   if (!open) {
-    showList(wrong);
+    const { showList } = list ?? (await loadList());
+    if (mine === turn) showList(wrong);
     return;
   }
-  hideList();
+  list?.hideList();
   await entered;
   useAccountName();
   const known = await nodes();
   if (mine !== turn) return;
   sheet = new Sheet(name, { ...known, offline });
+  sheet.opened.then(() => setTimeout(() => loadList().catch(() => {}), LIST_MS));
 }
 
 // From the history view, Back returns to the document first, and only then leaves it.
@@ -95,7 +105,7 @@ addEventListener("pageshow", syncOfflineSwitch); // it may have been frozen
 addEventListener("beforeunload", (event) => (sheet?.unsafe || isBackgroundUnsafe()) && event.preventDefault());
 for (const leaving of ["visibilitychange", "beforeunload"])
   // the second fires before the next page is requested
-  addEventListener(leaving, () => sheet?.saving.noteUnsent());
+  addEventListener(leaving, () => sheet?.noteState());
 addEventListener("unhandledrejection", ({ reason }) => {
   const isSaved = !sheet?.unsafe;
   const detail = reason?.message ?? reason;
@@ -112,7 +122,6 @@ initMe(
 initDeletion(() => sheet?.doc ?? null);
 initShare(() => required(sheet).doc);
 initAccount();
-initList();
 initImport();
 followLinks();
 initTools();

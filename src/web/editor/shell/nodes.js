@@ -9,10 +9,16 @@ import { authorization, entered } from "../account/passes.js";
 
 const REQUEST_MS = 5000;
 const PATIENCE_MS = 300; // if nodes are remembered
+const SKEW_MS = 5000; // a smaller difference between the clocks cannot be told from a slow response
 const SLOW_MS = 100; // with a longer round trip, they are used at once
 
 /** @type {{ urls: string[], count: number } | null} the URLs of the other nodes, and the number of all */
 let known = remembered("nodes", null);
+
+let skewMs = 0;
+
+/** The time by the clock of the nodes, in ms since 1970. */
+export const nodeTime = () => Date.now() + skewMs;
 
 async function request() {
   await entered;
@@ -20,6 +26,8 @@ async function request() {
   let response = await get();
   if (response.status === 401) response = await get(); // the first was preloaded, perhaps before there was a cookie
   if (response.status === 401) await signIn();
+  const skew = Date.parse(response.headers.get("Date") ?? "") - Date.now();
+  if (Math.abs(skew) > SKEW_MS) skewMs = skew;
   const members = (await response.json()).members.filter(({ state }) => ["self", "up", "down"].includes(state));
   const urls = members
     .filter(({ state, client }) => state !== "self" && /^https?:/.test(client))

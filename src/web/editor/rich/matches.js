@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: MIT
+// Finds a text in a ProseMirror document. Nothing here needs a browser.
+
+/** @import { Node } from "@tiptap/pm/model" */
+
+/** @typedef {{ from: number, to: number }} Match */
+
+const QUOTES = ["'’‘", '"“”„']; // keyboards and word processors don't agree on these
+const ENDS_IN_WORD = /[\p{L}\p{N}\p{M}_]$/u;
+const STARTS_IN_WORD = /^[\p{L}\p{N}\p{M}_]/u;
+
+function patternOf(character) {
+  const alike = QUOTES.find((quotes) => quotes.includes(character));
+  if (alike) return `[${alike}]`;
+  return character === " " ? "[ \u00a0]" : character.replace(/[\\^$.*+?()[\]{}|]/, "\\$&");
+}
+
+const splitsWord = (text, at) =>
+  ENDS_IN_WORD.test(text.slice(Math.max(at - 2, 0), at)) && STARTS_IN_WORD.test(text.slice(at, at + 2));
+
+/**
+ * Returns a function that lists the matches in a document, in order. It searches only the blocks that have changed.
+ * @param {string} wanted
+ * @param {{ matchCase?: boolean, wholeWord?: boolean }} [options]
+ * @returns {(doc: Node) => Match[]}
+ */
+export function matcherFor(wanted, { matchCase = false, wholeWord = false } = {}) {
+  if (wanted === "") return () => [];
+  const pattern = new RegExp([...wanted].map(patternOf).join(""), matchCase ? "gu" : "giu");
+  /** @type {WeakMap<Node, Match[]>} relative to the block */
+  const known = new WeakMap();
+  const search = (block) => {
+    const text = block.textBetween(0, block.content.size, "", "\ufffc");
+    return [...text.matchAll(pattern)]
+      .map(({ index, 0: found }) => ({ from: index, to: index + found.length }))
+      .filter(({ from, to }) => !wholeWord || !(splitsWord(text, from) || splitsWord(text, to)));
+  };
+  return (doc) => {
+    const all = [];
+    doc.descendants((block, pos) => {
+      if (!block.isTextblock) return true;
+      const matches = known.get(block) ?? search(block);
+      known.set(block, matches);
+      for (const { from, to } of matches) all.push({ from: pos + 1 + from, to: pos + 1 + to });
+      return false;
+    });
+    return all;
+  };
+}

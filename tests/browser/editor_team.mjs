@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: MIT
+// What a team needs from the page every day: mentions, folders, stars, links, and a page that remembers.
+import { withInputMethod } from "./support/browser.mjs";
+import { expect } from "./support/tap.mjs";
+import {
+  becomes, colleague, inspect, leave, node, PHONE, request, runWithTeam, TEXT, visit, weft,
+} from "./support/team.mjs";
+
+const texts = (page, selector) => page.locator(selector).allTextContents();
+const titles = (page) => texts(page, "#documents .name");
+const press = (page, name, within = "body") => page.locator(within).getByRole("button", { name, exact: true }).click();
+const dataOf = async (name) => (await request(name, "/data")).json();
+
+async function isColleague(person) {
+  const response = await fetch(`${node.origin}/v1/colleagues`, { headers: { Authorization: `Bearer ${node.key}` } });
+  return (await response.json()).colleagues.some(({ name }) => name === person);
+}
+
+async function create(name, body, data = {}) {
+  await request(name, "?rich=1", { method: "PUT", body, headers: { "Content-Type": "text/markdown" } });
+  await request(name, "/data", { method: "PATCH", body: JSON.stringify({ title: name, ...data }) });
+}
+
+async function ready(page) {
+  await page.waitForSelector(`${TEXT} > :not(.is-editor-empty)`);
+  await page.waitForSelector("#comments[aria-label]");
+  return page;
+}
+
+const open = async (person, name, options) => ready(await colleague(person, "write", name, options));
+
+// Selects the first occurrence of some words, or puts the caret after them.
+const select = (page, words, after = false) => page.$eval(TEXT, ({ editor }, [wanted, isAfter]) => {
+  let from = null;
+  editor.state.doc.descendants((block, pos) => {
+    if (block.isTextblock && block.textContent.includes(wanted)) from ??= pos + 1 + block.textContent.indexOf(wanted);
+  });
+  editor.view.dom.focus();
+  editor.commands.setTextSelection({ from: isAfter ? from + wanted.length : from, to: from + wanted.length });
+  editor.view.focus();
+}, [words, after]);
+
+async function suggest(page) {
+  await page.click("#mode");
+  await press(page, "Suggesting", "dialog[open]");
+}
+
+// Checks a view in a wide window and in a narrow one.
+async function inspectBoth(page, view) {
+  const size = page.viewportSize();
+  await inspect(page, view);
+  await page.setViewportSize(PHONE.viewport);
+  await inspect(page, `${view}-narrow`);
+  await page.setViewportSize(size);
+}
+
+async function aMentionAndItsReplyAppearUnderForMe() {
+  await create("Roof", "The roof leaks above the hall.\n");
+  const ben = await open("Ben Okafor", "Roof");
+  await select(ben, "hall.", true);
+  await ben.keyboard.type(" Since May.");
+  await ben.waitForSelector("#state:text-is('Saved')");
+  await ben.click(".bar > a");
+  await becomes(() => isColleague("Ben Okafor"), true);
+  const ada = await open("Ada", "Roof");
+  await select(ada, "leaks");
+  await ada.keyboard.press("Control+Alt+m");
+  await ada.waitForSelector("#cards textarea:focus");
+  await ada.keyboard.type("Can you call them, @oka");
+  await ada.waitForSelector("#choices :text('Ben Okafor')");
+  await inspect(ada, "mention-offered");
+  await ada.keyboard.press("Enter");
+  await ada.keyboard.type("(see www.example.org/roof_(old)).");
+  await ada.keyboard.press("Control+Enter");
+  await becomes(() => texts(ada, "#cards p :is(a, [data-type=mention])"),
+    ["@Ben Okafor", "www.example.org/roof_(old)"]);
+  await ada.waitForSelector("#state:text-is('Saved')");
+  await ada.click(".bar > a");
+
+  await ben.click("#tab_me");
+  await becomes(() => texts(ben, "#documents .new .line"),
+    ["Ada: Can you call them, @Ben Okafor (see www.example.org/roof_(old))."]);
+  await inspectBoth(ben, "for-me");
+  await ada.click("#tab_me");
+  await ada.waitForSelector("#none_title:text-is('Nothing for you right now')");
+  await ben.click("#documents a");
+  await ben.click("#cards .card.open textarea");
+  await ben.keyboard.type("Done.");
+  await ben.keyboard.press("Control+Enter");
+  await becomes(() => texts(ada, "#documents .new .line"), ["Ben Okafor: Done."]);
+
+  await select(ben, "May.", true);
+  await ben.keyboard.type(" Ask @ad");
+  await ben.waitForSelector("#choices :text('Ada')");
+  await ben.keyboard.press("Enter");
+  await press(ben, "Resolve", "#cards");
+  await becomes(() => texts(ada, "#documents .line"), ["You're mentioned in the text."]);
+  await inspect(ben, "mention");
+  await leave(ada, ben);
+}
+
+async function documentsMoveToFoldersAndGetStars() {
+  await create("Budget", "Numbers\n", { folder: "Projects/Roof" });
+  await create("Offers", "Numbers from three firms\n");
+  await create("Holidays", "Dates\n", { folder: "Team" });
+  const page = await colleague("Ada", "write");
+  await becomes(() => texts(page, "#folders li bdi"), ["Projects", "Team"]);
+  await page.click("[aria-label='Menu for Offers']");
+  await press(page, "Move to folder…", "dialog[open]");
+  await page.waitForSelector("#known_folders :text-is('Team')");
+  await inspectBoth(page, "move");
+  await page.fill("#new_folder", " Projects / Roof/ Offers/");
+  await page.keyboard.press("Enter");
+  await becomes(async () => (await dataOf("Offers")).folder, "Projects/Roof/Offers");
+  await page.click("[aria-label='Menu for Budget']");
+  await press(page, "Add star", "dialog[open]");
+  await page.click("#folders a:has-text('Projects')");
+  await page.click("#folders li a:has-text('Roof')");
+  await becomes(async () => [(await titles(page)).sort(), await texts(page, "#folders li bdi")],
+    [["Budget", "Offers"], ["Offers"]]);
+  await inspectBoth(page, "folder");
+  await page.fill("#wanted", "firms");
+  await becomes(() => titles(page), ["Offers"]);
+  await page.click("#documents a");
+  await ready(page);
+  await page.goBack();
+  await page.reload();
+  await becomes(async () => [await page.inputValue("#wanted"), await titles(page)], ["firms", ["Offers"]]);
+  await page.fill("#wanted", "");
+  await create("Offers", "Numbers from four firms\n", { folder: "Projects/Roof/Offers" });
+  await becomes(() => texts(page, "#documents .new .name"), ["Offers"]);
+  await page.click("#create");
+  await page.waitForSelector("#headline_field:focus");
+  await page.keyboard.type("Plan");
+  await becomes(() => dataOf(new URL(page.url()).searchParams.get("doc")), { folder: "Projects/Roof", title: "Plan" });
+  await page.click(".bar > a");
+  await page.click("#tab_starred");
+  await becomes(() => titles(page), ["Budget"]);
+  await leave(page);
+}
+
+async function aReloadKeepsTheModeTheDraftsAndThePlace() {
+  const lines = Array.from({ length: 120 }, (_, number) => `Line ${number} of the notes.`).join("\n\n");
+  await create("Notes", lines);
+  const page = await open("Ada", "Notes");
+  const shownAt = () => page.getByText("Line 80").evaluate((line) => Math.round(line.getBoundingClientRect().top));
+  await suggest(page);
+  await select(page, "Line 80");
+  await page.keyboard.press("Control+Alt+m");
+  await page.waitForSelector("#cards textarea:focus");
+  await page.keyboard.type("Half a thou");
+  const top = await shownAt();
+  await page.reload();
+  await ready(page);
+  await becomes(async () => [await shownAt(), await page.inputValue("#cards .open textarea")], [top, "Half a thou"]);
+  await page.waitForSelector(`${TEXT}:focus`);
+  await page.keyboard.type("!");
+  await becomes(() => texts(page, `${TEXT} p:has(ins)`), ["Line 80! of the notes."]);
+
+  await page.click(".bar > a");
+  await create("Notes", `A new first paragraph.\n\n${lines}`);
+  await page.goto(`${node.origin}/?doc=Notes`);
+  await page.waitForSelector(`${TEXT} :text('A new first')`);
+  await page.locator("#cards .draft textarea").press("Control+Enter");
+  await becomes(async () => (await (await request("Notes", "/comments")).json()).comments
+    .map(({ body, quote }) => [body, quote]), [["Half a thou", "Line 80"]]);
+  await page.reload();
+  await ready(page);
+  await becomes(() => page.locator("#cards .draft").count(), 0);
+  await leave(page);
+}
+
+async function anInputMethodReplacesASelectionWhileSuggesting() {
+  await create("Ferry", "The ferry leaves at nine\n");
+  const page = await open("Ada", "Ferry");
+  const { compose, commit } = await withInputMethod(page);
+  await suggest(page);
+  for (const [count, words] of ["at", "nine", "The"].entries()) {
+    await select(page, words);
+    for (const text of ["k", "く", "くj", "くじ"]) await compose(text);
+    await commit("九時");
+    await becomes(async () => (await texts(page, `${TEXT} ins`)).join(""), "九時".repeat(count + 1));
+  }
+  await becomes(() => texts(page, `${TEXT} p`), ["The九時 ferry leaves at九時 nine九時"]);
+  await leave(page);
+}
+
+async function slashKnowsCommonNamesAndOnlyCodeLoadsGrammars() {
+  await create("Blocks", "First\n");
+  const page = await open("Ada", "Blocks");
+  const hasGrammars = () => page.evaluate(() =>
+    performance.getEntriesByType("resource").some(({ name }) => name.includes("code_grammars")));
+  await select(page, "First", true);
+  await page.keyboard.type("\n/h1\nTitle\n/todo\nTask\n\n");
+  await becomes(() => texts(page, `${TEXT} :is(h1, [data-checked] p)`), ["Title", "Task"]);
+  expect(!(await hasGrammars()), "the grammars were loaded without code");
+  await page.keyboard.type('```js\nconst rooms = ["Hall", 60]; // seats');
+  await becomes(() => texts(page, `${TEXT} code [class^=hljs]`), ["const", '"Hall"', "60", "// seats"]);
+  await inspect(page, "code");
+  const phone = await open("Ben", "Blocks", PHONE);
+  expect((await phone.locator(`${TEXT} [type=checkbox]`).boundingBox()).width >= 24, "the box is too small to tap");
+  await inspect(phone, "tasks-phone");
+  await leave(page, phone);
+}
+
+async function tablesFitTheirContentAlsoInPrint() {
+  const rowOf = (cells) => `| ${cells.join(" | ")} |\n`;
+  const tableOf = (head, ...rows) => [head, head.map(() => "---"), ...rows].map(rowOf).join("");
+  const months = "Jan Feb Mar Apr May Jun Jul Aug".split(" ");
+  await create("Tables", `${tableOf(["No", "What we decided", "Cost"],
+    ["1", "The roof above the hall gets new tiles before the winter, and the gutters are cleaned.", "€12,400.00"])}
+Between\n\n${tableOf(["Room", ...months], ["Hall", ...months.map(() => "1,234,567.89")])}`);
+  const page = await open("Ada", "Tables");
+  const faults = () => page.$eval(TEXT, (text) => [...text.querySelectorAll("td p, table")].flatMap((part) => {
+    const { left, right } = part.getBoundingClientRect(), range = document.createRange();
+    range.selectNodeContents(part);
+    const isBroken = part.matches("p") && !/\s/.test(part.textContent) && range.getClientRects().length > 1;
+    return left < 0 || right > innerWidth || isBroken ? [part.textContent] : [];
+  }));
+  const [number, words] = await page.$$eval(`${TEXT} th`, (cells) => cells.map((cell) => cell.offsetWidth));
+  expect(words > 4 * number, `the columns have ${number} and ${words} px`);
+  await becomes(faults, []);
+  await inspectBoth(page, "tables");
+  await page.evaluate(() => dispatchEvent(new Event("beforeprint")));
+  await page.emulateMedia({ media: "print" });
+  await page.setViewportSize({ width: 643, height: 800 }); // A4 within its margins
+  await becomes(faults, []);
+  await leave(page);
+}
+
+async function findHasOptionsAndDrawsOnlyWhatIsNearTheScreen() {
+  const paragraph = `${"These sentences repeat themselves. ".repeat(10)}\n\n`;
+  await create("Long", `Ada’s cat, Ada's Cat, a category.\n\n${paragraph.repeat(150)}`);
+  const page = await open("Ada", "Long");
+  const count = (wanted) => becomes(() => page.textContent(".finder [role=status]"), wanted);
+  const drawn = () => page.locator(`${TEXT} [class*=search-match]`).count();
+  await page.keyboard.press("Control+f");
+  await page.fill(".finder [aria-label=Find]", "ada's");
+  await count("1 of 2");
+  await page.fill(".finder [aria-label=Find]", "cat");
+  await count("1 of 3");
+  await press(page, "Whole word");
+  await count("1 of 2");
+  await press(page, "Match case");
+  await count("1 of 1");
+  await inspectBoth(page, "find");
+  await press(page, "Whole word");
+  await page.fill(".finder [aria-label=Find]", "e");
+  await count("1 of 15001");
+  expect((await drawn()) < 2000, `${await drawn()} matches are drawn`);
+  await page.$eval("#paper", (paper) => (paper.scrollTop = paper.scrollHeight));
+  await page.waitForSelector(`${TEXT} p:last-child .ProseMirror-search-match`);
+  await page.reload();
+  await count("15001 found");
+  await leave(page);
+}
+
+async function linksToDocumentsOpenInTheSameTabAndShareOffersTheAddress() {
+  await create("Target", "Here\n", { title: "Travel rules" });
+  await create("Source", "See the rules.\n");
+  const page = await open("Ada", "Source");
+  await select(page, "rules");
+  await page.keyboard.press("Control+k");
+  await page.keyboard.type("travel");
+  await page.waitForSelector("#choices [aria-selected=true]:has-text('Travel rules')");
+  await page.keyboard.press("Enter");
+  await page.click(`${TEXT} a`);
+  await page.waitForSelector(".link-card :text-is('Travel rules')");
+  await page.click(".link-card a");
+  await page.waitForSelector("#name:text-is('Travel rules')", { state: "attached" });
+  await page.click("#share");
+  await becomes(async () => (await page.inputValue("#link_write")).includes("#k="), true);
+  await becomes(() => page.locator("#share_links input").first().inputValue(), `${node.origin}/?doc=Target`);
+  await inspectBoth(page, "share");
+  const viewer = await visit(`${node.origin}/?doc=Source#k=${weft("link", "*", "view").split("#k=")[1]}`);
+  await viewer.click("#paper .ProseMirror a");
+  await viewer.waitForSelector("#paper .text :text-is('Here')");
+  await leave(page, viewer);
+}
+
+await runWithTeam([aMentionAndItsReplyAppearUnderForMe, documentsMoveToFoldersAndGetStars,
+  aReloadKeepsTheModeTheDraftsAndThePlace, anInputMethodReplacesASelectionWhileSuggesting,
+  slashKnowsCommonNamesAndOnlyCodeLoadsGrammars, tablesFitTheirContentAlsoInPrint,
+  findHasOptionsAndDrawsOnlyWhatIsNearTheScreen, linksToDocumentsOpenInTheSameTabAndShareOffersTheAddress]);
