@@ -225,7 +225,7 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_rich_axis(struct weft_buffer *out,
 // ----------------------------------------------------------------------------------------- changes
 
 enum weft_rich_change_kind {
-    WEFT_CHANGED_ROOT,    // values of the root
+    WEFT_CHANGED_ROOT,    // one value of the root
     WEFT_CHANGED_ELEMENT, // values of a "\n" or an embed; its range is empty if it is deleted
     WEFT_CHANGED_BOX,     // values of a box, or a new box
     WEFT_CHANGED_MARKS,   // marks in a range
@@ -238,11 +238,12 @@ struct weft_rich_change {
     struct weft_id id; // the subject; for marks, the note
     uint64_t index;    // elements and marks: the range in the current text, in the requested unit
     uint64_t length;
+    struct weft_rich_value value; // root: the key and its current value, or WEFT_RICH_NONE
 };
 
 /// Visits what notes have changed since the last call, whether they are local or remote, new,
-/// undone or redone. The first call visits everything. A subject may be visited more than once.
-/// Changes of the text are reported by weft_doc_observe(), not here.
+/// undone or redone. The first call visits everything. A subject may be visited more than once,
+/// but a key of the root only once. weft_doc_observe() reports changes of the text.
 /// @param visit NULL only forgets the changes.
 /// @return WEFT_OK or WEFT_NO_MEMORY. Cost: O(1) without changes, and O(log n) for each one.
 WEFT_API WEFT_MUST_USE enum weft_status

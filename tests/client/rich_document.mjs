@@ -56,6 +56,54 @@ async function dataMergesKeyByKey() {
   assert.throws(() => ada.data.set("large", "x".repeat(20000)), RangeError);
 }
 
+async function dataEventsAndTheFeedNameTheKeysThatChanged() {
+  const [ada, ben] = [await open("keys", "Ada"), await open("keys", "Ben")], own = [];
+  ada.undo.ignore(() => ada.data.set("old", { n: 1 }));
+  await inSync(ada, ben);
+  const feed = (await fetch(`${node.origin}/v1/docs/keys/changes`)).body.getReader(), event = next(ben, "data");
+  ada.on("data", ({ keys }) => own.push(...keys));
+  const value = ada.data.get("old");
+  value.n = 2; // changes only the copy
+  assert.deepEqual(ada.data.get("old"), { n: 1 });
+  ada.data.set("__proto__", value);
+  assert.deepEqual([await event, ben.data.get("__proto__")], [{ keys: ["__proto__"] }, { n: 2 }]);
+  let streamed = "";
+  while (!streamed.includes('"keys":[')) streamed += Buffer.from((await feed.read()).value);
+  assert.match(streamed, /"patches":\[\],"keys":\["__proto__"\]}/);
+  await feed.cancel();
+  ada.undo.undo();
+  assert.deepEqual([own, ada.data.get("__proto__")], [["__proto__", "__proto__"], undefined]);
+  await inSync(ada, ben);
+  const cleared = next(ben, "data");
+  await fetch(`${node.origin}/v1/docs/keys`, { method: "DELETE" });
+  assert.deepEqual([await cleared, ben.data.get("old")], [{ keys: ["old"] }, undefined]);
+}
+
+async function oneValueIsReadAndSetWithoutDecodingTheOthers() {
+  const doc = await open("many", "Ada"), { parse } = JSON;
+  let decoded = 0;
+  for (let i = 0; i < 200; i++) doc.data.set(`card/${i}`, i);
+  JSON.parse = (...all) => (decoded++, parse(...all));
+  doc.data.set("card/7", doc.data.get("card/8"));
+  JSON.parse = parse;
+  assert(decoded < 10 && doc.data.get("card/7") === 8, `${decoded} values were decoded`);
+}
+
+async function renewingADocumentWithoutTextDoesNotDeleteIt() {
+  const ada = await open("board", "Ada");
+  ada.data.set("card/1", "Buy rope");
+  await synced(ada);
+  ada.disconnect();
+  ada.data.set("card/2", "Book the hut");
+  await renew("board");
+  const ended = next(ada, "epoch");
+  ada.connect();
+  const { deleted, recovery } = await ended, ben = await open("board", "Ben");
+  await inSync(ada, ben);
+  assert.deepEqual([deleted, recovery, ben.data.toJSON()],
+    [false, null, { "card/1": "Buy rope", "card/2": "Book the hut" }]);
+}
+
 async function commentsWorkOnPlainTextAndBelongToTheirAuthors() {
   const [ada, ben] = [await open("comments", "Ada"), await open("comments", "Ben")], event = next(ben, "comments");
   ada.text.insert(0, "😀 one two");
@@ -180,6 +228,8 @@ await run([
   anAcceptanceIsUndoneIfAnEditorRejectedAtTheSameTime,
   commentsThatImitateDecisionsChangeNoText,
   theRichPartsLoadOnDemandAndKeepTheEditsSoFar, dataMergesKeyByKey, commentsWorkOnPlainTextAndBelongToTheirAuthors,
+  dataEventsAndTheFeedNameTheKeysThatChanged, oneValueIsReadAndSetWithoutDecodingTheOthers,
+  renewingADocumentWithoutTextDoesNotDeleteIt,
   theHistoryShowsAndRestoresFormatting, notesWrittenOfflineSurviveAReload,
   notesThatCameTooLateForARenewalAreWrittenAgain, formattingThatCannotBeWrittenAgainIsInTheRecoveryCopy,
 ], { eachMs: 60000 });

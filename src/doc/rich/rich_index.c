@@ -176,6 +176,21 @@ static uint32_t winner_of(struct rich_index *index, uint32_t number)
     return reg->winner;
 }
 
+bool rich_index_take_change(struct weft_rich_value *value_out, struct rich_index *index,
+                            uint32_t pair)
+{
+    uint32_t number = rich_pair_at(index, pair)->reg;
+    struct rich_register *reg = pool_at(&index->registers, number);
+    uint32_t winner = winner_of(index, number);
+    if (winner == reg->reported)
+        return false;
+    reg->reported = winner;
+    *value_out = rich_index_value(index, winner == RICH_NONE ? pair : winner);
+    if (winner == RICH_NONE)
+        value_out->type = WEFT_RICH_NONE;
+    return true;
+}
+
 static const struct rich_pair *find_pair(struct rich_index *index, uint64_t subject, uint32_t key)
 {
     uint32_t number = ordmap_find(&index->subjects, subject);
@@ -247,7 +262,7 @@ static bool link_pair(struct rich_index *index, uint64_t subject, uint32_t at)
     if (pair->reg == ORDMAP_NONE) {
         pair->reg = index->registers.count++;
         *(struct rich_register *)pool_at(&index->registers, pair->reg) =
-            (struct rich_register){.newest = RICH_NONE, .winner = RICH_NONE};
+            (struct rich_register){.newest = RICH_NONE, .winner = RICH_NONE, .reported = RICH_NONE};
         ordmap_put(&index->by_key, key, pair->reg);
     }
     struct rich_register *reg = pool_at(&index->registers, pair->reg);

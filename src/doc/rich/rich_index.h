@@ -71,11 +71,12 @@ struct rich_note {
 };
 
 struct rich_register {
-    uint32_t newest; // the pair that arrived last
-    uint32_t winner; // RICH_NONE: no pair is in force
-    uint32_t judged; // if it is personal: the rows of the log when `winner` was found
-    bool stale;      // `winner` must be found again
-    bool personal;   // only the author of a comment may change it, which receipts decide
+    uint32_t newest;   // the pair that arrived last
+    uint32_t winner;   // RICH_NONE: no pair is in force
+    uint32_t reported; // of the root: the winner that weft_rich_changes() has seen
+    uint32_t judged;   // if it is personal: the rows of the log when `winner` was found
+    bool stale;        // `winner` must be found again
+    bool personal;     // only the author of a comment may change it, which receipts decide
 };
 
 /// A node of the tree of marks.
@@ -151,6 +152,11 @@ struct span rich_index_string(const struct rich_index *index, struct rich_string
 struct span rich_index_key(const struct rich_index *index, uint32_t key);
 /// Returns a pair in its public form.
 struct weft_rich_value rich_index_value(const struct rich_index *index, uint32_t pair);
+
+/// Returns whether a pair's register has another winner than at the last call.
+/// @param value_out Then its current value, or its key with WEFT_RICH_NONE.
+bool rich_index_take_change(struct weft_rich_value *value_out, struct rich_index *index,
+                            uint32_t pair);
 
 /// Returns the JSON that a subject has for a key; `data` is NULL if it has none.
 struct span rich_index_json(struct rich_index *index, uint64_t subject, enum notes_word key);

@@ -37,7 +37,7 @@ static void set_range(struct weft_rich_change *change, const struct weft_doc *do
         change->length = end - change->index;
 }
 
-// Returns what a NEW, a SET or a MARK has changed.
+// Returns what a NEW, a MARK or a SET of anything but the root has changed.
 static struct weft_rich_change change_of(const struct weft_doc *doc, enum weft_unit unit,
                                          uint32_t at)
 {
@@ -51,8 +51,6 @@ static struct weft_rich_change change_of(const struct weft_doc *doc, enum weft_u
         change.kind = WEFT_CHANGED_MARKS;
         set_range(&change, doc, unit, rich_marks_cursor(index, at, 0),
                   rich_marks_cursor(index, at, 1));
-    } else if (subject == RICH_ROOT) {
-        change.kind = WEFT_CHANGED_ROOT;
     } else if (rich_index_box(index, subject, false) != RICH_NONE) {
         change.kind = WEFT_CHANGED_BOX;
     } else {
@@ -78,10 +76,17 @@ enum weft_status weft_rich_changes(struct weft_doc *doc, enum weft_unit unit,
         struct rich_note *note = rich_note_at(index, at);
         bool changed = note->toggled || at >= index->reported;
         note->toggled = false;
-        if (!changed || !visit || note->form > WEFT_NOTE_MARK)
+        if (!changed || note->form > WEFT_NOTE_MARK)
             continue;
-        struct weft_rich_change change = change_of(doc, unit, at);
-        visit(context, &change);
+        if (note->form == WEFT_NOTE_SET && note->refs[0] == RICH_ROOT) {
+            struct weft_rich_change change = {.kind = WEFT_CHANGED_ROOT, .id = WEFT_ID_ROOT};
+            for (uint32_t i = 0; i < note->pair_count; i++)
+                if (rich_index_take_change(&change.value, index, note->first_pair + i) && visit)
+                    visit(context, &change);
+        } else if (visit) {
+            struct weft_rich_change change = change_of(doc, unit, at);
+            visit(context, &change);
+        }
     }
     index->reported = index->notes.count;
     index->first_toggled = RICH_NONE;

@@ -5,6 +5,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include <weft/rich.h>
+
 #include "base/spans.h"
 #include "base/utf8.h"
 #include "node/basics/epoch_hex.h"
@@ -71,6 +73,33 @@ static bool put_text(struct node *node, struct weft_buffer *out, struct room *ro
     return !json.failed;
 }
 
+/// Checked first, so that a document without notes gets no index of them.
+static bool has_notes(const struct weft_doc *doc)
+{
+    return weft_doc_stats(doc).payload_kinds & 1U << WEFT_RUN_NOTES;
+}
+
+struct key_list {
+    struct json *json;
+    size_t count;
+    size_t bytes;
+};
+
+static void put_key(void *context, const struct weft_rich_change *change)
+{
+    struct key_list *list = context;
+    struct span key = {change->value.key, change->value.key_size};
+    if (change->kind != WEFT_CHANGED_ROOT || span_begins(key, span_of_text("$")))
+        return;
+    list->bytes += key.size + 3;
+    list->json->failed |= list->bytes > WATCH_TEXT_BYTES_MAX;
+    if (list->json->failed)
+        return;
+    json_raw(list->json, list->count++ == 0 ? ",\"keys\":[" : ",");
+    json_put_string(list->json, key);
+}
+
+/// @return false if memory runs out, or if too many keys have changed.
 static bool put_change(struct node *node, struct weft_buffer *out, struct room *room)
 {
     struct json json = {out, false};
@@ -82,6 +111,11 @@ static bool put_change(struct node *node, struct weft_buffer *out, struct room *
     json_raw(&json, ",\"patches\":[");
     json.failed |= weft_buffer_append(out, room->patches.data, room->patches.size) != WEFT_OK;
     json_raw(&json, "]");
+    struct key_list keys = {.json = &json};
+    if (has_notes(room->doc) && weft_rich_changes(room->doc, WEFT_SCALARS, put_key, &keys))
+        return false;
+    if (keys.count > 0)
+        json_raw(&json, "]");
     return !json.failed;
 }
 
@@ -109,7 +143,8 @@ static void send(struct node *node, struct request *request, struct weft_buffer 
 
 static void remember_sent(struct room *room)
 {
-    if (weft_doc_digest(&room->sent, room->doc))
+    if (weft_doc_digest(&room->sent, room->doc) ||
+        (has_notes(room->doc) && weft_rich_changes(room->doc, WEFT_SCALARS, NULL, NULL)))
         room->patches_lost = true; // no memory: send the whole text next time
 }
 

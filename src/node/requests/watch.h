@@ -5,8 +5,9 @@
 //   event: text          data: {"document","epoch","digest","length","text"}
 //                        sent first, after missed changes, and when the document was deleted;
 //                        "text" is null if it is too long, or if the requester's token is current
-//   event: change        data: {"digest","patches":[[position,deleted,"inserted"],...]}
-//                        in scalars; empty if only the digest changed
+//   event: change        data: {"digest","patches":[[position,deleted,"inserted"],...],"keys":[...]}
+//                        in scalars; empty if only the digest changed; "keys" of the small data
+//                        that changed, if there are any
 //
 // May include: node/state.h.
 #ifndef WEFT_NODE_WATCH_H

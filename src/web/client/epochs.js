@@ -49,6 +49,12 @@ export function rowsIn(rows, epoch) {
 const ERASURE_MARK = 0xff6572617365n; // the byte ff, then "erase"
 
 /**
+ * Whether an epoch says that it begins with the earlier content, even if that is empty (src/node/basics/erasure.h).
+ * @param {Uint8Array} epoch
+ */
+export const renews = (epoch) => String.fromCharCode(...epoch).endsWith(erases(epoch, FIRST_EPOCH) ? "ews" : "renews");
+
+/**
  * Whether an epoch says that everything of an older one was erased (src/node/basics/erasure.h).
  * @param {Uint8Array | null} epoch
  * @param {Uint8Array | null} older

@@ -2,7 +2,7 @@
 // What an editor binding needs of a rich document: it reads parts of it, writes edits and notes, and follows changes.
 // This is the interface between the client and bindings/prosemirror; applications use rich.js instead.
 import { canonicalJson } from "../core/json.js";
-import { REFERENCES, RichDocument } from "../core/rich.js";
+import { REFERENCES, RichDocument, ROOT } from "../core/rich.js";
 
 /** @import { Cursor, Document, Patch } from "../core/core.js" */
 /** @import { Values } from "../core/rich.js" */
@@ -107,6 +107,10 @@ export class Notes {
   /** @type {RichDocument | null} */
   #core = null; // for the document's current replica
   #reported; // the one that the last events were about
+  /** @type {Map<string, string>} */
+  #data = new Map(); // the JSON of doc.data's values; as text, so that no caller can change it
+  /** @type {Set<string>} */
+  #changedKeys = new Set(); // of #data, since the last event
   /** @type {Set<Watcher>} */
   #watchers = new Set();
   /** @type {Map<string, boolean>} */
@@ -122,6 +126,7 @@ export class Notes {
     this.#document = document;
     this.#host = host;
     this.#reported = this.core;
+    this.#changedKeys.clear();
   }
 
   get core() {
@@ -129,6 +134,9 @@ export class Notes {
     if (this.#core?.doc !== doc) {
       this.#core = new RichDocument(doc);
       this.#core.changes(true);
+      const values = this.#core.values(ROOT);
+      for (const key of this.#data.keys()) if (!(key in values)) values[key] = undefined;
+      this.#updateData(values);
       this.#isBox.clear();
       this.reset();
     }
@@ -163,6 +171,25 @@ export class Notes {
   values(id) {
     const stored = this.#isNew(id) ? Object.create(null) : this.core.values(id);
     return Object.assign(stored, this.#pending?.values.get(id));
+  }
+
+  /**
+   * Returns one value of doc.data as JSON text, without reading the others.
+   * @param {string} key
+   */
+  dataJson(key) {
+    return this.core && this.#data.get(key);
+  }
+
+  /** @param {Values} values of the root */
+  #updateData(values) {
+    for (const [key, value] of Object.entries(values)) {
+      const json = JSON.stringify(value);
+      if (key.startsWith("$") || json === this.#data.get(key)) continue;
+      if (value === undefined) this.#data.delete(key);
+      else this.#data.set(key, json);
+      this.#changedKeys.add(key);
+    }
   }
 
   // ------------------------------------------------------------------------------------------------------- writing
@@ -365,12 +392,15 @@ export class Notes {
     const replaced = core !== this.#reported;
     const notes = core.changes();
     this.#reported = core;
+    for (const { kind, values } of notes) if (kind === "root") this.#updateData(values);
+    const keys = [...this.#changedKeys];
+    this.#changedKeys.clear();
     const has = (wanted) => replaced || notes.some(({ kind }) => kind === wanted);
     if (replaced || edits.length > 0 || notes.some(({ kind }) => kind !== "comment")) {
       for (const watcher of this.#watchers) watcher.add(edits, notes);
       this.#document.emit("rich");
     }
-    if (has("root")) this.#document.emit("data");
+    if (has("root")) this.#document.emit("data", { keys });
     if (has("comment")) this.#document.emit("comments");
   }
 }

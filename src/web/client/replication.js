@@ -11,7 +11,7 @@
 // persistence.js describe.
 import { difference } from "./difference.js";
 import { hold, holdLater } from "./emitter.js";
-import { compareEpochs, erases, FIRST_EPOCH, latestEpoch, rowsIn, rowsOf, sameEpoch } from "./epochs.js";
+import { compareEpochs, erases, FIRST_EPOCH, latestEpoch, renews, rowsIn, rowsOf, sameEpoch } from "./epochs.js";
 import { inTime, Persistence } from "./persistence.js";
 import { Replica } from "./replica.js";
 import { Merged } from "./merged.js";
@@ -283,7 +283,7 @@ export class Replication {
     const { name } = this.#document;
     const begun = this.#core.create({ name, epoch: next.epoch });
     applyBeginning(begun, next.doc);
-    const isEmpty = begun.length === 0;
+    const isEmpty = begun.length === 0 && !renews(next.epoch);
     const isSame = sameEpoch(epoch, next.epoch);
     const deleted = reason === "epoch" && !isSame && isEmpty;
     const renewed = !(elsewhere || erased || reason === REFUSED || isEmpty || isSame);

@@ -98,7 +98,7 @@ export class Rich extends Unwrapped {
   }
 }
 
-/** Small values, such as a title. If two people set the same key at once, one of them wins. */
+/** A flat map of small values, such as a title. If two people set the same key at once, one of them wins. */
 export class Data extends Unwrapped {
   #notes;
 
@@ -116,7 +116,8 @@ export class Data extends Unwrapped {
    * @returns {Json | undefined}
    */
   get(key) {
-    return this.#values[key];
+    const json = this.#notes.dataJson(key);
+    return json === undefined ? undefined : JSON.parse(json);
   }
 
   /**
@@ -133,11 +134,8 @@ export class Data extends Unwrapped {
 
   /** @returns {Record<string, Json>} */
   toJSON() {
-    return Object.fromEntries(Object.entries(this.#values).filter(([key]) => !key.startsWith("$")));
-  }
-
-  get #values() {
-    return /** @type {Record<string, Json>} */ (this.#notes.values(ROOT)); // the core has parsed them from JSON
+    const values = /** @type {Record<string, Json>} */ (this.#notes.values(ROOT)); // parsed from JSON
+    return Object.fromEntries(Object.entries(values).filter(([key]) => !key.startsWith("$")));
   }
 }
 

@@ -71,7 +71,7 @@
  * @property {Other[]} presence
  * @property {undefined} undo
  * @property {undefined} rich The text, its formatting or doc.data has changed. This and the next two need loadRich().
- * @property {undefined} data
+ * @property {{ keys: string[] }} data Values of doc.data were set or removed.
  * @property {undefined} comments A comment was added or changed. Edits that only move its range don't count.
  * @property {{ reason: string, deleted: boolean, erased: boolean, recovery: Copy | null }} epoch The text on this
  *   device could not be merged, and was replaced by the node's text. reason: "epoch" (the document was deleted or

@@ -184,10 +184,11 @@ static void put_change(void *context, const struct weft_rich_change *change)
     put_id(out, change->id);
     put_u32(out, change->index);
     put_u32(out, change->length);
+    put_values(out, (struct weft_rich_values){&change->value, change->kind == WEFT_CHANGED_ROOT});
 }
 
 /// Answer: for each change since the last call, u32 enum weft_rich_change_kind | id | u32 index,
-/// length.
+/// length | values, which only the root has.
 /// @param discard Whether to forget the changes instead.
 enum weft_status CORE_EXPORT(rich_changes)(struct weft_doc *doc, bool discard);
 enum weft_status rich_changes(struct weft_doc *doc, bool discard)

@@ -118,15 +118,18 @@ class Reader {
 
   /**
    * A value of the wrong type for its key is left out.
+   * @param {boolean} removals whether such a key, and one that was removed, is there with `undefined`
    * @returns {Values}
    */
-  values() {
+  values(removals = false) {
     const values = Object.create(null);
     for (let count = this.number(); count > 0; count--) {
       const key = this.string();
-      const isReference = this.number() === REF;
-      const value = isReference ? this.id() : JSON.parse(this.string());
-      if (isReference === REFERENCES.has(key) && (key !== "$type" || typeof value === "string")) values[key] = value;
+      const type = this.number();
+      let value;
+      if (type !== NONE) value = type === REF ? this.id() : JSON.parse(this.string());
+      if ((type === REF) === REFERENCES.has(key) && (key !== "$type" || typeof value === "string")) values[key] = value;
+      else if (removals) values[key] = undefined;
     }
     return values;
   }
@@ -286,14 +289,17 @@ export class RichDocument {
     return this.#list((reader) => reader.id(), "rich_axis", ...parseId(table), shape === "row");
   }
 
-  /** What notes have changed since the last call: [{ kind, id, from, to }]. With `discard`, it only forgets them. */
+  /**
+   * What notes have changed since the last call: [{ kind, id, from, to, values }]. Only the root has values: the new
+   * ones. With `discard`, it only forgets the changes.
+   */
   changes(discard = false) {
     return this.#list(
       (reader) => {
         const kind = CHANGES[reader.number()];
         const id = reader.id();
         const from = reader.number();
-        return { kind, id, from, to: from + reader.number() };
+        return { kind, id, from, to: from + reader.number(), values: reader.values(true) };
       },
       "rich_changes",
       discard,

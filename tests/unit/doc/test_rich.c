@@ -346,6 +346,35 @@ Test(rich, changes_are_reported_once_and_again_when_they_are_undone)
     weft_undo_destroy(undo);
 }
 
+static void print_value(void *out, const struct weft_rich_change *change)
+{
+    const struct weft_rich_value *value = &change->value;
+    bool removed = value->type == WEFT_RICH_NONE;
+    sprintf((char *)out + strlen(out), "%.*s=%.*s,", (int)value->key_size, value->key,
+            removed ? 0 : (int)value->json_size, removed ? "" : (const char *)value->json);
+}
+
+Test(rich, each_key_of_the_root_is_reported_once_with_its_current_value)
+{
+    struct weft_undo *undo;
+    struct weft_buffer delta;
+    char shown[100] = "";
+    share("text");
+    weft_buffer_init(&delta, NULL);
+    set(ada, WEFT_ID_ROOT, VALUES(JSON("a", "1"), JSON("b", "1")));
+    set(ada, WEFT_ID_ROOT, VALUES(JSON("a", "2")));
+    OK(weft_rich_changes(ada, WEFT_UTF8, print_value, shown));
+    OK(weft_undo_create(&undo, ada, 1, NULL));
+    set(ada, WEFT_ID_ROOT, VALUES(JSON("b", "3"), JSON("c", "3")));
+    OK(weft_undo_note(undo, ada, 0));
+    OK(weft_rich_changes(ada, WEFT_UTF8, NULL, NULL));
+    OK(weft_undo_undo(&delta, undo, ada));
+    OK(weft_rich_changes(ada, WEFT_UTF8, print_value, shown));
+    cr_assert_str_eq(shown, "a=2,b=1,b=1,c=,", "%s", shown);
+    weft_buffer_finish(&delta);
+    weft_undo_destroy(undo);
+}
+
 // --------------------------------------------------------------------------------------- replacing
 
 static bool print_range(void *out, const struct weft_rich_comment *comment)
