@@ -113,16 +113,17 @@ RESPONSES = {
     "compact_store": record(bytes_before=INTEGER, bytes_after=INTEGER),
 }
 
-# The body of each row that has one, except for BODY_JSON, whose members are in the row.
+# The body of each row that has one, except for BODY_JSON, whose members are in the row. Some generators, such as
+# openapi-python-client, skip an operation that has only text bodies. So each text may also be sent as bytes.
 REQUESTS = {
-    "put_text create_document": WRITTEN,
-    "convert_markdown": [("text/markdown", STRING)],
+    "put_text create_document": WRITTEN + BINARY,
+    "convert_markdown": [("text/markdown", STRING), *BINARY],
     "patch_text": array(ref("Change")),
     "put_file restore_copy import_history": BINARY,
     "add_comment": record(**{"from": INTEGER}, to=INTEGER, body=STRING, thread=STRING, resolved=BOOLEAN),
     "edit_comment": record({"body": STRING}),
     "patch_data": values(ANY),
-    "set_label restore_version remove_copies create_pass": TEXT,
+    "set_label restore_version remove_copies create_pass": TEXT + BINARY,
     "create_link": record({"document": STRING, "right": ref("Right")}, name=STRING, **{"for": INTEGER}),
 }
 OPTIONAL_BODIES = {"set_label", "restore_copy"}

@@ -60,6 +60,22 @@ async function theDescriptionIsValidAndHasEveryEndpoint() {
     assert(api.paths[path.replace("*", "{id}").replace("#", "{hash}")][method.toLowerCase()], `${method} ${path}`);
 }
 
+// openapi-python-client skips an operation unless it takes JSON, a form or bytes.
+async function everyBodyCanBeSentAsJsonOrAsBytes() {
+  const { paths } = await (await node.get("/v1/openapi.json")).json();
+  for (const { operationId, requestBody } of Object.values(paths).flatMap(Object.values))
+    if (requestBody) assert(/application\/(json|octet-stream)/.test(Object.keys(requestBody.content)), operationId);
+  const post = (method, body, query) =>
+    request(method, "bytes", body, { query, "Content-Type": "application/octet-stream" });
+  const { version } = JSON.parse(await post("PUT", "Grüße"));
+  await post("PUT", "later");
+  await post("POST", version, "/versions?label=first");
+  await post("POST", version, "/restore");
+  assert.deepEqual([await request("GET", "bytes"), await request("GET", "bytes", undefined, { query: "?at=first" })],
+    ["Grüße", "Grüße"]);
+  assert.match(await post("POST", "# Plan", "/convert"), /"heading"/);
+}
+
 // A fetch() that checks each response against the description.
 function checkedFetch(api) {
   const ajv = new (require("ajv/dist/2020"))({ strict: false, validateFormats: false });
@@ -224,7 +240,7 @@ async function aModelListsSearchesReadsAndEditsThroughMcp() {
 await run([
   theDescriptionIsValidAndHasEveryEndpoint, aGeneratedClientDrivesANode, webhooksAreSignedRetriedAndResumedAfterAKill,
   theHookFailsAloudWhenItsTokenExpiresUnlessTheFileHasANewOne, thePythonBackendSignsTokensAndEditsWhenAWebhookComes,
-  aModelListsSearchesReadsAndEditsThroughMcp,
+  aModelListsSearchesReadsAndEditsThroughMcp, everyBodyCanBeSentAsJsonOrAsBytes,
 ]);
 for (const child of children) child.kill();
 await Promise.all(children.map(({ exited }) => exited));
