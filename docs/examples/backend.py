@@ -100,7 +100,7 @@ class Handler(BaseHTTPRequestHandler):
             if event["type"] == "document.changed":
                 fill_in_dates(event["data"]["document"])
         except urllib.error.HTTPError as error:
-            if error.code != 404:  # 404 means that the document was deleted
+            if error.code != 404:  # 404 means that the document was deleted meanwhile
                 return self.respond(503)  # weft hook will retry
         return self.respond(200)
 

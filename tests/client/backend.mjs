@@ -7,6 +7,7 @@ import { once } from "node:events";
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { createRequire } from "node:module";
+import { createServer as createTcpServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -125,15 +126,15 @@ async function aGeneratedClientDrivesANode() {
 
 // ----------------------------------------------------------------------------------------------------------- weft hook
 
-// A server that records webhooks, and responds with its `status`.
+// A server that records webhooks, and responds with its statusOf(event) or `status`. 0: it never responds.
 async function startTarget() {
   const target = { status: 200, received: [] };
   target.server = createServer(async (incoming, response) => {
     let body = "";
     for await (const bytes of incoming) body += bytes;
-    target.received.push({ ...JSON.parse(body), body, url: incoming.url, headers: incoming.headers,
-      status: target.status });
-    response.writeHead(target.status).end();
+    const event = JSON.parse(body), status = target.statusOf?.(event) ?? target.status;
+    target.received.push({ ...event, body, url: incoming.url, headers: incoming.headers, status });
+    if (status !== 0) response.writeHead(status).end();
   }).unref();
   await once(target.server.listen(0, "127.0.0.1"), "listening");
   target.url = `http://127.0.0.1:${target.server.address().port}/hook/?key=1`;
@@ -165,10 +166,54 @@ async function webhooksAreSignedRetriedAndResumedAfterAKill() {
   const second = startHook(...options);
   await until("both arrive", () =>
     ["hook/ä", "hook/meanwhile"].every((name) => target.of(name).some(({ status }) => status === 204)));
+  assert.equal(new Set(target.of("hook/ä").map(({ headers }) => headers["webhook-id"])).size, 1);
   assert.deepEqual([...target.of("hook/before"), ...target.of("other")], []);
   second.kill("SIGTERM");
   assert.deepEqual(await second.exited, [0, null]);
   assert.equal((await startHook(...options, "--to", "http://127.0.0.1:1").exited)[0], 2, "the state is another's");
+}
+
+async function webhooksHaveKindsAndAuthorsAndNoDocumentHoldsUpAnother() {
+  const target = await startTarget(), name = "kinds/plan", bo = { credential: token(3600, "bo") };
+  const comment = async (body, options) =>
+    JSON.parse(await request("POST", name, JSON.stringify(body), { query: "/comments", ...options })).id;
+  const names = (authors) => authors?.map((author) => `${author.name} ${author.status}`).join();
+  let seen = 0;
+  async function expect(...wanted) {
+    await until(`${wanted.length} more arrive`, () => target.of(name).length >= seen + wanted.length);
+    assert.deepEqual(target.of(name).slice(seen).map(({ type, data }) =>
+      [type, names(data.authors), data.comment?.body, names(data.participants)].filter(Boolean).join(" / ")), wanted);
+    seen += wanted.length;
+  }
+  target.statusOf = ({ data }) => ({ "kinds/refused": 500, "kinds/silent": 0 })[data.document];
+  await request("PUT", name, "Monday");
+  const thread = await comment({ from: 0, to: 6, body: "Old" }), second = Math.floor(Date.now() / 1000);
+  await until("that is in the past", () => Date.now() / 1000 > second + 1.1);
+  put("kinds.token", token());
+  const hook = startHook("--to", target.url, "--token", "kinds.token", "--state", "kinds.json", "--prefix", "kinds/");
+  await until("it has a position", () => readState("kinds.json").since);
+  for (const bad of ["kinds/refused", "kinds/silent"]) await request("PUT", bad, "x");
+  await until("both were tried", () => target.of("kinds/refused").length * target.of("kinds/silent").length > 0);
+  await comment({ thread, body: "New" }, bo);
+  await expect("document.commented / bo verified / New / ada verified");
+  await request("PUT", name, "Monday: cake", bo);
+  await expect("document.changed / bo verified");
+  await request("POST", name, undefined, { query: "/renew" });
+  await expect("document.changed");
+  const { comments: [{ id }] } = JSON.parse(await request("GET", name, undefined, { query: "/comments" }));
+  await comment({ thread: id, body: "Renewed" });
+  await expect("document.commented / ada verified / Renewed / ada verified,bo verified");
+  hook.kill("SIGSTOP");
+  await request("DELETE", name);
+  await request("PUT", name, "Another");
+  hook.kill("SIGCONT");
+  await expect("document.deleted", "document.changed / ada verified");
+  await request("DELETE", name);
+  await expect("document.deleted");
+  assert.equal(new Set(target.of(name).map(({ headers }) => headers["webhook-id"])).size, seen);
+  hook.kill("SIGTERM");
+  assert.deepEqual(await hook.exited, [0, null]);
+  assert(["kinds/refused", "kinds/silent"].every((bad) => bad in readState("kinds.json").pending));
 }
 
 async function theHookFailsAloudWhenItsTokenExpiresUnlessTheFileHasANewOne() {
@@ -206,6 +251,35 @@ async function thePythonBackendSignsTokensAndEditsWhenAWebhookComes() {
   await until("the date is there", async () => /^Due \d{4}-\d\d-\d\d\.$/.test(await request("GET", "notes/team")));
 }
 
+async function theMailExampleWritesToTheOthersInAThread() {
+  let mail = "";
+  const smtp = createTcpServer((socket) => {
+    socket.write("220 test\r\n");
+    socket.on("data", (bytes) => {
+      const inMessage = /data\r\n(?![^]*\r\n\.\r\n)/i.test(mail);
+      mail += bytes;
+      if (!inMessage || mail.endsWith("\r\n.\r\n"))
+        socket.write(/^data/i.test(bytes) ? "354 go\r\n" : /^quit/i.test(bytes) ? "221 bye\r\n" : "250 ok\r\n");
+    });
+  }).unref();
+  await once(smtp.listen(0, "127.0.0.1"), "listening");
+  put("people.json", '{"ada": "ada@example.org", "bo": "bo@example.org"}');
+  put("mail.token", token());
+  const mailer = start("python3", source("docs/examples/mail.py"), node.origin, "0",
+    `127.0.0.1:${smtp.address().port}`);
+  const url = await until("it listens", () => /^http\S+(?=\n)/.exec(mailer.output)?.[0]);
+  startHook("--to", url, "--token", "mail.token", "--secret", "hook.secret", "--state", "mail.json",
+    "--prefix", "mail/");
+  await until("it has a position", () => readState("mail.json").since);
+  await request("PUT", "mail/plan", "Monday");
+  const { id } = JSON.parse(await request("POST", "mail/plan", '{"from":0,"to":6,"body":"Why?"}',
+    { query: "/comments" }));
+  await request("POST", "mail/plan", JSON.stringify({ thread: id, body: "Because" }),
+    { query: "/comments", credential: token(3600, "bo") });
+  await until("the mail is sent", () => /quit/i.test(mail));
+  assert.deepEqual(mail.match(/^(To|Subject): .*/gm), ["To: ada@example.org", "Subject: bo replied in mail/plan"]);
+}
+
 async function aModelListsSearchesReadsAndEditsThroughMcp() {
   const { Client } = require("@modelcontextprotocol/sdk/client/index.js");
   const { StdioClientTransport } = require("@modelcontextprotocol/sdk/client/stdio.js");
@@ -241,6 +315,7 @@ await run([
   theDescriptionIsValidAndHasEveryEndpoint, aGeneratedClientDrivesANode, webhooksAreSignedRetriedAndResumedAfterAKill,
   theHookFailsAloudWhenItsTokenExpiresUnlessTheFileHasANewOne, thePythonBackendSignsTokensAndEditsWhenAWebhookComes,
   aModelListsSearchesReadsAndEditsThroughMcp, everyBodyCanBeSentAsJsonOrAsBytes,
+  webhooksHaveKindsAndAuthorsAndNoDocumentHoldsUpAnother, theMailExampleWritesToTheOthersInAThread,
 ]);
 for (const child of children) child.kill();
 await Promise.all(children.map(({ exited }) => exited));

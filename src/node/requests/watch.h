@@ -5,9 +5,9 @@
 //   event: text          data: {"document","epoch","digest","length","text"}
 //                        sent first, after missed changes, and when the document was deleted;
 //                        "text" is null if it is too long, or if the requester's token is current
-//   event: change        data: {"digest","patches":[[position,deleted,"inserted"],...],"keys":[...]}
-//                        in scalars; empty if only the digest changed; "keys" of the small data
-//                        that changed, if there are any
+//   event: change        data: {"digest","patches":[[position,deleted,"inserted"],...],"keys"}
+//                        in scalars; empty if the text is the same; "keys" lists the small data
+//                        that changed, if any did
 //
 // May include: node/state.h.
 #ifndef WEFT_NODE_WATCH_H

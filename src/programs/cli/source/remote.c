@@ -64,7 +64,7 @@ int remote_init(struct remote *remote, const char *source)
 
 int remote_init_other(struct remote *remote, const char *url)
 {
-    *remote = (struct remote){.directory_fd = -1, .other_url = url};
+    *remote = (struct remote){.directory_fd = -1, .token = "", .other_url = url};
     weft_buffer_init(&remote->body, NULL);
     if (strncmp(url, "http://", 7) != 0 && strncmp(url, "https://", 8) != 0)
         return print_error(EXIT_USAGE, "%.200s: must begin with http:// or https://", url);
@@ -167,11 +167,11 @@ static struct curl_slist *make_fields(const struct remote *remote,
                                       const struct remote_request *request)
 {
     char line[CREDENTIAL_BYTES_MAX + 64];
-    struct span token = credential();
+    struct span token = remote->token ? span_of_text(remote->token) : credential();
     snprintf(line, sizeof(line), "Accept: %s",
              request->accept ? request->accept : "application/json");
     struct curl_slist *fields = curl_slist_append(NULL, line);
-    if (token.size > 0 && !remote->other_url) {
+    if (token.size > 0) {
         snprintf(line, sizeof(line), "Authorization: Bearer %s", (const char *)token.data);
         fields = curl_slist_append(fields, line);
     }

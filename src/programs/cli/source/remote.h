@@ -36,6 +36,7 @@ struct remote {
     // Requests go below /shard/NAME/; empty: they have no prefix.
     char shard[SHARD_NAME_BYTES_MAX + 1];
     pthread_mutex_t *lock;        // the caller holds it, except while a request waits; NULL: none
+    const char *token;            // borrowed; NULL: credential(), which another thread may replace
     const char *other_url;        // see remote_init_other(); NULL for a node
     struct remote_stream *stream; // during remote_follow()
     FILE *file;                   // of the current request

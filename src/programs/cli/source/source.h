@@ -116,6 +116,9 @@ int source_url_list(struct source *source, const char *prefix,
                     void *context);
 int source_url_text(struct source *source, const char *name, struct weft_buffer *text_out);
 int source_url_doc(struct source *source, const char *name, struct weft_doc **doc_out);
+/// Creates a document from the delta in the last response. The caller owns it.
+/// @return NULL after printing the error.
+struct weft_doc *source_url_decode_doc(struct source *source, const char *name);
 int source_url_recoveries(struct source *source, const char *document,
                           void (*visit)(void *context, const struct source_recovery *recovery),
                           void *context);

@@ -131,9 +131,7 @@ int source_url_text(struct source *source, const char *name, struct weft_buffer 
     return code == EXIT_FINE ? append(text_out, &source->remote.body) : code;
 }
 
-/// Creates a document from the delta in the last answer.
-/// @return NULL after printing the error.
-static struct weft_doc *doc_of_delta(struct source *source, const char *name)
+struct weft_doc *source_url_decode_doc(struct source *source, const char *name)
 {
     struct weft_doc_options options = {.name = (const uint8_t *)name, .name_size = strlen(name)};
     struct weft_doc *doc = NULL;
@@ -163,7 +161,7 @@ int source_url_doc(struct source *source, const char *name, struct weft_doc **do
     int code = remote_expect(&source->remote, &request);
     if (code != EXIT_FINE)
         return code;
-    struct weft_doc *doc = doc_of_delta(source, name);
+    struct weft_doc *doc = source_url_decode_doc(source, name);
     if (!doc)
         return EXIT_DAMAGED;
     if (weft_doc_digest(&own, doc) != WEFT_OK) {

@@ -1,0 +1,320 @@
+// SPDX-License-Identifier: MIT
+// Implements programs/cli/commands/hook_events.h.
+#include "programs/cli/commands/hook_events.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include <sodium.h>
+
+#include <weft/labels.h>
+#include <weft/rich.h>
+
+#include "base/spans.h"
+#include "codec/times.h"
+#include "node/basics/epoch_hex.h"
+#include "node/basics/erasure.h"
+
+#define LISTED_MAX 50U // authors in one list of a webhook
+#define AGENT_BYTES 17 // in hex, with a NUL
+#define ID_BYTES 40    // of AGENT.SEQ
+
+/// Compares a document with its record.
+struct comparison {
+    struct hook_look *look;
+    const char *epoch;
+    const struct weft_doc *doc;
+    const struct times *times; // NULL, unless the document has no record
+    json_t *known;             // the version that was reported
+    json_t *version;           // that of the document, or more
+    json_t *authors;           // of what is new, except for comments
+    json_t *participants;      // of the current thread so far
+    bool edited;               // something other than comments is new
+    bool failed;               // memory ran out
+};
+
+void hook_events_id(char id_out[HOOK_ID_BYTES], const char *const *parts)
+{
+    uint8_t hash[HOOK_ID_BYTES / 2];
+    crypto_generichash_state state;
+    crypto_generichash_init(&state, NULL, 0, sizeof(hash));
+    for (; *parts; parts++)
+        crypto_generichash_update(&state, (const uint8_t *)*parts, strlen(*parts) + 1);
+    crypto_generichash_final(&state, hash, sizeof(hash));
+    hex_format(id_out, hash, sizeof(hash));
+}
+
+static const char *text_of(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    return text ? text : "";
+}
+
+/// Adds an event. `epoch` and `subject` tell it from the document's others of that type.
+/// @param data Taken.
+/// @return false if memory runs out.
+static bool add_event(struct hook_look *look, const char *type, const char *epoch,
+                      const char *subject, json_t *data)
+{
+    char id[HOOK_ID_BYTES];
+    hook_events_id(id, (const char *[]){look->name, type, epoch, subject, NULL});
+    return json_array_append_new(look->events, json_pack("{s:s, s:s, s:o}", "id", id, "type", type,
+                                                         "data", data)) == 0;
+}
+
+// ----------------------------------------------------------------------------------------- authors
+
+/// Agents from 2^63 on write only initial content, such as the comments that a renewal keeps.
+static bool is_initial(struct weft_id id)
+{
+    return id.agent >> 63;
+}
+
+/// Returns an author as the HTTP API shows it. The caller owns it; NULL if memory runs out.
+static json_t *author_json(const struct weft_author *author)
+{
+    static const char *const statuses[] = {"unverified", "verified",  "guest",
+                                           "on_behalf",  "passed_on", "initial"};
+    char person[2 * WEFT_PERSON_BYTES + 1];
+    hex_format(person, author->person, WEFT_PERSON_BYTES);
+    return json_pack(
+        "{s:s%, s:s, s:o*, s:s*}", "name", author->name_size > 0 ? (const char *)author->name : "",
+        author->name_size, "status", statuses[author->status], "via",
+        author->via_size > 0 ? json_stringn((const char *)author->via, author->via_size) : NULL,
+        "id", sodium_is_zero(author->person, WEFT_PERSON_BYTES) ? NULL : person);
+}
+
+static json_t *find_author(const struct weft_doc *doc, struct weft_id atom)
+{
+    struct weft_author author;
+    return weft_doc_find_author(&author, doc, atom) == WEFT_OK ? author_json(&author) : NULL;
+}
+
+/// Adds an author to a list, unless it has them already or is full.
+/// @param author Taken.
+static void add_author(struct comparison *comparison, json_t *list, json_t *author)
+{
+    bool skips = json_array_size(list) == LISTED_MAX;
+    for (size_t i = 0; i < json_array_size(list) && !skips; i++)
+        skips = json_equal(json_array_get(list, i), author);
+    comparison->failed |= !skips && json_array_append(list, author) != 0;
+    json_decref(author);
+}
+
+// -------------------------------------------------------------------------------------- operations
+
+static uint64_t next_seq(const json_t *version, uint64_t agent)
+{
+    char key[AGENT_BYTES];
+    snprintf(key, sizeof(key), "%" PRIx64, agent);
+    return (uint64_t)json_integer_value(json_object_get(version, key));
+}
+
+static void advance(struct comparison *comparison, json_t *version, const struct weft_run *run)
+{
+    char key[AGENT_BYTES];
+    uint64_t end = run->seq + run->length;
+    snprintf(key, sizeof(key), "%" PRIx64, run->agent);
+    if (end > next_seq(version, run->agent))
+        comparison->failed |= json_object_set_new(version, key, json_integer((json_int_t)end)) != 0;
+}
+
+static bool visit_old_run(void *context, const struct weft_run *run)
+{
+    struct comparison *comparison = context;
+    if (times_of(comparison->times, run->agent, run->seq + run->length - 1) <
+        comparison->look->started_s)
+        advance(comparison, comparison->known, run);
+    return !comparison->failed;
+}
+
+static bool visit_run(void *context, const struct weft_run *run)
+{
+    struct comparison *comparison = context;
+    struct weft_id last = {run->agent, run->seq + run->length - 1};
+    bool is_edit = run->kind <= WEFT_RUN_NOTES || run->kind == WEFT_RUN_LABEL;
+    advance(comparison, comparison->version, run);
+    if (is_edit && last.seq >= next_seq(comparison->known, run->agent)) {
+        comparison->edited = true;
+        if (!is_initial(last))
+            add_author(comparison, comparison->authors, find_author(comparison->doc, last));
+    }
+    return !comparison->failed;
+}
+
+// ---------------------------------------------------------------------------------------- comments
+
+/// Returns a value of a comment. The caller owns it; NULL if there is none.
+static json_t *comment_value(const struct weft_rich_comment *comment, const char *key)
+{
+    const struct weft_rich_value *value = weft_rich_values_find(comment->values, key);
+    if (!value || value->type != WEFT_RICH_JSON)
+        return NULL;
+    return json_loadb((const char *)value->json, value->json_size, JSON_DECODE_ANY | JSON_ALLOW_NUL,
+                      NULL);
+}
+
+/// Returns the author that a comment from before a renewal names. The caller owns it.
+static json_t *renewed_author(const struct weft_rich_comment *comment)
+{
+    json_t *name = comment_value(comment, "$author");
+    json_t *person = comment_value(comment, "$person");
+    struct weft_author author = {.status = WEFT_AUTHOR_UNVERIFIED};
+    if (json_is_string(person) &&
+        sodium_hex2bin(author.person, WEFT_PERSON_BYTES, json_string_value(person),
+                       json_string_length(person), NULL, NULL, NULL) == 0)
+        author.status = WEFT_AUTHOR_VERIFIED;
+    if (json_string_length(name) > 0)
+        weft_author_parse(&author, (const uint8_t *)json_string_value(name),
+                          json_string_length(name));
+    json_t *json = author_json(&author);
+    json_decref(person);
+    json_decref(name);
+    return json;
+}
+
+static bool visit_comment(void *context, const struct weft_rich_comment *comment)
+{
+    struct comparison *comparison = context;
+    bool is_reply = comment->thread.agent != WEFT_ID_ROOT.agent;
+    bool is_renewed = is_initial(comment->id);
+    json_t *author =
+        is_renewed ? renewed_author(comment) : find_author(comparison->doc, comment->id);
+    if (!is_reply)
+        json_array_clear(comparison->participants);
+    if (!is_renewed && comment->id.seq >= next_seq(comparison->known, comment->id.agent)) {
+        char id[ID_BYTES];
+        char thread[ID_BYTES];
+        snprintf(id, sizeof(id), "%" PRIx64 ".%" PRIu64, comment->id.agent, comment->id.seq);
+        snprintf(thread, sizeof(thread), "%" PRIx64 ".%" PRIu64, comment->thread.agent,
+                 comment->thread.seq);
+        json_t *data = json_pack(
+            "{s:s, s:[O], s:{s:s, s:s, s:o?}, s:o}", "document", comparison->look->name, "authors",
+            author, "comment", "id", id, "thread", is_reply ? thread : id, "body",
+            comment_value(comment, "body"), "participants", json_copy(comparison->participants));
+        comparison->failed |=
+            !add_event(comparison->look, "document.commented", comparison->epoch, id, data);
+    }
+    add_author(comparison, comparison->participants, author);
+    return !comparison->failed;
+}
+
+// ------------------------------------------------------------------------------------ the document
+
+static int report_deletion(struct hook_look *look)
+{
+    const char *epoch = text_of(look->record, "epoch");
+    look->next = json_pack("{s:b}", "deleted", true);
+    if (json_object_get(look->record, "deleted") ||
+        add_event(look, "document.deleted", epoch, look->series,
+                  json_pack("{s:s}", "document", look->name)))
+        return EXIT_FINE;
+    return print_status_error(WEFT_NO_MEMORY);
+}
+
+/// Returns whether the document was deleted and written again since its record.
+static bool was_replaced(const json_t *record, const char *epoch_text)
+{
+    struct weft_epoch before;
+    struct weft_epoch epoch;
+    return epoch_from_hex(&before, span_of_text(text_of(record, "epoch"))) &&
+           epoch_from_hex(&epoch, span_of_text(epoch_text)) && epoch.counter > before.counter &&
+           !erasure_is_renewed(&epoch);
+}
+
+/// Adds the events, and makes the next record.
+/// @param digest Or anything else that differs after a change.
+static void compare(struct comparison *comparison, const char *digest)
+{
+    struct hook_look *look = comparison->look;
+    bool is_new_series = strcmp(text_of(look->record, "series"), look->series) != 0;
+    bool differs = strcmp(text_of(look->record, "digest"), digest) != 0;
+    char subject[HOOK_ID_BYTES];
+    if (comparison->times)
+        weft_doc_visit_runs(comparison->doc, visit_old_run, comparison);
+    comparison->version = json_copy(comparison->known);
+    look->next = json_pack("{s:s, s:o, s:s, s:s}", "epoch", comparison->epoch, "version",
+                           comparison->version, "digest", digest, "series", look->series);
+    comparison->failed |= !look->next;
+    if (comparison->doc && !comparison->failed) {
+        weft_doc_visit_runs(comparison->doc, visit_run, comparison);
+        if (weft_rich_comments(comparison->doc, WEFT_SCALARS, visit_comment, comparison))
+            comparison->failed = true;
+    }
+    // Anything that is not a new comment is a change, such as resolving one.
+    bool changed = comparison->edited || (differs && json_array_size(look->events) == 0) ||
+                   (is_new_series && look->wants_all);
+    hook_events_id(subject, (const char *[]){digest, look->series, NULL});
+    if (changed)
+        comparison->failed |= !add_event(
+            look, "document.changed", comparison->epoch, subject,
+            json_pack("{s:s, s:O}", "document", look->name, "authors", comparison->authors));
+}
+
+/// Finds the events of a document that exists, and whose response `source` has just received.
+/// @param doc NULL if its history cannot be read.
+static int report_changes(struct hook_look *look, struct source *source, const struct weft_doc *doc)
+{
+    char epoch[sizeof(source->remote.epoch)];
+    char digest[sizeof(source->remote.etag)];
+    struct times times;
+    struct comparison comparison = {.look = look, .epoch = epoch, .doc = doc};
+    int code = EXIT_FINE;
+    memcpy(epoch, source->remote.epoch, sizeof(epoch));
+    memcpy(digest, source->remote.etag, sizeof(digest));
+    if (digest[0] == '\0')
+        snprintf(digest, sizeof(digest), "%" PRIu64, look->noticed_s);
+    times_init(&times, NULL);
+    bool is_known = json_object_get(look->record, "version") &&
+                    strcmp(text_of(look->record, "epoch"), epoch) == 0;
+    if (doc && !is_known && look->started_s > 0) {
+        code = source_url_times(source, look->name, &times);
+        comparison.times = &times;
+    }
+    comparison.known =
+        is_known ? json_incref(json_object_get(look->record, "version")) : json_object();
+    comparison.authors = json_array();
+    comparison.participants = json_array();
+    if (code == EXIT_FINE)
+        compare(&comparison, digest);
+    if (!doc && !is_known && look->next)
+        json_object_del(look->next, "version"); // a later token may find out what is old
+    if (code == EXIT_FINE && json_object_del(look->record, "deleted") == 0)
+        comparison.failed |= json_object_set_new(look->record, "epoch", json_string(epoch)) != 0;
+    json_decref(comparison.participants);
+    json_decref(comparison.authors);
+    json_decref(comparison.known);
+    times_finish(&times);
+    return comparison.failed ? print_status_error(WEFT_NO_MEMORY) : code;
+}
+
+/// Returns whether the node has refused something that a retry would not get either.
+static bool is_denied(const struct remote *remote)
+{
+    return remote_is(remote, 403, "forbidden") || remote->status == 413;
+}
+
+int hook_events_find(struct hook_look *look, struct source *source)
+{
+    struct remote *remote = &source->remote;
+    struct remote_request request = {.path = {"/v1/docs/", look->name},
+                                     .accept = "application/octet-stream"};
+    look->events = json_array();
+    int code = remote_call(remote, &request);
+    bool has_history = code == EXIT_FINE && remote->status == 200;
+    if (code == EXIT_FINE && is_denied(remote)) { // this needs only the right to view
+        request = (struct remote_request){.path = {"/v1/docs/", look->name, "/data"}};
+        code = remote_call(remote, &request);
+    }
+    if (code != EXIT_FINE)
+        return code;
+    look->again = remote->status == 200 && was_replaced(look->record, remote->epoch);
+    if (look->again || remote_is(remote, 404, "no_document"))
+        return report_deletion(look);
+    if (remote->status != 200 && !is_denied(remote))
+        return remote_refusal(remote, &request);
+    struct weft_doc *doc = has_history ? source_url_decode_doc(source, look->name) : NULL;
+    code = has_history && !doc ? EXIT_DAMAGED : report_changes(look, source, doc);
+    weft_doc_destroy(doc);
+    return code;
+}
