@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""Sends mail to the people in a thread of comments when somebody else replies.
+"""Sends mail to people who are mentioned, and to those in a thread of comments when somebody else replies.
 
-    echo '{"Ada": "ada@example.org", "Ben": "ben@example.org"}' > people.json
+    echo '{"7cca63b91f094e11fb7ba4834084192a": "ada@example.org"}' > people.json
     openssl rand -base64 32 > hook.secret
     python3 mail.py http://127.0.0.1:9338 8000 localhost:25 &
     weft hook http://127.0.0.1:9338 --token hook.token --secret hook.secret --to http://127.0.0.1:8000/
 
-The token needs the right `read`. Only people who have signed in get mail, and the mail has a link but no text, since
-they may have lost their access.
+The token needs the right `read`. people.json has the addresses by `person`, as POST /v1/pass returns it. List only
+people who may read these documents, because a mail names its document.
 """
 import base64
 import hashlib
@@ -48,12 +48,18 @@ def send(webhook_id, address, subject, document):
     sent.add((webhook_id, address))
 
 
-def notify(webhook_id, data):
+def notify(webhook_id, kind, data):
+    if kind == "document.mentioned":
+        people, what = [data["person"]], "mentioned you"
+    elif kind == "document.commented":
+        people, what = data["participants"], "replied"
+    else:
+        return
     [author] = data["authors"]
     name = author["name"] if author["status"] == "verified" else "Somebody"  # others choose their own name
-    for person in data["participants"]:
-        if person["status"] == "verified" and person["id"] != author.get("id"):
-            send(webhook_id, ADDRESSES.get(person["name"]), f"{name} replied in {data['document']}", data["document"])
+    for person in people:
+        if person.get("id") != author.get("id"):
+            send(webhook_id, ADDRESSES.get(person.get("id")), f"{name} {what} in {data['document']}", data["document"])
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -61,8 +67,9 @@ class Handler(BaseHTTPRequestHandler):
         body = self.rfile.read(min(int(self.headers.get("Content-Length", 0)), 1 << 20))
         status = 204 if is_genuine(self.headers, body) else 401
         try:
-            if status == 204 and (event := json.loads(body))["type"] == "document.commented":
-                notify(self.headers["webhook-id"], event["data"])
+            if status == 204:
+                event = json.loads(body)
+                notify(self.headers["webhook-id"], event["type"], event["data"])
         except OSError:
             status = 503  # weft hook will retry
         self.send_response(status)

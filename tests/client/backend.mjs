@@ -14,6 +14,7 @@ import { fileURLToPath } from "node:url";
 
 import { Cluster, until } from "../browser/support/cluster.mjs";
 import { run } from "../browser/support/tap.mjs";
+import { Device } from "./support.mjs";
 
 const source = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 const require = createRequire(source("src/web/package.json")), folder = mkdtempSync(join(tmpdir(), "weft-backend-"));
@@ -251,7 +252,7 @@ async function thePythonBackendSignsTokensAndEditsWhenAWebhookComes() {
   await until("the date is there", async () => /^Due \d{4}-\d\d-\d\d\.$/.test(await request("GET", "notes/team")));
 }
 
-async function theMailExampleWritesToTheOthersInAThread() {
+async function theMailExampleWritesAboutMentionsAndReplies() {
   let mail = "";
   const smtp = createTcpServer((socket) => {
     socket.write("220 test\r\n");
@@ -263,7 +264,9 @@ async function theMailExampleWritesToTheOthersInAThread() {
     });
   }).unref();
   await once(smtp.listen(0, "127.0.0.1"), "listening");
-  put("people.json", '{"ada": "ada@example.org", "bo": "bo@example.org"}');
+  const [ada, bo] = await Promise.all(["ada", "bo"].map(async (name) =>
+    (await (await fetch(`${node.origin}/v1/pass`, { method: "POST", body: token(3600, name) })).json()).person));
+  put("people.json", JSON.stringify({ [ada]: "ada@example.org", [bo]: "bo@example.org" }));
   put("mail.token", token());
   const mailer = start("python3", source("docs/examples/mail.py"), node.origin, "0",
     `127.0.0.1:${smtp.address().port}`);
@@ -276,8 +279,21 @@ async function theMailExampleWritesToTheOthersInAThread() {
     { query: "/comments" }));
   await request("POST", "mail/plan", JSON.stringify({ thread: id, body: "Because" }),
     { query: "/comments", credential: token(3600, "bo") });
-  await until("the mail is sent", () => /quit/i.test(mail));
-  assert.deepEqual(mail.match(/^(To|Subject): .*/gm), ["To: ada@example.org", "Subject: bo replied in mail/plan"]);
+  const sent = (count) => until(`mail ${count} is sent`, () => mail.match(/^quit/gim)?.length >= count);
+  await sent(1);
+  const device = new Device(node), doc = await device.open("mail/rich", { rich: true, token: token() });
+  const mention = { type: "mention", attrs: { id: bo, label: "Bo" } };
+  doc.rich.replace({ type: "doc", content: [{ type: "paragraph", content: [mention, mention] }] });
+  await sent(2);
+  doc.text.insert(1, "Ask "); // the mentions in the text are no longer new
+  doc.comments.add({ from: 1, to: 2, body: "@Bo", data: { mentions: { [bo]: "Bo" } } });
+  await sent(3);
+  await request("POST", "mail/plan", JSON.stringify({ thread: id, body: "Thanks" }), { query: "/comments" });
+  await sent(4);
+  await device.stop();
+  const mentioned = ["To: bo@example.org", "Subject: ada mentioned you in mail/rich"];
+  assert.deepEqual(mail.match(/^(To|Subject): .*/gm), ["To: ada@example.org", "Subject: bo replied in mail/plan",
+    ...mentioned, ...mentioned, "To: bo@example.org", "Subject: ada replied in mail/plan"]);
 }
 
 async function aModelListsSearchesReadsAndEditsThroughMcp() {
@@ -315,7 +331,7 @@ await run([
   theDescriptionIsValidAndHasEveryEndpoint, aGeneratedClientDrivesANode, webhooksAreSignedRetriedAndResumedAfterAKill,
   theHookFailsAloudWhenItsTokenExpiresUnlessTheFileHasANewOne, thePythonBackendSignsTokensAndEditsWhenAWebhookComes,
   aModelListsSearchesReadsAndEditsThroughMcp, everyBodyCanBeSentAsJsonOrAsBytes,
-  webhooksHaveKindsAndAuthorsAndNoDocumentHoldsUpAnother, theMailExampleWritesToTheOthersInAThread,
+  webhooksHaveKindsAndAuthorsAndNoDocumentHoldsUpAnother, theMailExampleWritesAboutMentionsAndReplies,
 ]);
 for (const child of children) child.kill();
 await Promise.all(children.map(({ exited }) => exited));

@@ -697,7 +697,7 @@ static const struct command_option hook_options[] = {
 const struct command hook_command = {
     .name = "hook",
     .arguments = "URL[,URL...]",
-    .summary = "Post signed webhooks for edits, comments and deletions.",
+    .summary = "Post signed webhooks for edits, comments, mentions and deletions.",
     .details =
         "Retries each document on its own, and resumes after a restart. Press Ctrl-C to stop.",
     .options = hook_options,

@@ -29,8 +29,9 @@ struct comparison {
     json_t *version;           // that of the document, or more
     json_t *authors;           // of what is new, except for comments
     json_t *participants;      // of the current thread so far
-    bool edited;               // something other than comments is new
-    bool failed;               // memory ran out
+    json_t *mentioned; // an object with the ids of people who have a new mention in the text
+    bool edited;       // something other than comments is new
+    bool failed;       // memory ran out
 };
 
 void hook_events_id(char id_out[HOOK_ID_BYTES], const char *const *parts)
@@ -142,23 +143,89 @@ static bool visit_run(void *context, const struct weft_run *run)
     return !comparison->failed;
 }
 
-// ---------------------------------------------------------------------------------------- comments
+// ---------------------------------------------------------------------------------------- mentions
 
-/// Returns a value of a comment. The caller owns it; NULL if there is none.
-static json_t *comment_value(const struct weft_rich_comment *comment, const char *key)
+/// Returns a value as JSON. The caller owns it; NULL if there is none.
+static json_t *find_value(struct weft_rich_values values, const char *key)
 {
-    const struct weft_rich_value *value = weft_rich_values_find(comment->values, key);
+    const struct weft_rich_value *value = weft_rich_values_find(values, key);
     if (!value || value->type != WEFT_RICH_JSON)
         return NULL;
     return json_loadb((const char *)value->json, value->json_size, JSON_DECODE_ANY | JSON_ALLOW_NUL,
                       NULL);
 }
 
+static bool is_new(const struct comparison *comparison, struct weft_id id)
+{
+    return !is_initial(id) && id.seq >= next_seq(comparison->known, id.agent);
+}
+
+static void format_id(char text_out[ID_BYTES], struct weft_id id)
+{
+    snprintf(text_out, ID_BYTES, "%" PRIx64 ".%" PRIu64, id.agent, id.seq);
+}
+
+/// Reports that a note mentions somebody.
+/// @param person, name Borrowed. Any writer can put anything there.
+/// @param comment Borrowed; NULL for a mention in the text.
+static void add_mention(struct comparison *comparison, struct weft_id note, const char *person,
+                        json_t *name, json_t *comment)
+{
+    char id[ID_BYTES];
+    char subject[HOOK_ID_BYTES];
+    format_id(id, note);
+    hook_events_id(subject, (const char *[]){id, person, NULL});
+    json_t *data =
+        json_pack("{s:s, s:[o], s:{s:s, s:O?}, s:O*}", "document", comparison->look->name,
+                  "authors", find_author(comparison->doc, note), "person", "id", person, "name",
+                  json_is_string(name) ? name : NULL, "comment", comment);
+    comparison->failed |=
+        !add_event(comparison->look, "document.mentioned", comparison->epoch, subject, data);
+}
+
+/// Reports the first new mention of each person in the text.
+static enum weft_status visit_node(void *context, const struct weft_rich_node *node)
+{
+    struct comparison *comparison = context;
+    const struct weft_rich_value *id =
+        node->kind == WEFT_NODE_EMBED ? weft_rich_values_find(node->values, "id") : NULL;
+    if (!id || !is_new(comparison, id->note))
+        return WEFT_OK;
+    json_t *type = find_value(node->values, "$type");
+    json_t *person = find_value(node->values, "id");
+    json_t *name = find_value(node->values, "label");
+    const char *text = json_string_value(person);
+    if (json_is_string(type) && strcmp(json_string_value(type), "mention") == 0 && text &&
+        !json_object_get(comparison->mentioned, text)) {
+        comparison->failed |= json_object_set_new(comparison->mentioned, text, json_true()) != 0;
+        add_mention(comparison, id->note, text, name, NULL);
+    }
+    json_decref(name);
+    json_decref(person);
+    json_decref(type);
+    return comparison->failed ? WEFT_NO_MEMORY : WEFT_OK;
+}
+
+/// Reports the people in `mentions` of a comment's data, which has their names by their ids.
+static void add_mentions(struct comparison *comparison, const struct weft_rich_comment *comment,
+                         json_t *shown)
+{
+    json_t *data = find_value(comment->values, "data");
+    json_t *people = json_object_get(data, "mentions");
+    void *at = json_object_iter(people);
+    for (unsigned i = 0; at && i < LISTED_MAX; i++, at = json_object_iter_next(people, at))
+        add_mention(comparison, comment->id, json_object_iter_key(at), json_object_iter_value(at),
+                    shown);
+    json_decref(data);
+}
+
+// ---------------------------------------------------------------------------------------- comments
+
 /// Returns the author that a comment from before a renewal names. The caller owns it.
 static json_t *renewed_author(const struct weft_rich_comment *comment)
 {
-    json_t *name = comment_value(comment, "$author");
-    json_t *person = comment_value(comment, "$person");
+    json_t *name = find_value(comment->values, "$author");
+    json_t *person = find_value(comment->values, "$person");
     struct weft_author author = {.status = WEFT_AUTHOR_UNVERIFIED};
     if (json_is_string(person) &&
         sodium_hex2bin(author.person, WEFT_PERSON_BYTES, json_string_value(person),
@@ -182,18 +249,20 @@ static bool visit_comment(void *context, const struct weft_rich_comment *comment
         is_renewed ? renewed_author(comment) : find_author(comparison->doc, comment->id);
     if (!is_reply)
         json_array_clear(comparison->participants);
-    if (!is_renewed && comment->id.seq >= next_seq(comparison->known, comment->id.agent)) {
+    if (is_new(comparison, comment->id)) {
         char id[ID_BYTES];
         char thread[ID_BYTES];
-        snprintf(id, sizeof(id), "%" PRIx64 ".%" PRIu64, comment->id.agent, comment->id.seq);
-        snprintf(thread, sizeof(thread), "%" PRIx64 ".%" PRIu64, comment->thread.agent,
-                 comment->thread.seq);
-        json_t *data = json_pack(
-            "{s:s, s:[O], s:{s:s, s:s, s:o?}, s:o}", "document", comparison->look->name, "authors",
-            author, "comment", "id", id, "thread", is_reply ? thread : id, "body",
-            comment_value(comment, "body"), "participants", json_copy(comparison->participants));
+        format_id(id, comment->id);
+        format_id(thread, is_reply ? comment->thread : comment->id);
+        json_t *shown = json_pack("{s:s, s:s, s:o?}", "id", id, "thread", thread, "body",
+                                  find_value(comment->values, "body"));
+        json_t *data = json_pack("{s:s, s:[O], s:O, s:o}", "document", comparison->look->name,
+                                 "authors", author, "comment", shown, "participants",
+                                 json_copy(comparison->participants));
         comparison->failed |=
             !add_event(comparison->look, "document.commented", comparison->epoch, id, data);
+        add_mentions(comparison, comment, shown);
+        json_decref(shown);
     }
     add_author(comparison, comparison->participants, author);
     return !comparison->failed;
@@ -238,6 +307,11 @@ static void compare(struct comparison *comparison, const char *digest)
     comparison->failed |= !look->next;
     if (comparison->doc && !comparison->failed) {
         weft_doc_visit_runs(comparison->doc, visit_run, comparison);
+        struct weft_rich_visitor visitor = {.enter = visit_node, .context = comparison};
+        // A document that is too large to visit must not be retried for ever.
+        if (comparison->edited && weft_rich_visit(comparison->doc, WEFT_SCALARS, 0, UINT64_MAX,
+                                                  &visitor) == WEFT_NO_MEMORY)
+            comparison->failed = true;
         if (weft_rich_comments(comparison->doc, WEFT_SCALARS, visit_comment, comparison))
             comparison->failed = true;
     }
@@ -275,12 +349,14 @@ static int report_changes(struct hook_look *look, struct source *source, const s
         is_known ? json_incref(json_object_get(look->record, "version")) : json_object();
     comparison.authors = json_array();
     comparison.participants = json_array();
+    comparison.mentioned = json_object();
     if (code == EXIT_FINE)
         compare(&comparison, digest);
     if (!doc && !is_known && look->next)
         json_object_del(look->next, "version"); // a later token may find out what is old
     if (code == EXIT_FINE && json_object_del(look->record, "deleted") == 0)
         comparison.failed |= json_object_set_new(look->record, "epoch", json_string(epoch)) != 0;
+    json_decref(comparison.mentioned);
     json_decref(comparison.participants);
     json_decref(comparison.authors);
     json_decref(comparison.known);
