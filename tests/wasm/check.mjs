@@ -81,13 +81,9 @@ function follow(core, lines) {
     restore: (r, expected) => assert.equal(status(() =>
       observed(replicas[r].doc, () => replicas[r].doc.restore(replicas[r].kept))), STATUS[expected]),
     is(r, ...expected) {
-      const { doc } = replicas[r], { structure, text, tombs } = doc.snapshot();
-      assert.deepEqual([doc.version(), doc.digest(), doc.deltaSince(), structure, text, tombs]
-        .map((part) => hex(part) || "-"), expected);
-      const again = core.open({ structure, text, tombs });
-      assert.equal(again.text(), doc.text());
-      assert.deepEqual(again.digest(), doc.digest());
-      again.destroy();
+      const { doc } = replicas[r];
+      assert.deepEqual([doc.version(), doc.digest(), doc.deltaSince()].map((part) => hex(part) || "-"),
+        expected.slice(0, 3));
       compared++;
     },
   };
@@ -170,24 +166,6 @@ const tests = {
     return `${read} read`;
   },
 
-  async goldenSnapshotsAreReadAndWritten() {
-    const core = await Core.load(full);
-    let read = 0;
-    for (const entry of entries("snapshot.txt")) {
-      if (entry[":digest"] === undefined) continue;
-      const doc = core.open({ structure: unhex(entry.structure), text: unhex(entry.text), tombs: unhex(entry.tombs) });
-      assert.equal(hex(doc.digest()), entry[":digest"]);
-      assert.equal(hex(doc.version()), entry[":version"]);
-      const { structure, text, tombs } = doc.snapshot();
-      assert.deepEqual([structure, text, tombs].map(hex),
-        [entry.structure, entry.text, entry.tombs].map((bytes) => hex(unhex(bytes))));
-      doc.destroy();
-      read++;
-    }
-    assert(read >= 3);
-    return `${read} read`;
-  },
-
   async goldenDocumentsWithInitialTextAreCreated() {
     const core = await Core.load(full);
     let made = 0;
@@ -219,7 +197,6 @@ const tests = {
       [() => doc.apply(unhex("7fffffff")), "UNSUPPORTED"], [() => doc.apply(unhex("0001ff")), "MALFORMED"],
       [() => doc.deltaSince(unhex("ff")), "MALFORMED"], [() => doc.setAgent(0n), "INVALID"],
       [() => doc.textAt(unhex("01070000000000000009")), "BEHIND"], [() => doc.cursorAt(0, "left"), "INVALID"],
-      [() => core.open({ structure: unhex("00"), text: unhex(""), tombs: unhex("") }), "MALFORMED"],
     ]) assert.equal(status(call), expected, String(call));
     assert.equal(doc.text(), "a😀b");
     assert.deepEqual(doc.digest(), digest);
@@ -294,7 +271,7 @@ const tests = {
         return doc;
       });
       docs[0].apply(docs[3].deltaSince());
-      docs[round % 2 ? 0 : 3].snapshot();
+      docs[round % 2 ? 0 : 3].deltaSince();
       for (const doc of round % 3 ? docs : docs.reverse()) doc.destroy();
       if (round === 0) afterOne = core.exports.memory.buffer.byteLength;
     }

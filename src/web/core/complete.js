@@ -6,7 +6,6 @@ import { authors, blameAt, diff, people, restore, textAt } from "./history.js";
 export { CoreError } from "./core.js";
 
 const ORDER = ["equal", "before", "after", "concurrent"];
-const encoder = new TextEncoder();
 
 class CompleteDocument extends Document {
   textAt = (version) => textAt(this, version);
@@ -17,13 +16,6 @@ class CompleteDocument extends Document {
 
   epoch() {
     return this.bytes("doc_epoch");
-  }
-
-  snapshot() {
-    check(this.exports.doc_snapshot(this.handle), "snapshot");
-    const [structure, text, tombs] = [0, 1, 2].map((index) => this.core.span(index).slice());
-    this.exports.forget();
-    return { structure, text, tombs };
   }
 
   // Makes the text equal to another by editing what differs. Returns patches.
@@ -81,15 +73,6 @@ class CompleteDocument extends Document {
 class CompleteCore extends Core {
   document() {
     return new CompleteDocument(this, this.handle());
-  }
-
-  // From the three parts of a snapshot.
-  open({ structure, text, tombs }, { name = "" } = {}) {
-    const status = this.with([encoder.encode(name), structure, text, tombs], (at, lengths) =>
-      this.exports.doc_load(at[0], lengths[0], at[1], lengths[1], lengths[2], lengths[3]),
-    );
-    check(status, "load");
-    return this.document();
   }
 
   // How one version vector relates to another: equal, before, after or concurrent.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The complete module's exports for storing and inspecting a document: the rest of weft/doc.h, and
+// The complete module's exports for inspecting a document: the rest of weft/doc.h, and
 // weft/version.h.
 #include <string.h>
 
@@ -16,35 +16,6 @@ enum weft_status hash(const uint8_t *bytes, size_t size)
     hash_update(&state, bytes, size);
     hash_finish(&state, result, HASH_SIZE);
     return core_give(weft_buffer_append(core_part(0), result, HASH_SIZE));
-}
-
-/// @param snapshot Structure, text and tombs, one after the other. Answer: the handle.
-enum weft_status CORE_EXPORT(doc_load)(const uint8_t *name, size_t name_size,
-                                       const uint8_t *snapshot, size_t structure_size,
-                                       size_t text_size, size_t tombs_size);
-enum weft_status doc_load(const uint8_t *name, size_t name_size, const uint8_t *snapshot,
-                          size_t structure_size, size_t text_size, size_t tombs_size)
-{
-    struct weft_doc *doc = NULL;
-    struct weft_doc_options options = {.name = name, .name_size = name_size};
-    struct weft_snapshot parts = {
-        .structure = snapshot,
-        .structure_size = structure_size,
-        .text = snapshot + structure_size,
-        .text_size = text_size,
-        .tombs = snapshot + structure_size + text_size,
-        .tombs_size = tombs_size,
-    };
-    return core_give_handle(weft_doc_load(&doc, &parts, &options), doc);
-}
-
-/// Answer: three parts: structure, text, tombs.
-enum weft_status CORE_EXPORT(doc_snapshot)(const struct weft_doc *doc);
-enum weft_status doc_snapshot(const struct weft_doc *doc)
-{
-    struct weft_buffer *structure = core_part(0);
-    struct weft_buffer *text = core_part(1);
-    return core_give(weft_doc_snapshot(structure, text, core_part(2), doc));
 }
 
 /// Answer: CORE_EPOCH_SIZE bytes.
