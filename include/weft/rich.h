@@ -16,7 +16,10 @@
 //   $shape            line, box     "pre", "leaf", "table", "row", "column" or "cell"
 //   $order, $shown    row, column   a number to sort by; true until it is deleted
 //   $column           cell          a reference to its column
-//   $marks, $content  block, embed  marks on a block; the content of an inline node
+//   $marks            block         its marks
+//   $content          embed         true: an inline node whose content follows, up to an end embed
+//   $gone             line          false: added as a block; true: removed as one; or a reference
+//                                   to the element that its text was joined to
 //
 //   write notes        weft_rich_writer, with weft_rich_new, weft_rich_set, weft_rich_mark
 //   read a part        weft_rich_get, weft_rich_marks, weft_rich_lines, weft_rich_path
@@ -50,6 +53,10 @@ extern "C" {
 #define WEFT_RICH_KINDS (1u << WEFT_RUN_NOTES | 1u << WEFT_RUN_COMMENTS)
 /// The UTF-8 of U+FFFC, the character of an embed.
 #define WEFT_RICH_EMBED "\xef\xbf\xbc"
+/// The $type of the embed that ends an inline node with content, as JSON.
+#define WEFT_RICH_END_TYPE "\"$end\""
+/// The greatest number of inline nodes around a character.
+#define WEFT_RICH_INLINE_DEPTH_MAX 16
 
 // ------------------------------------------------------------------------------------------ values
 
@@ -128,15 +135,42 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_rich_set(struct weft_rich_writer *w
                                                       struct weft_rich_values values);
 
 /// Sets or removes marks on the text between two cursors, including text that is inserted there
-/// later. A mark that ends WEFT_BEFORE the next character grows when somebody types at its end; one
-/// that ends WEFT_AFTER its last character does not.
+/// later. A mark that ends WEFT_BEFORE the next character grows when somebody types at its end, up
+/// to the end of that line; one that ends WEFT_AFTER its last character does not. Suggestions,
+/// which are the marks `insertion` and `deletion`, cover only the characters that are there now.
 /// @param marks The key is the mark's name, followed by "/" and anything else if several marks of
-/// that name may overlap. The value is the JSON object of its attributes.
+/// that name may overlap. The value is the JSON object of its attributes. Marks whose keys begin
+/// with "$" are kept, but never shown.
 /// @return As weft_rich_new(); WEFT_INVALID in a writer of comments.
 WEFT_API WEFT_MUST_USE enum weft_status weft_rich_mark(struct weft_rich_writer *writer,
                                                        struct weft_cursor from,
                                                        struct weft_cursor to,
                                                        struct weft_rich_values marks);
+
+/// How far text that others insert behind a moved run belongs to the moved text.
+enum weft_rich_until {
+    WEFT_UNTIL_LAST, // not at all
+    WEFT_UNTIL_NEXT, // up to the run of the next note, which followed it directly
+    WEFT_UNTIL_LINE, // up to the end of its line, which was removed as a block
+};
+
+/// A run of moved text: elements with consecutive ids were deleted, and have copies with
+/// consecutive ids. Anybody who may write can record anything.
+struct weft_rich_move {
+    struct weft_id first;
+    struct weft_id copy; // of the first
+    uint64_t length;
+    enum weft_rich_until until;
+    // The rest is set by weft_rich_moves(), and ignored by weft_rich_move().
+    struct weft_id note;
+    uint64_t lamport;
+};
+
+/// Records that text was moved, so that comments and weft_rich_follow() find the copy. Record all
+/// runs of one move one after the other, in the order of the text.
+/// @return As weft_rich_mark().
+WEFT_API WEFT_MUST_USE enum weft_status weft_rich_move(struct weft_rich_writer *writer,
+                                                       const struct weft_rich_move *move);
 
 /// Adds the collected notes to the document, all or none, and empties the writer in either case.
 /// @return WEFT_OK, WEFT_CONFLICT (the document changed since the first note), WEFT_LIMIT or
@@ -189,6 +223,7 @@ struct weft_rich_line {
     enum weft_rich_shape shape; // PLAIN, PRE or LEAF
     uint64_t index;             // of its text, after the "\n"; in the requested unit
     uint64_t length;            // of its text
+    bool gone;                  // its "\n" is deleted; see weft_rich_mend()
 };
 
 /// Visits the lines that touch [index, index + length] in the order of the text, until `visit`
@@ -222,6 +257,30 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_rich_axis(struct weft_buffer *out,
                                                        struct weft_id table,
                                                        enum weft_rich_shape shape);
 
+// ----------------------------------------------------------------------------------------- merging
+
+/// Gives each line whose "\n" is gone that "\n" back, as an edit of the document's agent.
+///
+/// If a block is removed, or adding it is undone, while somebody else has text in it, that text is
+/// still shown as its line. But the plain text has no "\n" there, so call this before you edit near
+/// it. Any number of replicas may do so at once. weft_rich_replace() does it by itself.
+/// @return WEFT_OK; WEFT_INVALID (no agent is set); or WEFT_LIMIT or WEFT_NO_MEMORY, after which
+/// only some lines may be mended. Cost: O(text), and O(log) if there are such lines.
+WEFT_API WEFT_MUST_USE enum weft_status weft_rich_mend(struct weft_doc *doc);
+
+/// Replaces the first and the last element of a range with their copies, if most of what is left of
+/// it has been moved. For a caret, pass two copies of its element. Other ids stay as they are.
+/// @return WEFT_OK or WEFT_NO_MEMORY. Cost: O(log n) for each move, of at most a few thousand.
+WEFT_API WEFT_MUST_USE enum weft_status
+weft_rich_follow(struct weft_id *first, struct weft_id *last, const struct weft_doc *doc);
+
+/// Visits the moves in force away from [index, index + length], with the deleted text at both ends,
+/// in the order of the text, until `visit` returns false.
+/// @return WEFT_OK, WEFT_RANGE or WEFT_NO_MEMORY. Cost: O(log n) for each one.
+WEFT_API WEFT_MUST_USE enum weft_status
+weft_rich_moves(const struct weft_doc *doc, enum weft_unit unit, uint64_t index, uint64_t length,
+                bool (*visit)(void *context, const struct weft_rich_move *move), void *context);
+
 // ----------------------------------------------------------------------------------------- changes
 
 enum weft_rich_change_kind {
@@ -230,13 +289,14 @@ enum weft_rich_change_kind {
     WEFT_CHANGED_BOX,     // values of a box, or a new box
     WEFT_CHANGED_MARKS,   // marks in a range
     WEFT_CHANGED_COMMENT, // values of a comment, or a new comment
+    WEFT_CHANGED_MOVE,    // text was moved away from a range, or that was undone
 };
 
 /// Something that may have changed.
 struct weft_rich_change {
     enum weft_rich_change_kind kind;
-    struct weft_id id; // the subject; for marks, the note
-    uint64_t index;    // elements and marks: the range in the current text, in the requested unit
+    struct weft_id id; // the subject; for marks and moves, the note
+    uint64_t index;    // elements, marks and moves: the range in the current text, in the unit
     uint64_t length;
     struct weft_rich_value value; // root: the key and its current value, or WEFT_RICH_NONE
 };
@@ -339,7 +399,8 @@ struct weft_rich_replace_options {
 
 /// Makes the document equal to a tree, with edits and notes of the document's agent. Whatever does
 /// not change keeps its elements, boxes, authors and comments, and an equal tree writes nothing.
-/// Values of the root that the tree does not mention are kept.
+/// Values of the root that the tree does not mention are kept. Lines that only change their place
+/// are recorded as moved.
 /// @param options NULL means all defaults.
 /// @return WEFT_OK; with the document unchanged: WEFT_INVALID (no agent is set, or the tree has no
 /// root) or WEFT_LIMIT (also for a table that consists almost only of holes); or WEFT_NO_MEMORY,
@@ -390,7 +451,10 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_rich_tree_parse(const char **reason
 
 // ---------------------------------------------------------------------------------------- comments
 
-/// A comment or a reply. To change one, set `body`, `resolved` or `removed` with a writer of kind
+/// A comment or a reply. Its range follows text that is moved, and includes text that was typed
+/// over its first words.
+///
+/// To change one, set `body`, `resolved` or `removed` with a writer of kind
 /// WEFT_RUN_COMMENTS. Anybody may set `resolved`. Setting `$shown` to false removes a comment too,
 /// and nodes accept that only from managers. All other values count only if they come from the
 /// person who wrote the comment. Undo and restore do not change comments.

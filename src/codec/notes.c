@@ -53,22 +53,25 @@ static const struct {
     WORD("strong"), WORD("em"),
     // 56: other values
     WORD("{}"), WORD("null"), WORD("\"\""), WORD("0"), WORD("1"), WORD("2"), WORD("3"), WORD("4"),
+    // 64: words that are no part of the table
+    WORD("$gone"), WORD("$moved"), WORD("$last"), WORD("$exact"), WORD("$until"), WORD("\"next\""),
+    WORD("\"line\""),
 };
 
 // clang-format on
 
-_Static_assert(sizeof(table) / sizeof(table[0]) == NOTES_TABLE_COUNT, "the table is complete");
+_Static_assert(sizeof(table) / sizeof(table[0]) == NOTES_WORD_COUNT, "the table is complete");
 
 struct span notes_word(uint32_t index)
 {
-    assert(index < NOTES_TABLE_COUNT);
+    assert(index < NOTES_WORD_COUNT);
     return (struct span){(const uint8_t *)table[index].text, table[index].size};
 }
 
 uint32_t notes_find_word(struct span text)
 {
     uint32_t index = 0;
-    while (index < NOTES_TABLE_COUNT && !span_equal(text, notes_word(index)))
+    while (index < NOTES_WORD_COUNT && !span_equal(text, notes_word(index)))
         index++;
     return index;
 }

@@ -47,11 +47,20 @@ enum notes_word {
     NOTES_TRUE,
     NOTES_FALSE,
     NOTES_PARAGRAPH,
+    // These are not in the table of the format, so runs spell them out.
+    NOTES_GONE = NOTES_TABLE_COUNT,
+    NOTES_MOVED,
+    NOTES_LAST,
+    NOTES_EXACT,
+    NOTES_UNTIL,
+    NOTES_NEXT,
+    NOTES_LINE,
+    NOTES_WORD_COUNT,
 };
 
-/// Returns an entry of the fixed table of strings.
+/// Returns an entry of the fixed table of strings, or one of the words after it.
 struct span notes_word(uint32_t index);
-/// Returns the index of a string in the table, or NOTES_TABLE_COUNT.
+/// Returns the index of a string for notes_word(), or NOTES_WORD_COUNT.
 uint32_t notes_find_word(struct span text);
 
 /// Returns how many refs a note of this form has before its pairs.

@@ -23,7 +23,6 @@ available to everyone on the first Monday of the month.
 | Garden | 6 | €120 |
 | Hall | 60 | €400 |
 `;
-const CONFLICT = ".notice:has-text('The old text was kept.')";
 const NO_MARGIN = "it uses the cards beside the text";
 const OPEN = "#cards .card.open";
 
@@ -367,15 +366,12 @@ async function twoPeopleSuggestAndDecideAtOnce() {
   await chen.waitForSelector("#cards .card:has-text('with blue') >> text=Why?");
   await apart((page) => press(page, "Accept", "#cards .card:has-text('pink')"),
     ["pink and greenblue", "blue", "green"]);
-  expect(await anna.locator(CONFLICT).count() === 0, "a warning, although they agreed");
-  // If one accepts and the other rejects, both pages bring the old text back, and it is there once.
-  await apart((page, index) => press(page, ["Accept", "Reject"][index], "#cards"), ["pink and green", "", ""]);
-  await anna.waitForSelector(`${CONFLICT}:has-text('You accepted the suggestion to replace “green” with “blue”')`);
-  await chen.waitForSelector(`${CONFLICT}:has-text('Anna accepted it')`);
-  await becomes(() => markdownOf("both"), "pink and green\n");
-  // It can be deleted for good. Of all that Anna accepts at once, only what Chen rejects is undone.
+  // If one accepts and the other rejects, both pages bring the new text back, and it is there once.
+  await apart((page, index) => press(page, ["Accept", "Reject"][index], "#cards"), ["pink and blue", "", ""]);
+  await becomes(() => markdownOf("both"), "pink and blue\n");
+  // It can be deleted for good. All that Anna accepts at once stays, even what Chen rejects.
   await chooseMode(chen, "Editing");
-  await select(chen, "green");
+  await select(chen, "blue");
   await chen.keyboard.type("grey");
   await showing(anna, "grey");
   for (const [old, fresh] of [["pink", "rose"], ["grey", "ash"]]) {
@@ -388,7 +384,7 @@ async function twoPeopleSuggestAndDecideAtOnce() {
     if (page === anna) await press(page, "Accept all");
     else await press(page, "Reject", "#review .card:has-text('rose')");
     await page.keyboard.press("Escape");
-  }, ["pink and ash", "", ""]);
+  }, ["rose and ash", "", ""]);
   expect((await commentsOf("both")).every(({ resolved }) => resolved), "a thread is still open");
   await leave(...pages);
 }

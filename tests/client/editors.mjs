@@ -48,7 +48,7 @@ export const CURRENT = [...OLDER,
 ];
 
 // Returns a WebSocket class that queues messages in both directions while its `closed` is true.
-function gatedSocket() {
+export function gatedSocket() {
   const queue = [];
   const pass = (call) => (Gated.closed ? queue.push(call) : call());
   class Gated extends WebSocket {

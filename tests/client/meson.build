@@ -5,7 +5,7 @@ if web_found
   client_env = {'WEFT_BINARY': weft_binary.full_path(), 'WEFT_CORE': core_modules['weft_core'].full_path()}
   foreach name : ['parts', 'types', 'client', 'offline', 'listeners', 'storage', 'access', 'authors', 'clusters',
       'apps', 'backend', 'random', 'files', 'rich_document', 'rich_editors', 'rich_random', 'suggestions',
-      'programs', 'shards', 'unsaved']
+      'meaning', 'rich_merges', 'programs', 'shards', 'unsaved']
     foreach suffix, part : name in ['client', 'offline'] ? {'_1': '0/2', '_2': '1/2'} : {'': '0/1'}
       test('client_' + name + suffix, web_node, args: [files(name + '.mjs'), meson.current_source_dir() / '../golden'],
         env: client_env + size_tolerance + {'WEFT_PART': part, 'WEFT_RECORDER': weft_recorder.full_path()},

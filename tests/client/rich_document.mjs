@@ -2,7 +2,6 @@
 // doc.rich, doc.data and doc.comments, without an editor: they sync, are saved, and survive a renewal.
 import assert from "node:assert/strict";
 
-import { conflictsOf, recordDecision, repair } from "../../src/web/editor/rich/decisions.js";
 import { Cluster, until } from "../browser/support/cluster.mjs";
 import { run } from "../browser/support/tap.mjs";
 import { Device, next, synced } from "./support.mjs";
@@ -184,49 +183,7 @@ async function formattingThatCannotBeWrittenAgainIsInTheRecoveryCopy() {
   assert.deepEqual([contentOf(ada), ada.rich.jsonOf(recovery).content], [italic, BOLD]);
 }
 
-// Decides on replacing "old" with "new" as the editor page does: deletes one text, and comments on the other.
-function decide(doc, accepted) {
-  const data = recordDecision(doc, "s1", accepted, () => doc.text.delete(accepted ? 0 : 3, 3));
-  doc.comments.add({ from: 0, to: 3, body: "Decided", data });
-}
-
-function textAfterRepairs(doc) {
-  const items = doc.comments.list().map((thread) => ({ ...thread, isOrphan: thread.from === thread.to }));
-  assert(conflictsOf(items).length > 0);
-  for (const conflict of conflictsOf(items)) repair(doc, conflict);
-  return doc.text.toString();
-}
-
-async function anAcceptanceIsUndoneIfAnEditorRejectedAtTheSameTime() {
-  const ada = await open("decided", "Ada"), ben = await open("decided", "Ben");
-  ada.text.insert(0, "oldnew.");
-  await inSync(ada, ben);
-  decide(ada, true);
-  decide(ben, false);
-  await inSync(ada, ben);
-  assert.deepEqual([ada.text.toString(), textAfterRepairs(ada), textAfterRepairs(ben)], [".", "old.", "old."]);
-}
-
-async function commentsThatImitateDecisionsChangeNoText() {
-  const ada = await open("forged", "Ada"), eve = await open("forged", "Eve");
-  const step = eve.rich.notes.track(() => eve.text.insert(0, "oldnew, and more.")); // from now on, she only comments
-  await inSync(ada, eve);
-  decide(ada, true);
-  await inSync(ada, eve);
-  for (const accepted of [false, true]) {
-    const data = { suggestion: "s1", accepted, round: 0, step };
-    eve.comments.add({ from: 0, to: 3, body: "Decided", data });
-    eve.rich.notes.core.addComment(0, 3, { body: "Not a box", $certified: data });
-    eve.comments.add({ from: 0, to: 3, body: "Decided", data });
-  }
-  await inSync(ada, eve);
-  ada.text.delete(0, 3);
-  assert.equal(textAfterRepairs(ada), ", and more.");
-}
-
 await run([
-  anAcceptanceIsUndoneIfAnEditorRejectedAtTheSameTime,
-  commentsThatImitateDecisionsChangeNoText,
   theRichPartsLoadOnDemandAndKeepTheEditsSoFar, dataMergesKeyByKey, commentsWorkOnPlainTextAndBelongToTheirAuthors,
   dataEventsAndTheFeedNameTheKeysThatChanged, oneValueIsReadAndSetWithoutDecodingTheOthers,
   renewingADocumentWithoutTextDoesNotDeleteIt,

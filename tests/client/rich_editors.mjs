@@ -285,8 +285,8 @@ async function startHostile() {
   eve.editor.destroy();
   const { notes } = eve.doc.rich, write = (text, call) => {
     eve.doc.transact(() => {
-      notes.delete(0, notes.length);
-      notes.insert(0, text);
+      eve.doc.text.delete(0, notes.length);
+      eve.doc.text.insert(0, text);
       notes.edit(() => call(notes));
     });
     return sync(eve, ben);
@@ -331,12 +331,12 @@ async function onlySoManyCommentsAreDrawnOnOneCharacter() {
 }
 
 async function commentsThatAreTooLargeLeaveTheTextEditable() {
-  const [ada, ben] = await start("<p>text</p>"), { core } = ada.doc.rich.notes;
+  const [ada] = await start("<p>text</p>"), { core } = ada.doc.rich.notes; // stays offline: a node would refuse them
   const values = { $from: core.idAt(1), $to: core.idAt(2), body: "a".repeat(14000) };
   core.write((writer) => Array.from({ length: 4000 }, () => writer.create(values)), { comments: true });
-  ada.type("!"); // sends them
-  await sync(ada, ben);
-  assert.deepEqual([binding.comments(ben.editor.state), ben.errors[0].tooComplex, ben.editor.view.editable],
+  ada.doc.comments.add({ from: 1, to: 2, body: "one more" });
+  await until("they are listed", () => ada.errors.length > 0);
+  assert.deepEqual([binding.comments(ada.editor.state), ada.errors[0].tooComplex, ada.editor.view.editable],
     [[], true, true]);
 }
 

@@ -61,12 +61,22 @@ static bool say_note(void *context, const struct weft_rich_note *note)
 static bool write_note(void *context, const struct weft_rich_note *note)
 {
     struct weft_id box;
-    if (note->form == WEFT_NOTE_NEW)
+    struct weft_rich_values marks = note->values;
+    const struct weft_rich_value *moved = weft_rich_values_find(marks, "$moved");
+    if (weft_rich_values_find(marks, "$last") || weft_rich_values_find(marks, "$exact"))
+        marks = (struct weft_rich_values){marks.all + 1, marks.count - 1}; // the writer adds these
+    struct weft_rich_move move = {.first = note->from.id,
+                                  .length = note->to.id.seq - note->from.id.seq + 1,
+                                  .until = WEFT_UNTIL_LINE};
+    move.copy = moved ? moved->ref : WEFT_ID_ROOT;
+    if (moved)
+        cr_assert_eq(weft_rich_move(context, &move), WEFT_OK);
+    else if (note->form == WEFT_NOTE_NEW)
         cr_assert_eq(weft_rich_new(&box, context, note->values), WEFT_OK);
     else if (note->form == WEFT_NOTE_SET)
         cr_assert_eq(weft_rich_set(context, note->from.id, note->values), WEFT_OK);
     else
-        cr_assert_eq(weft_rich_mark(context, note->from, note->to, note->values), WEFT_OK);
+        cr_assert_eq(weft_rich_mark(context, note->from, note->to, marks), WEFT_OK);
     return true;
 }
 
@@ -159,5 +169,5 @@ Test(golden, notes)
             check_run(&golden);
         golden_check_said(&golden);
     }
-    golden_close(&golden, 13);
+    golden_close(&golden, 17);
 }

@@ -39,6 +39,8 @@ struct element {
     struct weft_id id;
     bool visible;
     bool newline;
+    bool begins_line; // set by model_lines()
+    uint64_t lamport;
 };
 
 // The notes as they were written, newest first, and all elements in order.
@@ -79,7 +81,7 @@ static bool take_span(void *context, const struct weft_span *span)
         if (span->visible)
             model.visible[model.length++] = model.element_count;
         model.elements[model.element_count++] =
-            (struct element){id, span->visible, span->text[i] == '\n'};
+            (struct element){id, span->visible, span->text[i] == '\n', false, 0};
         id.seq++;
     }
     return true;
@@ -127,10 +129,40 @@ static void read_model(struct property *p, const struct weft_doc *doc)
     }
 }
 
+static bool take_times(void *context, const struct weft_run *run)
+{
+    (void)context;
+    for (size_t i = 0; i < model.element_count; i++) {
+        struct element *element = &model.elements[i];
+        if (element->id.agent == run->agent && element->id.seq - run->seq < run->length)
+            element->lamport = run->lamport + (element->id.seq - run->seq);
+    }
+    return true;
+}
+
+static bool adds_block(const struct model_note *kept)
+{
+    struct weft_rich_values values = {kept->values, kept->note.values.count};
+    const struct weft_rich_value *gone = weft_rich_values_find(values, "$gone");
+    return gone && gone->type == WEFT_RICH_JSON && gone->json[0] == 'f';
+}
+
 struct winners {
     struct weft_rich_value all[VALUES_MAX];
     size_t count;
 };
+
+// Returns whether a mark covers the element at a place.
+static bool covers(const struct model_note *kept, long place)
+{
+    struct weft_rich_values values = {kept->values, kept->note.values.count};
+    const struct weft_rich_value *last = weft_rich_values_find(values, "$last");
+    long own_end = last ? place_of((struct weft_cursor){last->ref, WEFT_AFTER}) : 2 * ELEMENTS_MAX;
+    for (long i = (own_end + 1) / 2; i <= place; i++)
+        if (model.elements[i].begins_line)
+            return false;
+    return kept->ends[0] < 2 * place && 2 * place < kept->ends[1];
+}
 
 // Returns the values of a subject or, if `place` is not negative, the marks of that element.
 static struct winners model_values(struct weft_id subject, long place)
@@ -140,16 +172,16 @@ static struct winners model_values(struct weft_id subject, long place)
     for (size_t i = 0; i < model.note_count; i++) {
         const struct model_note *kept = &model.notes[i];
         const struct weft_rich_note *note = &kept->note;
-        bool applies = place >= 0 ? note->form == WEFT_NOTE_MARK && kept->ends[0] < 2 * place &&
-                                        2 * place < kept->ends[1]
+        bool applies = place >= 0 ? note->form == WEFT_NOTE_MARK && covers(kept, place)
                        : note->form == WEFT_NOTE_NEW
                            ? same_id(note->id, subject)
                            : note->form == WEFT_NOTE_SET && same_id(note->from.id, subject);
-        for (size_t j = 0; applies && kept->in_force && j < note->values.count; j++) {
+        bool counts = kept->in_force || adds_block(kept);
+        for (size_t j = 0; applies && counts && j < note->values.count; j++) {
             size_t k = 0;
             while (k < seen.count && !same_key(&seen.all[k], &kept->values[j]))
                 k++;
-            if (k < seen.count)
+            if (k < seen.count || (place >= 0 && kept->values[j].key[0] == '$'))
                 continue;
             seen.all[seen.count++] = kept->values[j];
             if (kept->values[j].type != WEFT_RICH_NONE)
@@ -224,20 +256,72 @@ static bool has(const struct winners *values, const char *key, const char *json)
     return value && (!json || same_value(value, &wanted));
 }
 
+static const struct weft_rich_value *value_of(const struct winners *values, const char *key)
+{
+    return weft_rich_values_find((struct weft_rich_values){values->all, values->count}, key);
+}
+
+// Returns the note with this id, or else one that has added the line with this id as a block.
+static const struct model_note *find_note(struct weft_id id)
+{
+    for (const struct model_note *kept = model.notes; kept < model.notes + model.note_count; kept++)
+        if (same_id(kept->note.id, id) || (adds_block(kept) && same_id(kept->note.from.id, id)))
+            return kept;
+    return NULL;
+}
+
+// Returns the deleted "\n" that begins a line at a visible element, or NULL.
+static const struct element *model_gone(size_t place)
+{
+    const struct element *awaited = NULL;
+    uint64_t oldest = model.elements[place].lamport;
+    while (place-- > 0 && !model.elements[place].visible) {
+        const struct element *element = &model.elements[place];
+        if (element == awaited) {
+            awaited = NULL;
+            oldest = UINT64_MAX;
+        }
+        bool is_before_older = oldest < element->lamport;
+        oldest = is_before_older ? oldest : element->lamport;
+        if (awaited || !element->newline)
+            continue;
+        struct winners values = model_values(element->id, -1);
+        const struct weft_rich_value *gone = value_of(&values, "$gone");
+        if (!gone && has(&values, "$type", NULL))
+            return NULL;
+        if (gone && gone->type == WEFT_RICH_REF) {
+            long head = (place_of((struct weft_cursor){gone->ref, WEFT_AFTER}) - 1) / 2;
+            if (head < 0 || same_id(gone->ref, WEFT_ID_ROOT))
+                return NULL;
+            awaited = &model.elements[head];
+            while (awaited[1].lamport >= find_note(gone->note)->note.lamport)
+                awaited++;
+        } else if (gone && !(find_note(element->id) && is_before_older)) {
+            bool removed = has(&values, "$gone", "true") || !find_note(gone->note)->in_force;
+            return removed && !has(&values, "$shape", "\"leaf\"") ? element : NULL;
+        }
+    }
+    return NULL;
+}
+
 // Reads the lines character by character.
 static void model_lines(struct lines *lines)
 {
     struct weft_rich_line *last = NULL;
     lines->count = 0;
     for (size_t i = 0; i < model.length; i++) {
-        const struct element *element = &model.elements[model.visible[i]];
+        struct element *own = &model.elements[model.visible[i]];
+        const struct element *gone = own->newline ? NULL : model_gone(model.visible[i]);
+        const struct element *element = gone ? gone : own;
         struct winners values = model_values(element->id, -1);
-        const struct weft_rich_value *parent =
-            weft_rich_values_find((struct weft_rich_values){values.all, values.count}, "$parent");
+        const struct weft_rich_value *parent = value_of(&values, "$parent");
         bool typed = element->newline && has(&values, "$type", NULL);
-        struct weft_rich_line line = {
-            WEFT_LINE_BARE,   element->id, last ? last->parent : WEFT_ID_ROOT,
-            WEFT_SHAPE_PLAIN, i + 1,       0};
+        struct weft_rich_line line = {.start = WEFT_LINE_BARE,
+                                      .id = element->id,
+                                      .parent = last ? last->parent : WEFT_ID_ROOT,
+                                      .index = i + !gone,
+                                      .length = gone != NULL,
+                                      .gone = gone != NULL};
         if (!typed && last &&
             (element->newline ? last->shape == WEFT_SHAPE_PRE : last->shape != WEFT_SHAPE_LEAF)) {
             last->length++;
@@ -250,13 +334,12 @@ static void model_lines(struct lines *lines)
                          : has(&values, "$shape", "\"leaf\"") ? WEFT_SHAPE_LEAF
                                                               : WEFT_SHAPE_PLAIN;
         } else if (!element->newline) {
-            line = (struct weft_rich_line){WEFT_LINE_HEADLESS,
-                                           last ? last->id : WEFT_ID_ROOT,
-                                           line.parent,
-                                           WEFT_SHAPE_PLAIN,
-                                           i,
-                                           1};
+            line.start = WEFT_LINE_HEADLESS;
+            line.id = last ? last->id : WEFT_ID_ROOT;
+            line.index = i;
+            line.length = 1;
         }
+        model.elements[element - model.elements].begins_line = last != NULL || element->newline;
         last = &lines->all[lines->count++];
         *last = line;
     }
@@ -279,7 +362,7 @@ static void check_lines(struct property *p, const struct weft_doc *doc, uint64_t
         CHECK(p,
               at <= found.count && a->start == b->start && same_id(a->id, b->id) &&
                   same_id(a->parent, b->parent) && a->shape == b->shape && a->index == b->index &&
-                  a->length == b->length,
+                  a->length == b->length && a->gone == b->gone,
               "line %zu of %d+%d", i, (int)index, (int)length);
     }
     CHECK(p, at == found.count, "%zu lines instead of %zu", found.count, at);
@@ -299,7 +382,10 @@ static void check_model(struct property *p, const struct weft_doc *doc)
 {
     uint8_t shown[ELEMENTS_MAX] = {0};
     struct weft_rich_visitor visitor = {.enter = count_shown, .context = shown};
+    static struct lines lines;
     read_model(p, doc);
+    weft_doc_visit_runs(doc, take_times, NULL);
+    model_lines(&lines);
     check_values(p, doc);
     for (int round = 0; round < 3; round++) {
         uint64_t index = round == 0 ? 0 : below(p, model.length + 1);
@@ -373,7 +459,7 @@ static void act(struct session *session, size_t i, struct weft_buffer *scratch)
         CHECK(p, status == WEFT_OK || status == WEFT_NOT_FOUND, "undo: %d", status);
     } else if (action == 4) {
         CHECK_OK(p, weft_doc_restore(doc, session->versions[i].data, session->versions[i].size));
-    } else if (action == 5) {
+    } else if (action == 5 && weft_doc_stats(doc).parked_runs == 0) { // at the end of an edit
         save_past(session, i);
     } else if (action == 6) {
         struct weft_rich_tree *tree = rich_random_tree(p);
@@ -462,6 +548,13 @@ Test(rich, replicas_and_copies_show_the_same)
                             "a replica");
         }
         check_copy(&p, replica_reload(&p, session.docs[1], NULL), &json, &comments, "loaded");
+        // Renewing gives each line its "\n", which shifts the comments.
+        copy = replica_reload(&p, session.docs[0], NULL);
+        CHECK_OK(&p, weft_doc_set_agent(copy, 1));
+        CHECK_OK(&p, weft_rich_mend(copy));
+        weft_buffer_finish(&comments);
+        comments = rich_document_comments(&p, copy);
+        check_copy(&p, copy, &json, &comments, "mended");
         struct weft_doc *renewed[2];
         for (size_t i = 0; i < 2; i++) {
             CHECK_OK(&p, weft_doc_create(&renewed[i], &options));

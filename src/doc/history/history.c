@@ -5,6 +5,7 @@
 #include "codec/version.h"
 #include "crdt/filter.h"
 #include "doc/doc_impl.h"
+#include "doc/rich/rich_edit.h"
 
 enum weft_status history_admit(struct filter *filter, const struct weft_doc *doc,
                                struct span version)
@@ -106,6 +107,8 @@ enum weft_status weft_doc_restore(struct weft_doc *doc, const uint8_t *version, 
     if (status != WEFT_OK)
         return status;
     status = rga_restore(doc_rga(doc), &filter);
+    if (status == WEFT_OK)
+        status = rich_edit_restored(doc, &filter);
     filter_finish(&filter);
     return status;
 }

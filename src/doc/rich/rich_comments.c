@@ -5,6 +5,8 @@
 #include "doc/rich/rich_index.h"
 #include "doc/rich/rich_values.h"
 
+enum { REPLACEMENT_ROWS_MAX = 256 }; // each key can be a row, if others type at the same time
+
 // Writes a comment with the caller's values and those that anchor it.
 static enum weft_status add(struct weft_id *id_out, struct weft_doc *doc,
                             struct weft_rich_values values, struct weft_rich_values anchors)
@@ -115,34 +117,70 @@ static enum weft_status list(struct weft_buffer *out, struct rich_index *index)
     return WEFT_OK;
 }
 
-// Finds the position of one end of a thread. Returns false if it has no such end.
-static bool find_end(uint64_t *position_out, const struct weft_doc *doc, enum weft_unit unit,
-                     uint64_t thread, enum notes_word key)
+// Returns the row of an agent's atom.
+static const struct op *row_of(struct rga *rga, uint32_t agent, uint32_t seq)
 {
-    struct rich_index *index = doc->rich->index;
-    struct weft_cursor cursor = {
-        .id = rich_index_id(index, rich_index_ref(index, thread, key)),
-        .side = key == NOTES_FROM ? WEFT_BEFORE : WEFT_AFTER,
-    };
-    return weft_doc_cursor_index(position_out, doc, unit, cursor) == WEFT_OK;
+    return oplog_at(&rga->log, oplog_find(&rga->log, agent, seq));
 }
 
-static struct weft_rich_comment describe(const struct weft_doc *doc, enum weft_unit unit,
-                                         const struct listed *listed)
+// If the first element of a range was deleted, and its deleter typed something in its place right
+// away, moves `from` to the start of that. New text goes before the deleted text.
+static void include_replacement(struct weft_cursor *from, struct weft_cursor to,
+                                const struct weft_doc *doc)
+{
+    struct rga *rga = doc_rga(doc);
+    uint64_t position;
+    bool visible;
+    struct weft_id id;
+    if (weft_doc_index_of(&position, &visible, doc, WEFT_SCALARS, from->id) != WEFT_OK || visible ||
+        weft_doc_id_at(&id, doc, WEFT_SCALARS, position - 1) != WEFT_OK)
+        return;
+    uint32_t agent = agents_find(&rga->agents, id.agent);
+    const struct op *op = row_of(rga, agent, (uint32_t)id.seq);
+    for (int rows = 0; rows < REPLACEMENT_ROWS_MAX && op_kind(op) != WEFT_RUN_DELETE && op->seq > 0;
+         rows++) {
+        if (op_kind(op) == WEFT_RUN_INSERT)
+            id.seq = op->seq;
+        op = row_of(rga, agent, op->seq - 1);
+    }
+    uint64_t start;
+    if (op_kind(op) != WEFT_RUN_DELETE || op_seq_end(op) != id.seq ||
+        weft_doc_index_of(&start, NULL, doc, WEFT_SCALARS, id) != WEFT_OK)
+        return;
+    struct covers_range deleted = rga_deleted_range(op, op_seq_end(op) - 1, op_seq_end(op));
+    uint64_t rank = rich_marks_rank(rga, (uint64_t)deleted.agent << 32 | deleted.first);
+    if (rank >= rich_marks_rank(rga, rich_index_atom(rga, from->id)) &&
+        rank <= rich_marks_rank(rga, rich_index_atom(rga, to.id)) && start < position)
+        from->id = id;
+}
+
+// Finds the range of a thread, wherever its text is now.
+static enum weft_status find_range(struct weft_rich_comment *comment, const struct weft_doc *doc,
+                                   enum weft_unit unit, uint64_t thread)
 {
     struct rich_index *index = doc->rich->index;
+    struct weft_cursor from = {rich_index_id(index, rich_index_ref(index, thread, NOTES_FROM)),
+                               WEFT_BEFORE};
+    struct weft_cursor to = {rich_index_id(index, rich_index_ref(index, thread, NOTES_TO)),
+                             WEFT_AFTER};
+    uint64_t end;
+    enum weft_status status = weft_rich_follow(&from.id, &to.id, doc);
+    include_replacement(&from, to, doc);
+    if (weft_doc_cursor_index(&comment->index, doc, unit, from) == WEFT_OK &&
+        weft_doc_cursor_index(&end, doc, unit, to) == WEFT_OK && end > comment->index)
+        comment->length = end - comment->index;
+    return status;
+}
+
+static struct weft_rich_comment describe(const struct listed *listed, struct rich_index *index)
+{
     uint64_t atom = rich_note_at(index, listed->note)->atom;
     uint64_t thread = rich_note_at(index, listed->thread)->atom;
-    uint64_t end;
-    struct weft_rich_comment comment = {
+    return (struct weft_rich_comment){
         .id = rich_index_id(index, atom),
         .thread = atom == thread ? WEFT_ID_ROOT : rich_index_id(index, thread),
         .resolved = rich_index_flag(index, thread, NOTES_RESOLVED),
     };
-    if (find_end(&comment.index, doc, unit, thread, NOTES_FROM) &&
-        find_end(&end, doc, unit, thread, NOTES_TO) && end > comment.index)
-        comment.length = end - comment.index;
-    return comment;
 }
 
 enum weft_status weft_rich_comments(const struct weft_doc *doc, enum weft_unit unit,
@@ -161,9 +199,12 @@ enum weft_status weft_rich_comments(const struct weft_doc *doc, enum weft_unit u
     status = list(&all, index);
     const struct listed *listed = (const void *)all.data;
     for (size_t i = 0; i < all.size / sizeof(*listed) && status == WEFT_OK; i++) {
-        struct weft_rich_comment comment = describe(doc, unit, &listed[i]);
+        struct weft_rich_comment comment = describe(&listed[i], index);
         values.size = 0;
-        status = rich_index_values(&values, NULL, index, rich_note_at(index, listed[i].note)->atom);
+        status = find_range(&comment, doc, unit, rich_note_at(index, listed[i].thread)->atom);
+        if (status == WEFT_OK)
+            status =
+                rich_index_values(&values, NULL, index, rich_note_at(index, listed[i].note)->atom);
         comment.values = rich_values_of(&values);
         if (status == WEFT_OK && !visit(context, &comment))
             break;

@@ -18,6 +18,7 @@ enum {
     // Comments have a budget of their own: twice what a node accepts, and what was spelled out.
     COMMENTS_BUDGET_BYTES = 8 << 20,
     SMALL_COMMENT_BYTES = 1024, // these need none, so that large ones cannot crowd them out
+    SCRATCH_AGENT = 1,          // nobody ever sees its operations
 };
 
 // What becomes of a box.
@@ -188,14 +189,16 @@ static struct weft_id copy_of(const struct copy *copy, struct weft_id id)
     return id;
 }
 
-// Makes the references in `values` refer to the copies, and removes those that have none.
-// Returns whether it has removed any.
+// Makes the references in `values` refer to the copies, and removes those that have none. $gone
+// is about the past, so it is removed too. Returns whether it has removed any.
 static bool translate_values(struct copy *copy)
 {
     struct weft_rich_value *values = (void *)copy->values.data;
     size_t count = copy->values.size / sizeof(*values);
     size_t left = 0;
     for (size_t i = 0; i < count; i++) {
+        if (span_equal(rich_values_key(&values[i]), notes_word(NOTES_GONE)))
+            continue;
         if (values[i].type == WEFT_RICH_REF)
             values[i].ref = copy_of(copy, values[i].ref);
         if (values[i].type != WEFT_RICH_REF || !names_equal(values[i].ref, NAMES_NOTHING))
@@ -288,7 +291,7 @@ static enum weft_status write_notes(struct copy *copy)
         status = tolerate(copy, write_subject(copy, subjects[i]));
     if (status != WEFT_OK)
         return status;
-    status = rich_marks_visit(copy->from, WEFT_UTF8, 0, copy->text.size, write_stretch, copy);
+    status = rich_marks_visit(copy->from, WEFT_UTF8, 0, copy->text.size, true, write_stretch, copy);
     if (status != WEFT_OK)
         return status;
     return rich_paint_flush(&copy->paint);
@@ -407,8 +410,8 @@ static enum weft_status run(struct copy *copy)
     return write_kind(copy, WEFT_RUN_COMMENTS);
 }
 
-enum weft_status weft_rich_copy_trimmed(uint32_t *kinds_out, struct weft_doc *doc,
-                                        const struct weft_doc *from)
+static enum weft_status copy_all(uint32_t *kinds_out, struct weft_doc *doc,
+                                 const struct weft_doc *from)
 {
     struct copy copy = {.doc = doc, .from = from};
     struct weft_buffer *buffers[] = {&copy.text,   &copy.subjects, &copy.boxes,  &copy.needed,
@@ -420,6 +423,39 @@ enum weft_status weft_rich_copy_trimmed(uint32_t *kinds_out, struct weft_doc *do
         weft_buffer_finish(buffers[i]);
     if (status == WEFT_OK)
         *kinds_out = copy.left_out;
+    return status;
+}
+
+// Initial content has no deleted elements, so a line whose "\n" is gone needs it back first.
+static enum weft_status copy_mended(uint32_t *kinds_out, struct weft_doc *doc,
+                                    const struct weft_doc *from, struct weft_buffer *version)
+{
+    struct weft_doc *mended = NULL;
+    enum weft_status status = weft_doc_version(version, from);
+    if (status == WEFT_OK)
+        status = weft_doc_checkout(&mended, from, version->data, version->size);
+    if (status == WEFT_OK)
+        status = weft_doc_set_agent(mended, SCRATCH_AGENT);
+    if (status == WEFT_OK)
+        status = weft_rich_mend(mended);
+    if (status == WEFT_OK)
+        status = copy_all(kinds_out, doc, mended);
+    weft_doc_destroy(mended);
+    return status;
+}
+
+enum weft_status weft_rich_copy_trimmed(uint32_t *kinds_out, struct weft_doc *doc,
+                                        const struct weft_doc *from)
+{
+    struct weft_buffer scratch;
+    weft_buffer_init(&scratch, &doc_rga(doc)->allocator);
+    enum weft_status status = rich_lines_gone(&scratch, from);
+    bool has_gone = scratch.size > 0;
+    scratch.size = 0;
+    if (status == WEFT_OK)
+        status =
+            has_gone ? copy_mended(kinds_out, doc, from, &scratch) : copy_all(kinds_out, doc, from);
+    weft_buffer_finish(&scratch);
     return status;
 }
 

@@ -86,9 +86,9 @@ struct span rich_index_string(const struct rich_index *index, struct rich_string
 
 struct span rich_index_key(const struct rich_index *index, uint32_t key)
 {
-    if (key < NOTES_TABLE_COUNT)
+    if (key < NOTES_WORD_COUNT)
         return notes_word(key);
-    const struct rich_string *string = pool_at(&index->keys, key - NOTES_TABLE_COUNT);
+    const struct rich_string *string = pool_at(&index->keys, key - NOTES_WORD_COUNT);
     return rich_index_string(index, *string);
 }
 
@@ -154,7 +154,7 @@ static bool is_by_author(struct rich_index *index, const struct rich_note *set)
 static void offer(struct rich_index *index, struct rich_register *reg, uint32_t pair)
 {
     const struct rich_note *note = rich_note_at(index, rich_pair_at(index, pair)->note);
-    if (!note->cancelled &&
+    if ((!note->cancelled || note->permanent) &&
         (reg->winner == RICH_NONE || rich_index_wins(index, pair, reg->winner)) &&
         (!reg->personal || note->form == WEFT_NOTE_NEW || is_by_author(index, note)))
         reg->winner = pair;
@@ -191,7 +191,8 @@ bool rich_index_take_change(struct weft_rich_value *value_out, struct rich_index
     return true;
 }
 
-static const struct rich_pair *find_pair(struct rich_index *index, uint64_t subject, uint32_t key)
+const struct rich_pair *rich_index_pair(struct rich_index *index, uint64_t subject,
+                                        enum notes_word key)
 {
     uint32_t number = ordmap_find(&index->subjects, subject);
     if (number == ORDMAP_NONE)
@@ -201,9 +202,21 @@ static const struct rich_pair *find_pair(struct rich_index *index, uint64_t subj
     return pair == RICH_NONE ? NULL : rich_pair_at(index, pair);
 }
 
+const struct rich_pair *rich_index_note_pair(const struct rich_index *index, uint32_t note,
+                                             enum notes_word key, enum weft_rich_type type)
+{
+    const struct rich_note *found = rich_note_at(index, note);
+    for (uint32_t i = 0; i < found->pair_count; i++) {
+        const struct rich_pair *pair = rich_pair_at(index, found->first_pair + i);
+        if (pair->key == key && pair->type == type)
+            return pair;
+    }
+    return NULL;
+}
+
 struct span rich_index_json(struct rich_index *index, uint64_t subject, enum notes_word key)
 {
-    const struct rich_pair *pair = find_pair(index, subject, key);
+    const struct rich_pair *pair = rich_index_pair(index, subject, key);
     if (!pair || pair->type != WEFT_RICH_JSON)
         return (struct span){NULL, 0};
     return rich_index_string(index, pair->json);
@@ -211,7 +224,7 @@ struct span rich_index_json(struct rich_index *index, uint64_t subject, enum not
 
 uint64_t rich_index_ref(struct rich_index *index, uint64_t subject, enum notes_word key)
 {
-    const struct rich_pair *pair = find_pair(index, subject, key);
+    const struct rich_pair *pair = rich_index_pair(index, subject, key);
     return pair && pair->type == WEFT_RICH_REF ? pair->ref : RICH_NOTHING;
 }
 
@@ -271,6 +284,8 @@ static bool link_pair(struct rich_index *index, uint64_t subject, uint32_t at)
     reg->newest = at;
     reg->personal |= note->comment && note->form == WEFT_NOTE_SET && pair->key != NOTES_RESOLVED &&
                      pair->key != NOTES_SHOWN;
+    reg->permanent |= note->permanent;
+    index->has_gone |= pair->key == NOTES_GONE;
     offer(index, reg, at);
     return true;
 }
@@ -445,7 +460,7 @@ static uint32_t intern(struct rich_index *index, struct rich_string place)
 {
     struct span text = rich_index_string(index, place);
     uint32_t key = notes_find_word(text);
-    if (key < NOTES_TABLE_COUNT)
+    if (key < NOTES_WORD_COUNT)
         return key;
     struct hash hash;
     uint8_t bytes[16];
@@ -458,7 +473,7 @@ static uint32_t intern(struct rich_index *index, struct rich_string place)
             return key;
     if (!pool_reserve(&index->keys, 1) || !ordmap_reserve(&index->by_hash, 1))
         return RICH_NONE;
-    key = NOTES_TABLE_COUNT + index->keys.count;
+    key = NOTES_WORD_COUNT + index->keys.count;
     *(struct rich_string *)pool_at(&index->keys, index->keys.count++) = place;
     ordmap_put(&index->by_hash, slot, key);
     return key;
@@ -582,8 +597,11 @@ static bool comment_accepts(struct rich_index *index, const struct rich_note *no
 // Makes the values of a NEW or a SET count.
 static bool link_values(struct rich_index *index, uint32_t at)
 {
-    const struct rich_note *note = rich_note_at(index, at);
+    struct rich_note *note = rich_note_at(index, at);
     uint64_t subject = note->form == WEFT_NOTE_NEW ? note->atom : note->refs[0];
+    const struct rich_pair *gone = rich_index_note_pair(index, at, NOTES_GONE, WEFT_RICH_JSON);
+    note->permanent = gone && is_element(index->rga, subject) &&
+                      span_equal(rich_index_string(index, gone->json), notes_word(NOTES_FALSE));
     uint32_t box = rich_index_box(index, subject, false);
     for (uint32_t i = note->first_pair; i < note->first_pair + note->pair_count; i++) {
         const struct rich_pair *pair = rich_pair_at(index, i);
@@ -715,6 +733,7 @@ static struct rich_index *create(struct rga *rga)
     *index = (struct rich_index){
         .rga = rga,
         .marks_root = RICH_NONE,
+        .moves_root = RICH_NONE,
         .sweep_floor = RICH_NONE,
         .first_toggled = RICH_NONE,
     };

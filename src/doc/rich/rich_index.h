@@ -22,7 +22,10 @@
 #define RICH_ROOT UINT64_MAX
 #define RICH_NOTHING (UINT64_MAX - 1)
 
-enum { RICH_PAGE_SHIFT = 8 };
+enum {
+    RICH_PAGE_SHIFT = 8,
+    RICH_EXACT_LENGTH_MAX = 64, // elements of a mark with $exact; readers look up each of them
+};
 
 /// A string of the fixed table, or one in the log's payloads. Those move when the log grows.
 struct rich_string {
@@ -37,7 +40,7 @@ struct rich_pair {
         struct rich_string json;
     };
     uint32_t note;
-    uint32_t key;   // index in `keys`; below NOTES_TABLE_COUNT, also in the fixed table
+    uint32_t key;   // index in `keys`; below NOTES_WORD_COUNT, a word of codec/notes.h
     uint32_t reg;   // its register; RICH_NONE in a mark, and if the pair does not count
     uint32_t older; // the pair of the same register that arrived before it
     enum weft_rich_type type;
@@ -67,7 +70,8 @@ struct rich_note {
     uint8_t sides;     // of a MARK
     bool comment;      // it is of kind WEFT_RUN_COMMENTS
     bool cancelled;
-    bool toggled; // `cancelled` has changed since weft_rich_changes() was called
+    bool permanent; // a SET that added a block: its values count even if it is cancelled
+    bool toggled;   // `cancelled` has changed since weft_rich_changes() was called
 };
 
 struct rich_register {
@@ -77,6 +81,7 @@ struct rich_register {
     uint32_t judged;   // if it is personal: the rows of the log when `winner` was found
     bool stale;        // `winner` must be found again
     bool personal;     // only the author of a comment may change it, which receipts decide
+    bool permanent;    // one of its pairs is in a permanent note
 };
 
 /// A node of the tree of marks.
@@ -106,6 +111,8 @@ struct rich_index {
     struct ordmap children;        // box << 32 | a box that ever had it as its parent -> the latter
     uint32_t subject_count;
     uint32_t marks_root;
+    uint32_t moves_root;    // the marks with the key $moved have a tree of their own
+    bool has_gone;          // some note has the key $gone
     uint32_t formatting;    // marks and values of elements that are in force
     uint32_t sweep;         // counts the passes that apply CANCEL notes
     uint32_t sweep_floor;   // the first note that new CANCEL notes cover
@@ -158,6 +165,12 @@ struct weft_rich_value rich_index_value(const struct rich_index *index, uint32_t
 bool rich_index_take_change(struct weft_rich_value *value_out, struct rich_index *index,
                             uint32_t pair);
 
+/// Returns the pair that gives a subject its value for a key, or NULL.
+const struct rich_pair *rich_index_pair(struct rich_index *index, uint64_t subject,
+                                        enum notes_word key);
+/// Returns the pair of a NEW, a SET or a MARK that has this key and this type, or NULL.
+const struct rich_pair *rich_index_note_pair(const struct rich_index *index, uint32_t note,
+                                             enum notes_word key, enum weft_rich_type type);
 /// Returns the JSON that a subject has for a key; `data` is NULL if it has none.
 struct span rich_index_json(struct rich_index *index, uint64_t subject, enum notes_word key);
 /// Returns the atom that a subject has for a key, or RICH_NOTHING.
@@ -178,6 +191,16 @@ bool rich_marks_add(struct rich_index *index, uint32_t note);
 /// Returns the start (0) or the end (1) of a MARK note.
 struct weft_cursor rich_marks_cursor(const struct rich_index *index, uint32_t note, int end);
 
+/// Returns a number that ascends with an atom's place in the text, whether or not it is deleted;
+/// UINT64_MAX if it is no element.
+uint64_t rich_marks_rank(struct rga *rga, uint64_t atom);
+/// Appends the notes with $moved that are in force and touch the ranks [first, last], as uint32_t,
+/// in the order of their starts.
+/// @param budget Reduced by the work. The search ends early when it is used up.
+/// @return false if memory runs out.
+bool rich_marks_find_moves(struct weft_buffer *out, uint64_t *budget, struct rich_index *index,
+                           uint64_t first, uint64_t last);
+
 /// The marks of [start, end), as the pairs that win there, sorted by key.
 struct rich_stretch {
     uint64_t start;
@@ -187,10 +210,10 @@ struct rich_stretch {
 };
 
 /// Like weft_rich_marks(), but any status other than WEFT_OK ends the visit and is returned.
-enum weft_status
-rich_marks_visit(const struct weft_doc *doc, enum weft_unit unit, uint64_t start, uint64_t length,
-                 enum weft_status (*visit)(void *context, const struct rich_stretch *stretch),
-                 void *context);
+/// @param hidden Whether to include the marks whose keys begin with "$".
+enum weft_status rich_marks_visit(
+    const struct weft_doc *doc, enum weft_unit unit, uint64_t start, uint64_t length, bool hidden,
+    enum weft_status (*visit)(void *context, const struct rich_stretch *stretch), void *context);
 
 // ------------------------------------------------------------------------------------ rich_lines.c
 
@@ -200,6 +223,9 @@ enum weft_rich_shape rich_lines_parse_shape(struct span json);
 enum weft_rich_shape rich_lines_box_shape(struct rich_index *index, uint32_t box);
 /// Returns whether an element has a $type, which makes it a typed line or an embed.
 bool rich_lines_is_typed(struct rich_index *index, uint64_t element);
+/// Appends the atoms of the deleted "\n" whose lines are still shown, as uint64_t.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
+enum weft_status rich_lines_gone(struct weft_buffer *out, const struct weft_doc *doc);
 /// Returns the box that is a subject's $parent, or RICH_NONE.
 uint32_t rich_lines_parent(struct rich_index *index, uint64_t subject);
 /// Like weft_rich_path(), with the indexes of notes.

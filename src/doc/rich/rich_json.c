@@ -5,8 +5,9 @@
 
 struct writing {
     struct weft_buffer *out;
-    bool failed; // memory ran out
-    bool empty;  // the node that was opened last has no content yet
+    bool failed;           // memory ran out
+    bool empty;            // the node that was opened last has no content yet
+    uint32_t inline_depth; // inline nodes that are open
 };
 
 static void put_span(struct writing *writing, struct span text)
@@ -88,10 +89,28 @@ static struct span type_of(const struct weft_rich_node *node)
                                                          : "\"blockquote\"");
 }
 
+static void close_node(struct writing *writing)
+{
+    put(writing, writing->empty ? "}" : "]}");
+    writing->empty = false;
+}
+
+// Closes the inline nodes that are open beyond a depth.
+static void close_inline(struct writing *writing, uint32_t depth)
+{
+    for (; writing->inline_depth > depth; writing->inline_depth--)
+        close_node(writing);
+}
+
 static enum weft_status enter(void *context, const struct weft_rich_node *node)
 {
     struct writing *writing = context;
     struct span content = rich_values_get(node->values, NOTES_CONTENT);
+    bool embed = node->kind == WEFT_NODE_EMBED;
+    if (embed && span_is(type_of(node), WEFT_RICH_END_TYPE)) {
+        close_inline(writing, writing->inline_depth - 1);
+        return WEFT_OK;
+    }
     if (node->kind != WEFT_NODE_ROOT)
         put(writing, writing->empty ? ",\"content\":[" : ",");
     put(writing, "{\"type\":");
@@ -107,11 +126,14 @@ static enum weft_status enter(void *context, const struct weft_rich_node *node)
         put(writing, ",\"text\":");
         put_quoted(writing, (struct span){node->text, node->text_size});
     }
-    if (node->kind == WEFT_NODE_EMBED && content.data && content.data[0] == '[') {
+    if (embed && content.data && content.data[0] == '[') {
         put(writing, ",\"content\":");
         put_span(writing, content);
     }
-    writing->empty = node->kind <= WEFT_NODE_LINE;
+    bool opens = embed && span_equal(content, notes_word(NOTES_TRUE)) &&
+                 writing->inline_depth < WEFT_RICH_INLINE_DEPTH_MAX;
+    writing->inline_depth += opens;
+    writing->empty = node->kind <= WEFT_NODE_LINE || opens;
     put(writing, writing->empty ? "" : "}");
     return writing->failed ? WEFT_NO_MEMORY : WEFT_OK;
 }
@@ -119,11 +141,11 @@ static enum weft_status enter(void *context, const struct weft_rich_node *node)
 static enum weft_status leave(void *context, const struct weft_rich_node *node)
 {
     struct writing *writing = context;
+    close_inline(writing, 0);
     // Schemas require content in a document and in a cell.
     if (writing->empty && (node->kind == WEFT_NODE_ROOT || node->shape == WEFT_SHAPE_CELL))
         put(writing, ",\"content\":[{\"type\":\"paragraph\"}]");
-    put(writing, writing->empty ? "}" : "]}");
-    writing->empty = false;
+    close_node(writing);
     return writing->failed ? WEFT_NO_MEMORY : WEFT_OK;
 }
 

@@ -7,6 +7,8 @@
 #include "base/json_scan.h"
 #include "doc/rich/rich_index.h"
 
+enum { LATER_SLOTS_MAX = 1024 }; // see skip_joined()
+
 enum weft_rich_shape rich_lines_parse_shape(struct span json)
 {
     for (enum weft_rich_shape shape = WEFT_SHAPE_PRE; shape <= WEFT_SHAPE_CELL; shape++)
@@ -35,18 +37,24 @@ uint32_t rich_lines_parent(struct rich_index *index, uint64_t subject)
 
 // --------------------------------------------------------------------------------------- line ends
 
-// Moves a place forwards until it is before a visible "\n". Returns false at the end of the text.
-static bool seek_forwards(const struct rga *rga, struct tree_at *at)
+// Moves a place forwards until it is before a visible "\n", or before other text that follows
+// deleted text. Returns false at the end of the text.
+// @param newline_out Whether it is the former.
+static bool seek_forwards(bool *newline_out, const struct rich_index *index, struct tree_at *at)
 {
+    const struct rga *rga = index->rga;
+    bool deleted = false;
     while (at->leaf != TREE_NONE) {
         const struct tree_leaf *leaf = tree_leaf(&rga->tree, at->leaf);
         for (; at->slot < leaf->count; at->slot++, at->offset = 0) {
             uint32_t length = leaf_visible_length(leaf, at->slot);
+            deleted |= length == 0 && index->has_gone;
             if (at->offset >= length)
                 continue;
             uint32_t iv = leaf->iv[at->slot] + (uint32_t)at->offset;
             struct span text = text_view(&rga->text, iv, length - (uint32_t)at->offset);
-            const uint8_t *found = memchr(text.data, '\n', text.size);
+            *newline_out = !deleted || text.data[0] == '\n';
+            const uint8_t *found = deleted ? text.data : memchr(text.data, '\n', text.size);
             if (!found)
                 continue;
             for (const uint8_t *byte = text.data; byte < found; byte++)
@@ -58,9 +66,18 @@ static bool seek_forwards(const struct rga *rga, struct tree_at *at)
     return false;
 }
 
+static uint32_t lamport_at(const struct rga *rga, struct tree_at at)
+{
+    const struct tree_leaf *leaf = tree_leaf(&rga->tree, at.leaf);
+    const struct op *op = oplog_at(&rga->log, leaf->op[at.slot]);
+    return op->lamport + (leaf->iv[at.slot] + (uint32_t)at.offset - op->iv);
+}
+
 // Moves a place backwards until it has passed a visible "\n". Returns false at the start of the
 // text.
-static bool seek_backwards(const struct rga *rga, struct tree_at *at)
+// @param oldest If not NULL, it looks for a deleted "\n" instead, and gives up at visible text.
+// This is then lowered to the least Lamport time of the whole slots that it has passed.
+static bool seek_backwards(const struct rga *rga, struct tree_at *at, uint32_t *oldest)
 {
     for (;;) {
         const struct tree_leaf *leaf = tree_leaf(&rga->tree, at->leaf);
@@ -73,6 +90,8 @@ static bool seek_backwards(const struct rga *rga, struct tree_at *at)
                     return true;
             }
         }
+        if (oldest && lamport_at(rga, *at) < *oldest)
+            *oldest = lamport_at(rga, *at);
         while (at->slot == 0) {
             if (leaf->prev == TREE_NONE)
                 return false;
@@ -81,6 +100,10 @@ static bool seek_backwards(const struct rga *rga, struct tree_at *at)
             at->slot = leaf->count;
         }
         at->offset = leaf_visible_length(leaf, --at->slot);
+        if (oldest && at->offset > 0)
+            return false;
+        if (oldest)
+            at->offset = leaf_length(leaf, at->slot);
     }
 }
 
@@ -89,6 +112,69 @@ static uint64_t atom_at(const struct rga *rga, struct tree_at at)
     const struct tree_leaf *leaf = tree_leaf(&rga->tree, at.leaf);
     const struct op *op = oplog_at(&rga->log, leaf->op[at.slot]);
     return (uint64_t)op->agent << 32 | (op->seq + (leaf->iv[at.slot] + at.offset - op->iv));
+}
+
+static enum weft_rich_shape shape_of(struct rich_index *index, uint64_t line)
+{
+    enum weft_rich_shape shape = rich_lines_parse_shape(rich_index_json(index, line, NOTES_SHAPE));
+    return shape <= WEFT_SHAPE_LEAF ? shape : WEFT_SHAPE_PLAIN;
+}
+
+// Moves a place back over what a join has deleted: to the element that it refers to, but behind
+// what was inserted there later. Returns false unless there is only deleted text from there on.
+static bool skip_joined(struct rich_index *index, struct tree_at *at, const struct rich_pair *gone)
+{
+    struct rga *rga = index->rga;
+    uint64_t position = tree_index(&rga->tree, WEFT_SCALARS, *at);
+    if (rich_marks_rank(rga, gone->ref) >= rich_marks_rank(rga, atom_at(rga, *at)))
+        return false;
+    uint32_t row = oplog_find(&rga->log, (uint32_t)(gone->ref >> 32), (uint32_t)gone->ref);
+    *at = rga_locate(rga, row, (uint32_t)gone->ref);
+    at->offset++;
+    // The "\n" is older than the note about it, so this ends there at the latest.
+    for (int slots = 0; slots < LATER_SLOTS_MAX; slots++) {
+        const struct tree_leaf *leaf = tree_leaf(&rga->tree, at->leaf);
+        if (at->offset < leaf_length(leaf, at->slot) &&
+            lamport_at(rga, *at) < rich_note_at(index, gone->note)->lamport)
+            return tree_index(&rga->tree, WEFT_SCALARS, *at) == position;
+        *at = at->slot + 1 < leaf->count ? (struct tree_at){at->leaf, at->slot + 1, 0}
+                                         : (struct tree_at){.leaf = leaf->next};
+    }
+    return false;
+}
+
+// Returns the "\n" of the removed block that the text at a place was typed into, or RICH_NOTHING.
+// It looks at the deleted "\n" right before that text, from the last one backwards:
+//
+//   it was added as a block, in front of older text that was deleted then   pass it
+//   $gone is true, or false in a note that was undone                       this is the one
+//   $gone refers to the element that it was joined to                       go on there
+//   it has no $type: it is in a code block, or splitting was undone         pass it
+//   anything else was joined by a plain edit                                there is none
+static uint64_t find_gone(struct rich_index *index, struct tree_at at)
+{
+    struct rga *rga = index->rga;
+    uint32_t oldest = UINT32_MAX;
+    while (seek_backwards(rga, &at, &oldest)) {
+        uint64_t atom = atom_at(rga, at);
+        const struct rich_pair *gone = rich_index_pair(index, atom, NOTES_GONE);
+        if (!gone) {
+            if (rich_lines_is_typed(index, atom))
+                break;
+        } else if (gone->type == WEFT_RICH_REF) {
+            if (!skip_joined(index, &at, gone))
+                break;
+            oldest = UINT32_MAX;
+        } else {
+            const struct rich_register *reg = pool_at(&index->registers, gone->reg);
+            if (reg->permanent && oldest < lamport_at(rga, at))
+                continue;
+            bool removed = rich_note_at(index, gone->note)->cancelled ||
+                           rich_index_flag(index, atom, NOTES_GONE);
+            return removed && shape_of(index, atom) != WEFT_SHAPE_LEAF ? atom : RICH_NOTHING;
+        }
+    }
+    return RICH_NOTHING;
 }
 
 // ------------------------------------------------------------------------------------------- lines
@@ -112,8 +198,9 @@ static struct tree_at find_start(struct rich_index *index, uint32_t position)
     if (position > 0) {
         struct tree_at at = tree_seek(&rga->tree, &start, WEFT_SCALARS, position - 1);
         at.offset++;
-        while (seek_backwards(rga, &at))
-            if (index->formatting == 0 || rich_lines_is_typed(index, atom_at(rga, at)))
+        while (seek_backwards(rga, &at, NULL))
+            if ((index->formatting == 0 && !index->has_gone) ||
+                rich_lines_is_typed(index, atom_at(rga, at)))
                 return at;
     }
     return (struct tree_at){.leaf = rga->tree.first};
@@ -139,19 +226,18 @@ static bool close_line(struct scan *scan, uint64_t end)
     return (line.start == WEFT_LINE_HEADLESS && end == line.index) || publish(scan, &line, end);
 }
 
-static void open_line(struct scan *scan, uint64_t atom, bool typed, uint64_t position)
+static void open_line(struct scan *scan, uint64_t atom, bool typed, uint64_t start)
 {
     struct rich_index *index = scan->index;
     struct weft_rich_line *line = &scan->line;
     line->start = typed ? WEFT_LINE_TYPED : WEFT_LINE_BARE;
     line->id = rich_index_id(index, atom);
     line->shape = WEFT_SHAPE_PLAIN;
-    line->index = position + 1;
+    line->index = start;
     if (!typed)
         return;
     uint32_t parent = rich_lines_parent(index, atom);
-    enum weft_rich_shape shape = rich_lines_parse_shape(rich_index_json(index, atom, NOTES_SHAPE));
-    line->shape = shape <= WEFT_SHAPE_LEAF ? shape : WEFT_SHAPE_PLAIN;
+    line->shape = shape_of(index, atom);
     line->parent = parent == RICH_NONE ? WEFT_ID_ROOT
                                        : rich_index_id(index, rich_note_at(index, parent)->atom);
 }
@@ -165,15 +251,16 @@ static void scan_lines(struct scan *scan, struct tree_at at)
         .parent = WEFT_ID_ROOT,
         .index = tree_index(&rga->tree, scan->unit, at),
     };
-    for (; seek_forwards(rga, &at); at.offset++) {
-        uint64_t atom = atom_at(rga, at);
+    for (bool newline; seek_forwards(&newline, scan->index, &at); at.offset++) {
+        uint64_t atom = newline ? atom_at(rga, at) : find_gone(scan->index, at);
         bool typed = rich_lines_is_typed(scan->index, atom);
-        if (!typed && scan->line.shape == WEFT_SHAPE_PRE)
+        if (atom == RICH_NOTHING || (!typed && scan->line.shape == WEFT_SHAPE_PRE))
             continue;
         uint64_t position = tree_index(&rga->tree, scan->unit, at);
-        if (!close_line(scan, position) || position >= scan->last)
+        if (!close_line(scan, position) || position + newline > scan->last)
             return;
-        open_line(scan, atom, typed, position);
+        open_line(scan, atom, typed, position + newline);
+        scan->line.gone = !newline;
     }
     close_line(scan, rga->tree.total.units[scan->unit]);
 }
@@ -199,6 +286,33 @@ enum weft_status weft_rich_lines(const struct weft_doc *doc, enum weft_unit unit
     if (status == WEFT_OK && rga->tree.total.units[WEFT_SCALARS] > 0)
         scan_lines(&scan, find_start(scan.index, (uint32_t)first));
     return status;
+}
+
+struct gone_lines {
+    struct weft_buffer *out;
+    struct rga *rga;
+    enum weft_status status;
+};
+
+static bool add_gone(void *context, const struct weft_rich_line *line)
+{
+    struct gone_lines *gone = context;
+    if (line->gone) {
+        uint64_t atom = rich_index_atom(gone->rga, line->id);
+        gone->status = weft_buffer_append(gone->out, &atom, sizeof(atom));
+    }
+    return gone->status == WEFT_OK;
+}
+
+enum weft_status rich_lines_gone(struct weft_buffer *out, const struct weft_doc *doc)
+{
+    struct rich_index *index;
+    struct gone_lines gone = {out, doc_rga(doc), WEFT_OK};
+    enum weft_status status = rich_index_open(&index, doc);
+    if (status == WEFT_OK && index->has_gone)
+        status = weft_rich_lines(doc, WEFT_SCALARS, 0, weft_doc_length(doc, WEFT_SCALARS), add_gone,
+                                 &gone);
+    return status == WEFT_OK ? gone.status : status;
 }
 
 // ------------------------------------------------------------------------------------------- boxes

@@ -39,15 +39,24 @@ static uint64_t rank_of_place(const struct tree *tree, struct tree_at at)
     return rank;
 }
 
+uint64_t rich_marks_rank(struct rga *rga, uint64_t atom)
+{
+    uint32_t agent = (uint32_t)(atom >> 32);
+    if (atom >= RICH_NOTHING || (uint32_t)atom >= agents_at(&rga->agents, agent)->next)
+        return UINT64_MAX;
+    uint32_t row = oplog_find(&rga->log, agent, (uint32_t)atom);
+    if (op_kind(oplog_at(&rga->log, row)) != WEFT_RUN_INSERT)
+        return UINT64_MAX;
+    return rank_of_place(&rga->tree, rga_locate(rga, row, (uint32_t)atom)) + RANK_ELEMENT;
+}
+
 static uint64_t rank_of_end(struct rga *rga, const struct rich_note *note, int end)
 {
     uint64_t atom = note->refs[end];
     bool after = (note->sides >> end & 1) == WEFT_AFTER;
     if (atom == RICH_ROOT)
         return after ? 0 : UINT64_MAX;
-    uint32_t row = oplog_find(&rga->log, (uint32_t)(atom >> 32), (uint32_t)atom);
-    uint64_t rank = rank_of_place(&rga->tree, rga_locate(rga, row, (uint32_t)atom));
-    return rank + (after ? RANK_AFTER : RANK_BEFORE);
+    return rich_marks_rank(rga, atom) - RANK_ELEMENT + (after ? RANK_AFTER : RANK_BEFORE);
 }
 
 static uint64_t rank_of_visible(struct rga *rga, uint64_t index)
@@ -139,7 +148,10 @@ bool rich_marks_add(struct rich_index *index, uint32_t note)
         .furthest = at,
         .level = 1,
     };
-    index->marks_root = insert(index, index->marks_root, at);
+    uint32_t *root = rich_index_note_pair(index, note, NOTES_MOVED, WEFT_RICH_REF)
+                         ? &index->moves_root
+                         : &index->marks_root;
+    *root = insert(index, *root, at);
     return true;
 }
 
@@ -164,11 +176,16 @@ struct query {
     const struct weft_doc *doc;
     struct rich_index *index;
     enum weft_unit unit;
+    bool hidden;                                      // keys that begin with "$" count
+    uint64_t budget;                                  // marks that may still be looked at
+    bool (*take)(struct query *query, uint32_t mark); // called for those in force that it finds
     uint32_t start;
     uint32_t end;
     uint64_t ranks[2];         // of the first and the last character
     struct weft_buffer pieces; // struct piece each
     size_t count;              // of pieces
+    struct weft_buffer lines;  // struct line_range each: those that touch the range, once needed
+    bool failed;               // memory ran out while they were read
     struct weft_buffer memory; // holds the following arrays
     uint64_t *events;          // position << 32 | piece, for both ends of each piece
     uint64_t *valued;          // one bit per group: its newest open piece has a value
@@ -177,42 +194,137 @@ struct query {
     uint32_t valued_count;
 };
 
+struct line_range {
+    uint32_t start;
+    uint32_t end;
+    uint64_t gone; // the rank of its "\n" if that is deleted, otherwise UINT64_MAX
+};
+
+// Returns the position before or after an element, or 0 if it is none.
+static uint32_t position_at(const struct query *query, uint64_t atom, enum weft_side side)
+{
+    struct weft_cursor cursor = {rich_index_id(query->index, atom), side};
+    uint64_t position;
+    return weft_doc_cursor_index(&position, query->doc, query->unit, cursor) == WEFT_OK
+               ? (uint32_t)position
+               : 0;
+}
+
 static uint32_t position_of(const struct query *query, uint32_t at, int end)
 {
     uint64_t rank = rank_of(query->index, at, end);
-    uint64_t position;
     if (rank < query->ranks[0])
         return query->start;
     if (rank > query->ranks[1])
         return query->end;
-    struct weft_cursor cursor =
-        rich_marks_cursor(query->index, mark_at(query->index, at)->note, end);
-    enum weft_status status = weft_doc_cursor_index(&position, query->doc, query->unit, cursor);
-    assert(status == WEFT_OK);
-    (void)status;
-    return (uint32_t)position;
+    const struct rich_note *note = rich_note_at(query->index, mark_at(query->index, at)->note);
+    return position_at(query, note->refs[end], note->sides >> end & 1);
 }
 
-static bool collect_mark(struct query *query, uint32_t at)
+static bool save_line(void *context, const struct weft_rich_line *line)
 {
-    const struct rich_index *index = query->index;
-    const struct rich_note *note = rich_note_at(index, mark_at(index, at)->note);
-    if (note->cancelled || rank_of(index, at, 1) < query->ranks[0])
-        return true;
-    struct piece piece = {.start = position_of(query, at, 0), .end = position_of(query, at, 1)};
+    struct query *query = context;
+    struct line_range range = {(uint32_t)line->index, (uint32_t)(line->index + line->length),
+                               UINT64_MAX};
+    range.start += line->start == WEFT_LINE_HEADLESS && line->index > 0; // the leaf ends there
+    if (line->gone)
+        range.gone =
+            rich_marks_rank(query->index->rga, rich_index_atom(query->index->rga, line->id));
+    query->failed = weft_buffer_append(&query->lines, &range, sizeof(range)) != WEFT_OK;
+    return !query->failed;
+}
+
+// Returns where the line of an element ends; 0 if that is before the query's range.
+// @param position After the element.
+static uint32_t find_line_end(struct query *query, uint64_t element, uint32_t position)
+{
+    if (query->lines.size == 0 &&
+        weft_rich_lines(query->doc, query->unit, query->start, query->end - query->start, save_line,
+                        query) != WEFT_OK)
+        query->failed = true;
+    const struct line_range *lines = (const void *)query->lines.data;
+    size_t count = query->lines.size / sizeof(*lines);
+    size_t low = 0;
+    for (size_t high = count; low < high;) {
+        size_t middle = low + (high - low) / 2;
+        if (lines[middle].end < position)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    uint64_t rank = rich_marks_rank(query->index->rga, element);
+    if (low + 1 < count && lines[low + 1].gone <= rank)
+        low++;
+    if (low == count || (lines[low].gone != UINT64_MAX && lines[low].gone > rank))
+        return 0;
+    return lines[low].start <= position ? lines[low].end : 0;
+}
+
+// Adds the pairs of a note for the part of [start, end) that is in the query's range.
+static bool add_pieces(struct query *query, const struct rich_note *note, uint32_t start,
+                       uint32_t end)
+{
+    struct piece piece = {.start = start > query->start ? start : query->start,
+                          .end = end < query->end ? end : query->end};
     for (uint32_t i = 0; i < note->pair_count && piece.start < piece.end; i++) {
         piece.pair = note->first_pair + i;
-        piece.key = rich_index_key(index, rich_pair_at(index, piece.pair)->key);
+        uint32_t key = rich_pair_at(query->index, piece.pair)->key;
+        piece.key = rich_index_key(query->index, key);
+        if (piece.key.size > 0 && piece.key.data[0] == '$' &&
+            (!query->hidden || (key >= NOTES_MOVED && key <= NOTES_EXACT)))
+            continue;
         if (weft_buffer_append(&query->pieces, &piece, sizeof(piece)) != WEFT_OK)
             return false;
     }
     return true;
 }
 
+// Adds a mark with $exact. It covers the elements whose ids lie between those of its ends.
+static bool take_exact(struct query *query, const struct rich_note *note)
+{
+    uint32_t start = 0;
+    uint32_t end = 0;
+    for (uint64_t atom = note->refs[0]; atom <= note->refs[1]; atom++) {
+        uint32_t before = position_at(query, atom, WEFT_BEFORE);
+        if (before != end) {
+            if (!add_pieces(query, note, start, end))
+                return false;
+            start = before;
+        }
+        end = position_at(query, atom, WEFT_AFTER);
+    }
+    return add_pieces(query, note, start, end);
+}
+
+static bool take_mark(struct query *query, uint32_t at)
+{
+    const struct rich_index *index = query->index;
+    uint32_t number = mark_at(index, at)->note;
+    const struct rich_note *note = rich_note_at(index, number);
+    if (note->refs[1] < RICH_NOTHING && note->refs[1] - note->refs[0] < RICH_EXACT_LENGTH_MAX &&
+        rich_index_note_pair(index, number, NOTES_EXACT, WEFT_RICH_JSON))
+        return take_exact(query, note);
+    const struct rich_pair *last = rich_index_note_pair(index, number, NOTES_LAST, WEFT_RICH_REF);
+    uint32_t end = position_of(query, at, 1);
+    uint32_t own_end = last ? position_at(query, last->ref, WEFT_AFTER) : end;
+    if (own_end < end) { // it has grown, but does so only within one line
+        uint32_t line_end = find_line_end(query, last->ref, own_end);
+        end = line_end < end ? line_end : end;
+    }
+    return !query->failed && add_pieces(query, note, position_of(query, at, 0), end);
+}
+
+static bool take_move(struct query *query, uint32_t at)
+{
+    uint32_t note = mark_at(query->index, at)->note;
+    return weft_buffer_append(&query->pieces, &note, sizeof(note)) == WEFT_OK;
+}
+
 static bool collect(struct query *query, uint32_t at)
 {
     const struct rich_index *index = query->index;
-    for (; at != RICH_NONE; at = mark_at(index, at)->children[1]) {
+    for (; at != RICH_NONE && query->budget > 0; at = mark_at(index, at)->children[1]) {
+        query->budget--;
         const struct rich_mark *mark = mark_at(index, at);
         if (rank_of(index, mark->furthest, 1) < query->ranks[0])
             return true;
@@ -220,10 +332,25 @@ static bool collect(struct query *query, uint32_t at)
             return false;
         if (rank_of(index, at, 0) > query->ranks[1])
             return true;
-        if (!collect_mark(query, at))
+        if (!rich_note_at(index, mark->note)->cancelled &&
+            rank_of(index, at, 1) >= query->ranks[0] && !query->take(query, at))
             return false;
     }
     return true;
+}
+
+bool rich_marks_find_moves(struct weft_buffer *out, uint64_t *budget, struct rich_index *index,
+                           uint64_t first, uint64_t last)
+{
+    struct query query = {.index = index,
+                          .budget = *budget,
+                          .take = take_move,
+                          .ranks = {first, last},
+                          .pieces = *out};
+    bool ok = collect(&query, index->moves_root);
+    *out = query.pieces;
+    *budget = query.budget;
+    return ok;
 }
 
 static struct piece *piece_at(const struct query *query, size_t at)
@@ -380,13 +507,13 @@ sweep(struct query *query,
     return visit(context, &open);
 }
 
-enum weft_status
-rich_marks_visit(const struct weft_doc *doc, enum weft_unit unit, uint64_t start, uint64_t length,
-                 enum weft_status (*visit)(void *context, const struct rich_stretch *stretch),
-                 void *context)
+enum weft_status rich_marks_visit(
+    const struct weft_doc *doc, enum weft_unit unit, uint64_t start, uint64_t length, bool hidden,
+    enum weft_status (*visit)(void *context, const struct rich_stretch *stretch), void *context)
 {
     struct rga *rga = doc_rga(doc);
-    struct query query = {.doc = doc, .unit = unit};
+    struct query query = {
+        .doc = doc, .unit = unit, .hidden = hidden, .budget = UINT64_MAX, .take = take_mark};
     uint64_t first;
     uint64_t end;
     if (!doc_find_range(rga, text_unit(&rga->text, unit), start, length, &first, &end))
@@ -399,10 +526,11 @@ rich_marks_visit(const struct weft_doc *doc, enum weft_unit unit, uint64_t start
     query.ranks[0] = rank_of_visible(rga, first);
     query.ranks[1] = rank_of_visible(rga, end - 1);
     weft_buffer_init(&query.pieces, &rga->allocator);
-    weft_buffer_init(&query.memory, &rga->allocator);
+    query.memory = query.lines = query.pieces;
     status = WEFT_NO_MEMORY;
     if (collect(&query, query.index->marks_root) && prepare(&query))
         status = sweep(&query, visit, context);
+    weft_buffer_finish(&query.lines);
     weft_buffer_finish(&query.memory);
     weft_buffer_finish(&query.pieces);
     return status;
@@ -435,6 +563,7 @@ weft_rich_marks(const struct weft_doc *doc, enum weft_unit unit, uint64_t index,
                 void *context)
 {
     struct publishing publishing = {doc, visit, context};
-    enum weft_status status = rich_marks_visit(doc, unit, index, length, publish, &publishing);
+    enum weft_status status =
+        rich_marks_visit(doc, unit, index, length, false, publish, &publishing);
     return status == WEFT_NOT_FOUND ? WEFT_OK : status; // the visitor wanted no more
 }

@@ -25,13 +25,12 @@ void rich_paint_finish(struct rich_paint *paint)
     weft_buffer_finish(&paint->open);
 }
 
-// A mark grows when somebody types at its end, except a link. At the end of the text no mark grows,
-// because it would also cover whole blocks that others append.
+// A mark grows when somebody types at its end, except a link.
 static enum weft_status write_run(const struct rich_paint *paint, const struct run *run)
 {
     bool link = span_is(rich_values_key(&run->mark), "link");
     bool removes = run->mark.type == WEFT_RICH_NONE;
-    bool tight = (link && !removes) || run->end == weft_doc_length(paint->doc, WEFT_UTF8);
+    bool tight = link && !removes;
     struct weft_cursor from;
     struct weft_cursor to;
     enum weft_status status = weft_doc_cursor_at(&from, paint->doc, WEFT_UTF8, run->start,

@@ -103,6 +103,11 @@ static bool is_text(const struct item *item)
     return span_is(item->type, "\"text\"");
 }
 
+static bool has_content(const struct parse *parse, const struct item *item)
+{
+    return item_at(parse, item->end - 1) != item;
+}
+
 // --------------------------------------------------------------------------------------- splitting
 
 // Reads the members of a node or a mark.
@@ -451,8 +456,8 @@ static enum weft_status read_values(struct parse *parse, const struct item *item
         return status;
     if (kind != WEFT_NODE_EMBED && parse->marks.size > 0)
         status = move_marks_to_value(parse);
-    if (status == WEFT_OK && kind == WEFT_NODE_EMBED && item->content.size > 2)
-        status = add_value(&parse->values, notes_word(NOTES_CONTENT), item->content);
+    if (status == WEFT_OK && kind == WEFT_NODE_EMBED && has_content(parse, item))
+        status = add_value(&parse->values, notes_word(NOTES_CONTENT), notes_word(NOTES_TRUE));
     if (status != WEFT_OK)
         return status;
     return add_value(&parse->values, notes_word(NOTES_TYPE), item->type);
@@ -491,13 +496,25 @@ static enum weft_status add_node(struct parse *parse, uint32_t at, enum weft_ric
     return status;
 }
 
-static enum weft_status add_inline(struct parse *parse, uint32_t line, uint32_t depth)
+// Adds the content of a line. That of an inline node goes between its embed and a closing one.
+static enum weft_status add_inline(struct parse *parse, uint32_t parent, uint32_t depth,
+                                   uint32_t nested)
 {
+    struct weft_rich_value type = rich_values_make(NOTES_TYPE, span_of_text(WEFT_RICH_END_TYPE));
+    struct weft_rich_node end = {.kind = WEFT_NODE_EMBED, .depth = depth, .values = {&type, 1}};
     enum weft_status status = WEFT_OK;
-    for (uint32_t at = line + 1; at < item_at(parse, line)->end && status == WEFT_OK;
-         at = item_at(parse, at)->end)
+    if (nested > WEFT_RICH_INLINE_DEPTH_MAX)
+        return refuse(parse, WEFT_LIMIT, "inline nodes may be nested at most 16 deep");
+    for (uint32_t at = parent + 1; at < item_at(parse, parent)->end && status == WEFT_OK;
+         at = item_at(parse, at)->end) {
         status = add_node(parse, at, is_text(item_at(parse, at)) ? WEFT_NODE_TEXT : WEFT_NODE_EMBED,
                           WEFT_SHAPE_PLAIN, depth);
+        if (status != WEFT_OK || !has_content(parse, item_at(parse, at)))
+            continue;
+        status = add_inline(parse, at, depth, nested + 1);
+        if (status == WEFT_OK)
+            status = rich_tree_add_shaped(parse->tree, &end);
+    }
     return status;
 }
 
@@ -516,7 +533,7 @@ static enum weft_status add_blocks(struct parse *parse, uint32_t parent, enum ro
         status = add_node(parse, at, box ? WEFT_NODE_BOX : WEFT_NODE_LINE, shapes[role], depth);
         if (status == WEFT_OK)
             status =
-                box ? add_blocks(parse, at, role, depth + 1) : add_inline(parse, at, depth + 1);
+                box ? add_blocks(parse, at, role, depth + 1) : add_inline(parse, at, depth + 1, 0);
     }
     return status;
 }
@@ -533,7 +550,7 @@ static enum weft_status add_root(struct parse *parse)
     status = rich_tree_add_shaped(parse->tree, &line);
     if (status != WEFT_OK)
         return status;
-    return add_inline(parse, 0, 2);
+    return add_inline(parse, 0, 2, 0);
 }
 
 static enum weft_status run(struct parse *parse, const struct weft_doc *doc, struct span json)

@@ -48,7 +48,9 @@ static struct weft_rich_change change_of(const struct weft_doc *doc, enum weft_u
     if (note->comment) {
         change.kind = WEFT_CHANGED_COMMENT;
     } else if (note->form == WEFT_NOTE_MARK) {
-        change.kind = WEFT_CHANGED_MARKS;
+        change.kind = rich_index_note_pair(index, at, NOTES_MOVED, WEFT_RICH_REF)
+                          ? WEFT_CHANGED_MOVE
+                          : WEFT_CHANGED_MARKS;
         set_range(&change, doc, unit, rich_marks_cursor(index, at, 0),
                   rich_marks_cursor(index, at, 1));
     } else if (rich_index_box(index, subject, false) != RICH_NONE) {

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "base/json_scan.h"
+#include "doc/rich/rich_edit.h"
 #include "doc/rich/rich_index.h"
 #include "doc/rich/rich_paint.h"
 #include "doc/rich/rich_tree.h"
@@ -17,7 +18,7 @@
 #include "doc/rich/rich_writer.h"
 
 // Values of $order are computed as integers with this many decimal places.
-enum { ORDER_SCALE = 6, ORDER_STEP = 1000000 };
+enum { ORDER_SCALE = 6, ORDER_STEP = 1000000, ORDER_APPENDED_STEP = 16 };
 #define ORDER_MAX INT64_C(100000000000000000)
 
 // What has been decided about a node of the tree.
@@ -46,6 +47,7 @@ struct replace {
     struct rich_index *index;
     struct weft_rich_writer *writer;
     struct rich_paint paint;
+    struct weft_id first_new;    // the agent's first atom in this edit; 0 for initial content
     uint32_t painted;            // entries of `sequence` whose marks are complete
     struct weft_buffer plans;    // struct plan for each node
     struct weft_buffer sequence; // uint32_t: all nodes, in the order of their text
@@ -265,14 +267,12 @@ static enum weft_status join_text(struct replace *replace)
 
 static enum weft_status edit_text(struct replace *replace)
 {
-    struct weft_buffer *old = &replace->scratch;
-    old->size = 0;
-    replace->changes.size = 0;
-    if (weft_doc_text(old, replace->doc) != WEFT_OK ||
-        rich_tree_diff(&replace->changes, span_of_buffer(old), span_of_buffer(&replace->text)) !=
-            WEFT_OK)
-        return WEFT_NO_MEMORY;
-    return doc_edit_text(replace->doc, old->data, &replace->changes);
+    struct rga *rga = doc_rga(replace->doc);
+    const struct agent *agent = agents_at(&rga->agents, rga->local);
+    replace->first_new = (struct weft_id){agent->id, agent->next};
+    enum weft_status status =
+        rich_edit_text(replace->doc, replace->writer, span_of_buffer(&replace->text));
+    return status == WEFT_OK ? weft_rich_commit(replace->writer) : status;
 }
 
 // ---------------------------------------------------------------------------------- choosing boxes
@@ -382,11 +382,23 @@ static enum weft_status find_changes(struct replace *replace, uint64_t subject)
     return WEFT_OK;
 }
 
+// Returns whether a line was just added, as opposed to split off another one.
+static bool is_new_block(const struct replace *replace, uint32_t line)
+{
+    uint32_t last = node_at(replace, line)->end - 1;
+    uint32_t end = plan_at(replace, last)->position + node_at(replace, last)->size;
+    struct weft_id first = element_at(replace, plan_at(replace, line)->position);
+    struct weft_cursor cursor;
+    return first.agent == replace->first_new.agent && first.seq >= replace->first_new.seq &&
+           weft_doc_cursor_at(&cursor, replace->doc, WEFT_UTF8, end, WEFT_AFTER) == WEFT_OK &&
+           cursor.id.agent == first.agent && cursor.id.seq >= replace->first_new.seq;
+}
+
 // Fills `wanted` with all values that a node must have.
 static enum weft_status list_values(struct replace *replace, uint32_t at)
 {
     const struct rich_tree_node *node = node_at(replace, at);
-    struct weft_rich_value more[3];
+    struct weft_rich_value more[4];
     size_t count = 0;
     if (node->kind == WEFT_NODE_BOX || node->kind == WEFT_NODE_LINE) {
         more[count++] = rich_values_make(NOTES_SHAPE, rich_tree_shape_json(node->shape));
@@ -395,6 +407,8 @@ static enum weft_status list_values(struct replace *replace, uint32_t at)
                 ? rich_values_make(NOTES_PARENT, (struct span){NULL, 0})
                 : rich_values_make_ref(NOTES_PARENT, plan_at(replace, node->parent)->id);
     }
+    if (node->kind == WEFT_NODE_LINE && is_new_block(replace, at))
+        more[count++] = rich_values_make(NOTES_GONE, notes_word(NOTES_FALSE));
     if (node->shape == WEFT_SHAPE_CELL)
         more[count++] = rich_values_make_ref(NOTES_COLUMN, plan_at(replace, at)->column);
     replace->wanted.size = 0;
@@ -460,6 +474,10 @@ static void order_lanes(const struct replace *replace)
             end++;
         int64_t next = end < count ? lane_at(replace, end)->order : 0;
         int64_t step = end < count ? (next - last) / (int64_t)(end - first + 1) : ORDER_STEP;
+        if (end == count && first > 0) { // so that what two people append does not interleave
+            last += (int64_t)(replace->first_new.agent % ORDER_STEP);
+            step = ORDER_APPENDED_STEP;
+        }
         for (size_t i = first; i < end; i++)
             lane_at(replace, i)->order = last += step;
         if (end < count)
@@ -673,15 +691,16 @@ static enum weft_status clear_hidden_marks(struct replace *replace)
 {
     const struct rich_index *index = replace->index;
     enum weft_status status =
-        rich_marks_visit(replace->doc, WEFT_UTF8, 0, replace->text.size, refuse_full, NULL);
+        rich_marks_visit(replace->doc, WEFT_UTF8, 0, replace->text.size, false, refuse_full, NULL);
     if (status != WEFT_LIMIT)
         return status;
-    status = reset_numbers(&replace->scratch, NOTES_TABLE_COUNT + index->keys.count);
+    status = reset_numbers(&replace->scratch, NOTES_WORD_COUNT + index->keys.count);
     for (uint32_t i = 0; i < index->pairs.count && status == WEFT_OK; i++) {
         const struct rich_pair *pair = rich_pair_at(index, i);
         struct weft_rich_value removal = rich_index_value(index, i);
         uint32_t *seen = number_at(&replace->scratch, pair->key);
-        if (rich_note_at(index, pair->note)->form != WEFT_NOTE_MARK || *seen != RICH_NONE)
+        if (rich_note_at(index, pair->note)->form != WEFT_NOTE_MARK || *seen != RICH_NONE ||
+            rich_values_is_reserved(&removal))
             continue;
         *seen = i;
         removal.type = WEFT_RICH_NONE;
@@ -708,10 +727,15 @@ static enum weft_status write_notes(struct replace *replace)
     status = choose_boxes(replace);
     for (uint32_t at = 0; at < rich_tree_count(replace->tree) && status == WEFT_OK; at++)
         status = write_node(replace, at);
+    // How far a mark reaches depends on the lines. Initial content has no marks yet.
+    if (status == WEFT_OK && replace->first_new.agent != 0)
+        status = weft_rich_commit(replace->writer);
+    if (status == WEFT_OK)
+        status = rich_index_open(&replace->index, replace->doc);
     if (status != WEFT_OK)
         return status;
-    status =
-        rich_marks_visit(replace->doc, WEFT_UTF8, 0, replace->text.size, paint_stretch, replace);
+    status = rich_marks_visit(replace->doc, WEFT_UTF8, 0, replace->text.size, false, paint_stretch,
+                              replace);
     if (status != WEFT_OK)
         return status;
     return rich_paint_flush(&replace->paint);

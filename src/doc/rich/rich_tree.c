@@ -108,7 +108,8 @@ static bool is_content(const struct weft_rich_value *value, enum weft_rich_node_
     uint32_t word = notes_find_word(rich_values_key(value));
     if (value->type == WEFT_RICH_REF || (value->type == WEFT_RICH_NONE && kind != WEFT_NODE_ROOT))
         return false;
-    return kind == WEFT_NODE_TEXT || word < NOTES_PARENT || word > NOTES_COLUMN;
+    return kind == WEFT_NODE_TEXT || word < NOTES_PARENT ||
+           (word > NOTES_COLUMN && word != NOTES_GONE);
 }
 
 static enum weft_status store_value(struct weft_rich_tree *tree, struct weft_rich_value *value)

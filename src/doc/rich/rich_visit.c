@@ -684,7 +684,8 @@ static enum weft_status run(struct visit *visit)
     status = build(visit);
     if (status != WEFT_OK)
         return status;
-    status = rich_marks_visit(visit->doc, WEFT_UTF8, 0, visit->text.size, save_stretch, visit);
+    status =
+        rich_marks_visit(visit->doc, WEFT_UTF8, 0, visit->text.size, false, save_stretch, visit);
     if (status != WEFT_OK)
         return status;
     return visit_block(visit, block_at(visit, ROOT_BLOCK), 0);

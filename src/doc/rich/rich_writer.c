@@ -2,6 +2,8 @@
 // Collects notes into runs, and adds them to a document.
 #include "doc/rich/rich_writer.h"
 
+#include <weft/history.h>
+
 #include "base/json_scan.h"
 #include "doc/rich/rich_index.h"
 #include "doc/rich/rich_values.h"
@@ -168,13 +170,16 @@ static bool is_known(const struct weft_rich_writer *writer, struct weft_id id)
 }
 
 // Copies the values of a note, sorts them and checks them.
-static enum weft_status take_values(struct weft_rich_writer *writer, struct notes_note *note)
+static enum weft_status take_values(struct weft_rich_writer *writer, struct notes_note *note,
+                                    const struct weft_rich_value *extra)
 {
     if (!rich_values_fit(note->values))
         return WEFT_LIMIT;
     writer->values.size = 0;
     enum weft_status status = weft_buffer_append(&writer->values, note->values.all,
                                                  note->values.count * sizeof(*note->values.all));
+    if (status == WEFT_OK && extra)
+        status = weft_buffer_append(&writer->values, extra, sizeof(*extra));
     if (status != WEFT_OK)
         return status;
     rich_values_sort(&writer->values, 0);
@@ -193,12 +198,14 @@ static enum weft_status take_values(struct weft_rich_writer *writer, struct note
     return status;
 }
 
-static enum weft_status add(struct weft_rich_writer *writer, struct notes_note *note)
+// @param extra One more value, or NULL.
+static enum weft_status add(struct weft_rich_writer *writer, struct notes_note *note,
+                            const struct weft_rich_value *extra)
 {
     enum weft_status status = writer->count == 0 ? begin(writer) : WEFT_OK;
     if (status != WEFT_OK)
         return status;
-    status = take_values(writer, note);
+    status = take_values(writer, note, extra);
     if (status != WEFT_OK)
         return status;
     status = add_to_run(writer, note);
@@ -221,7 +228,7 @@ enum weft_status weft_rich_new(struct weft_id *box_out, struct weft_rich_writer 
                                struct weft_rich_values values)
 {
     struct notes_note note = {.form = WEFT_NOTE_NEW, .values = values};
-    enum weft_status status = add(writer, &note);
+    enum weft_status status = add(writer, &note, NULL);
     if (status == WEFT_OK)
         *box_out = (struct weft_id){writer->first.agent, writer->first.seq + writer->count - 1};
     return status;
@@ -234,13 +241,13 @@ enum weft_status weft_rich_set(struct weft_rich_writer *writer, struct weft_id s
     bool comment = writer->kind == WEFT_RUN_COMMENTS;
     struct rich_index *index;
     if (is_pending(writer, subject) || (!comment && is_place(writer, subject)))
-        return add(writer, &note);
+        return add(writer, &note, NULL);
     enum weft_status status = rich_index_open(&index, writer->doc);
     if (status != WEFT_OK)
         return status;
     if (rich_index_box(index, rich_index_atom(index->rga, subject), comment) == RICH_NONE)
         return WEFT_NOT_FOUND;
-    return add(writer, &note);
+    return add(writer, &note, NULL);
 }
 
 enum weft_status rich_writer_set_all(struct weft_rich_writer *writer, struct weft_id subject,
@@ -270,15 +277,81 @@ enum weft_status rich_writer_new_all(struct weft_id *box_out, struct weft_rich_w
     return rich_writer_set_all(writer, *box_out, values);
 }
 
+// Returns a MARK from the first to the last of some elements with consecutive ids.
+static struct notes_note mark_of_run(struct weft_id first, uint64_t length,
+                                     struct weft_rich_values values)
+{
+    struct weft_id last = {first.agent, first.seq + length - 1};
+    return (struct notes_note){WEFT_NOTE_MARK, {{first, WEFT_BEFORE}, {last, WEFT_AFTER}}, values};
+}
+
+struct exact_marks {
+    struct weft_rich_writer *writer;
+    struct weft_rich_values marks;
+    enum weft_status status;
+};
+
+static bool add_exact(void *context, const struct weft_blame_run *run)
+{
+    struct exact_marks *exact = context;
+    struct weft_rich_value flag = rich_values_make(NOTES_EXACT, notes_word(NOTES_TRUE));
+    for (uint64_t done = 0; done < run->length && exact->status == WEFT_OK;
+         done += RICH_EXACT_LENGTH_MAX) {
+        uint64_t left = run->length - done;
+        struct notes_note note =
+            mark_of_run((struct weft_id){run->id.agent, run->id.seq + done},
+                        left < RICH_EXACT_LENGTH_MAX ? left : RICH_EXACT_LENGTH_MAX, exact->marks);
+        exact->status = add(exact->writer, &note, &flag);
+    }
+    return exact->status == WEFT_OK;
+}
+
+static bool has_suggestion(struct weft_rich_values marks)
+{
+    for (size_t i = 0; i < marks.count; i++) {
+        struct span key = rich_values_key(&marks.all[i]);
+        struct span name = span_split(&key, '/');
+        if (span_is(name, "insertion") || span_is(name, "deletion"))
+            return true;
+    }
+    return false;
+}
+
 enum weft_status weft_rich_mark(struct weft_rich_writer *writer, struct weft_cursor from,
                                 struct weft_cursor to, struct weft_rich_values marks)
 {
     struct notes_note note = {.form = WEFT_NOTE_MARK, .refs = {from, to}, .values = marks};
+    struct weft_rich_value last = rich_values_make_ref(NOTES_LAST, WEFT_ID_ROOT);
+    uint64_t start;
+    uint64_t end;
     if (writer->kind != WEFT_RUN_NOTES || (unsigned)(from.side | to.side) > WEFT_AFTER)
         return WEFT_INVALID;
-    if (!is_place(writer, from.id) || !is_place(writer, to.id))
+    if (weft_doc_cursor_index(&start, writer->doc, WEFT_SCALARS, from) != WEFT_OK ||
+        weft_doc_cursor_index(&end, writer->doc, WEFT_SCALARS, to) != WEFT_OK)
         return WEFT_NOT_FOUND;
-    return add(writer, &note);
+    if (start < end && has_suggestion(marks)) {
+        struct exact_marks exact = {writer, marks, WEFT_OK};
+        enum weft_status status =
+            weft_doc_visit_blame(writer->doc, WEFT_SCALARS, start, end - start, add_exact, &exact);
+        return status == WEFT_OK ? exact.status : status;
+    }
+    bool grows = start < end && to.side == WEFT_BEFORE &&
+                 weft_doc_id_at(&last.ref, writer->doc, WEFT_SCALARS, end - 1) == WEFT_OK;
+    return add(writer, &note, grows ? &last : NULL);
+}
+
+enum weft_status weft_rich_move(struct weft_rich_writer *writer, const struct weft_rich_move *move)
+{
+    struct weft_rich_value moved = rich_values_make_ref(NOTES_MOVED, move->copy);
+    struct weft_rich_value until = rich_values_make(
+        NOTES_UNTIL, notes_word(move->until == WEFT_UNTIL_NEXT ? NOTES_NEXT : NOTES_LINE));
+    struct notes_note note =
+        mark_of_run(move->first, move->length, (struct weft_rich_values){&moved, 1});
+    if (writer->kind != WEFT_RUN_NOTES || move->length == 0)
+        return WEFT_INVALID;
+    if (!is_place(writer, move->first) || !is_place(writer, note.refs[1].id))
+        return WEFT_NOT_FOUND;
+    return add(writer, &note, move->until == WEFT_UNTIL_LAST ? NULL : &until);
 }
 
 // -------------------------------------------------------------------------------------- committing

@@ -28,7 +28,7 @@ enum weft_status format_write_response(struct weft_buffer *out, const struct wef
     struct sink sink = {.out = out, .end = out->size + size_max, .document = name};
     bool rich = false;
     if (format == DOC_FORMAT_RICH_JSON)
-        return weft_rich_json(out, doc);
+        return schema_write_json(out, doc);
     if (format == DOC_FORMAT_MARKDOWN && weft_rich_is_rich(&rich, doc))
         return WEFT_NO_MEMORY;
     if (format != DOC_FORMAT_HTML && !rich)

@@ -31,6 +31,11 @@ static inline void sink_print(struct sink *sink, const char *text)
     sink_put(sink, span_of_text(text));
 }
 
+// ---------------------------------------------------------------------------------------- schema.c
+
+/// Like weft_rich_json(), but fits the result to the schema that an editor has stored, if any.
+enum weft_status schema_write_json(struct weft_buffer *out, const struct weft_doc *doc);
+
 // ------------------------------------------------------------------------------------ vocabulary.c
 
 /// The blocks and embeds that a node knows.

@@ -5,6 +5,7 @@ format_sources = files(
   'markdown_inline.c',
   'markdown_read.c',
   'markdown_write.c',
+  'schema.c',
   'suggestions.c',
   'verbatim.c',
   'vocabulary.c',

@@ -96,8 +96,16 @@ out:
     return status;
 }
 
+static enum weft_status find_all(struct search *search, const struct weft_doc *doc)
+{
+    search->found.size = 0;
+    search->can_join = false;
+    return weft_rich_visit(doc, WEFT_UTF8, 0, UINT64_MAX,
+                           &(struct weft_rich_visitor){enter, leave, search});
+}
+
 static enum weft_status reject(struct weft_doc *copy, const struct weft_doc *doc,
-                               struct suggested *parts, size_t count)
+                               struct search *search)
 {
     uint32_t left_out = 0;
     enum weft_status status = weft_rich_copy_trimmed(&left_out, copy, doc);
@@ -108,6 +116,12 @@ static enum weft_status reject(struct weft_doc *copy, const struct weft_doc *doc
     status = weft_doc_set_agent(copy, SCRATCH_AGENT);
     if (status)
         return status;
+    if (weft_doc_length(copy, WEFT_UTF8) != weft_doc_length(doc, WEFT_UTF8))
+        status = find_all(search, copy); // lines have got their "\n" back
+    if (status)
+        return status;
+    struct suggested *parts = (void *)search->found.data;
+    size_t count = search->found.size / sizeof(*parts);
     status = unmark(copy, parts, count);
     qsort(parts, count, sizeof(*parts), compare_suggested); // cells may be in any order in the text
     while (count-- > 0 && status == WEFT_OK)
@@ -125,15 +139,13 @@ enum weft_status format_reject_suggestions(struct weft_doc **copy_out, const str
     weft_buffer_init(&search.found, allocator);
     enum weft_status status = weft_rich_is_rich(&rich, doc);
     if (status == WEFT_OK && rich)
-        status = weft_rich_visit(doc, WEFT_UTF8, 0, UINT64_MAX,
-                                 &(struct weft_rich_visitor){enter, leave, &search});
+        status = find_all(&search, doc);
     if (status || search.found.size == 0)
         goto out;
     status = weft_doc_create(&copy, &(struct weft_doc_options){.allocator = allocator});
     if (status)
         goto out;
-    status =
-        reject(copy, doc, (void *)search.found.data, search.found.size / sizeof(struct suggested));
+    status = reject(copy, doc, &search);
 out:
     weft_buffer_finish(&search.found);
     if (status)

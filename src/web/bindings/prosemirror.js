@@ -178,7 +178,7 @@ export function comments(state) {
   const positionOf = binding.positionsIn(state.doc);
   return binding.threads().map((thread) => {
     const start = positionOf(thread.from);
-    const end = positionOf(thread.to);
+    const end = positionOf(thread.to, true);
     const from = start ?? end ?? 0;
     return { ...thread, from, to: Math.max(from, end ?? 0) };
   });

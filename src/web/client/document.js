@@ -354,6 +354,8 @@ export class WeftDocument extends Emitter {
           doc: () => this.#replica.doc,
           edit: (call, kind) => this.#editRich(call, kind),
           addInitial: (delta) => this.#writable && hold(() => this.#replication.addInitial(delta)),
+          mayWrite: () => mayWrite(this.#replication.right),
+          editors: () => this.#replica.ledger.waiting().map(({ agent }) => agent),
         });
       })
       .catch((error) => {

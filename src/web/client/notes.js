@@ -3,9 +3,12 @@
 // This is the interface between the client and bindings/prosemirror; applications use rich.js instead.
 import { canonicalJson } from "../core/json.js";
 import { REFERENCES, RichDocument, ROOT } from "../core/rich.js";
+import { Merges } from "./merges.js";
+import { Clipboard } from "./moves.js";
 
 /** @import { Cursor, Document, Patch } from "../core/core.js" */
-/** @import { Values } from "../core/rich.js" */
+/** @import { Move, Values } from "../core/rich.js" */
+/** @import { Cut, Insertion } from "./moves.js" */
 /** @import { Change, WeftDocument } from "./types.js" */
 
 /**
@@ -14,6 +17,8 @@ import { REFERENCES, RichDocument, ROOT } from "../core/rich.js";
  * @property {() => Document} doc returns the core's document
  * @property {(call: () => Patch[] | null, kind?: "comment") => void} edit makes `call` an edit
  * @property {(delta: Uint8Array) => void} addInitial adds initial content
+ * @property {() => boolean} mayWrite
+ * @property {() => bigint[]} editors returns the agents whose edits on this device are not saved by a node yet
  */
 
 /**
@@ -24,7 +29,15 @@ import { REFERENCES, RichDocument, ROOT } from "../core/rich.js";
  * @property {Set<string>} boxes
  * @property {{ from: number, to: number }[]} ranges
  */
-/** @typedef {{ id: string, ends?: undefined, values: Values } | { ends: [Cursor, Cursor], values: Values }} Note */
+/** @typedef {{ id?: string, ends?: [Cursor, Cursor], move?: Move, values: Values }} Note */
+/**
+ * @typedef {object} Edit
+ * @property {Note[]} notes
+ * @property {Map<string, Values>} values what they set, by subject
+ * @property {string[]} joins the "\n" that were deleted without their lines
+ * @property {Cut[]} cuts
+ * @property {Insertion[]} insertions
+ */
 
 const RANGES_MAX = 64; // changed ranges that a watcher keeps apart; beyond that, the closest two become one
 const VALUES_BYTES_MAX = 15000; // of one note, which leaves room for the rest of WEFT_RICH_NOTE_BYTES_MAX
@@ -113,9 +126,9 @@ export class Notes {
   #changedKeys = new Set(); // of #data, since the last event
   /** @type {Set<Watcher>} */
   #watchers = new Set();
-  /** @type {Map<string, boolean>} */
-  #isBox = new Map(); // by id, for certified()
-  /** @type {{ notes: Note[], values: Map<string, Values> } | null} */
+  #merges;
+  #clipboard = new Clipboard();
+  /** @type {Edit | null} */
   #pending = null; // during edit(): what the core gets after all edits of the text
 
   /**
@@ -125,6 +138,7 @@ export class Notes {
   constructor(document, host) {
     this.#document = document;
     this.#host = host;
+    this.#merges = new Merges(document, host, this);
     this.#reported = this.core;
     this.#changedKeys.clear();
   }
@@ -137,7 +151,8 @@ export class Notes {
       const values = this.#core.values(ROOT);
       for (const key of this.#data.keys()) if (!(key in values)) values[key] = undefined;
       this.#updateData(values);
-      this.#isBox.clear();
+      this.#merges.reset();
+      this.#clipboard = new Clipboard();
       this.reset();
     }
     return this.#core;
@@ -162,6 +177,8 @@ export class Notes {
   structure = () => this.core.structure();
   /** @type {RichDocument["axis"]} */
   axis = (table, shape) => (this.#isNew(table) ? [] : this.core.axis(table, shape));
+  /** @type {Merges["isOwn"]} */
+  isOwn = (id) => this.#merges.isOwn(id);
 
   /**
    * During edit(), this is the only method that sees the pending notes.
@@ -198,25 +215,65 @@ export class Notes {
    * Makes the edits and notes of `call` one transaction. If a note is refused, the others are still written, and then
    * its error is thrown.
    *
-   * @param {() => void} call
-   * @param {unknown} source
+   * @template T
+   * @param {() => T} call
    */
-  edit(call, source = null) {
-    this.#document.transact(() => {
-      const pending = (this.#pending = { notes: [], values: new Map() });
+  edit(call) {
+    return this.#document.transact(() => {
+      const pending = (this.#pending = { notes: [], values: new Map(), joins: [], cuts: [], insertions: [] });
       try {
-        call();
+        const result = call();
+        for (const id of pending.joins) this.set(id, { $gone: this.core.idBefore(id) });
+        this.#recordMoves();
+        return result;
       } finally {
         this.#pending = null;
         if (pending.notes.length > 0) this.#commit(pending.notes);
       }
-    }, source);
+    });
   }
 
-  /** @type {(index: number, text: string) => void} */
-  insert = (index, text) => this.#document.text.insert(index, text);
-  /** @type {(index: number, length: number) => void} */
-  delete = (index, length) => this.#document.text.delete(index, length);
+  /**
+   * @param {number} index
+   * @param {string} text
+   */
+  insert(index, text) {
+    this.#document.text.insert(index, text);
+    if (this.#pending === null) return;
+    const { cuts, insertions } = this.#pending;
+    if (cuts.length > 0 || (text.length > 1 && !this.#clipboard.isEmpty))
+      insertions.push({ text, id: this.idAt(index) });
+  }
+
+  /**
+   * Deletes text, and records for each "\n" in it whether its line is removed or joined to another. Delete first, and
+   * insert afterwards.
+   * @param {number} index
+   * @param {number} length
+   */
+  delete(index, length) {
+    const end = index + length;
+    if (this.core.isRich()) {
+      const text = this.read(index, end);
+      let endsLine = false;
+      for (const line of text.includes("\n") ? this.lines(index, end) : []) {
+        if (line.start <= index || line.id === null || line.gone) continue;
+        endsLine = line.end <= end;
+        if (endsLine) this.set(line.id, { $gone: true });
+        else this.#editing.joins.push(line.id);
+      }
+      this.#editing.cuts.push({ text, runs: this.core.runs(index, end), endsLine });
+    }
+    this.#document.text.delete(index, length);
+  }
+
+  #recordMoves() {
+    const { cuts, insertions } = this.#editing;
+    if (cuts.length + insertions.length === 0) return;
+    const moves = this.#clipboard.findMoves(cuts, insertions, (id) => this.core.isVisible(id));
+    for (const move of moves) this.move(move);
+    if (moves.length > 0) this.#merges.moved(moves);
+  }
 
   /**
    * Creates a box. The id that it returns is valid only until the end of edit().
@@ -254,77 +311,48 @@ export class Notes {
   }
 
   /**
-   * Calls `call`, and returns the operations that it made, as JSON for revert().
-   * @param {() => void} call
+   * Gives a range exactly these marks. They do not grow.
+   * @param {number} from
+   * @param {number} to
+   * @param {Values} wanted
    */
-  track(call) {
-    const nextSeq = () => Number(this.core.doc.nextSeq(this.#agent));
-    const before = this.#agent;
-    const first = nextSeq();
-    call();
-    return { agent: this.#agent.toString(16), first: this.#agent === before ? first : 0, end: nextSeq() };
-  }
-
-  /**
-   * Attaches a JSON value to the comment that this agent writes next. The value is in a box without lines, so someone
-   * who may only comment can neither write it nor change it.
-   *
-   * @param {unknown} value
-   */
-  certify(value) {
-    this.edit(() => this.create({ $certified: value }));
-  }
-
-  /**
-   * Returns the value that certify() attached to a comment, or undefined. None survives a renewal.
-   * @param {string} comment its id
-   */
-  certified(comment) {
-    const [agent, next] = comment.split(".");
-    const seq = BigInt(next) - 1n;
-    const id = `${agent}.${seq}`;
-    const value = seq < 0n ? undefined : this.values(id).$certified;
-    if (value === undefined) return undefined;
-    if (!this.#isBox.has(id)) {
-      // a comment can have any values, too
-      this.#isBox.set(
-        id,
-        this.core.noteRuns().some((run) => run.agent === BigInt(`0x${agent}`) && run.seq <= seq && seq < run.end),
-      );
+  setMarks(from, to, wanted) {
+    for (const { start, end, marks } of this.marks(from, to)) {
+      for (const key of Object.keys({ ...marks, ...wanted })) {
+        const isSame = key in marks && key in wanted && canonicalJson(marks[key]) === canonicalJson(wanted[key]);
+        if (!isSame) this.mark(key, wanted[key], start, "before", end, "after");
+      }
     }
-    return this.#isBox.get(id) ? value : undefined;
   }
 
   /**
-   * Undoes the operations from track(), on any replica. Returns whether that changed the text.
-   * @param {{ agent: string, first: number, end: number }} step
-   * @param {string} witness the id of a later note by the same agent. No id survives a renewal, and nobody can forge
-   *   another's.
+   * Records a move that insert() and delete() cannot recognize.
+   * @param {Move} move
    */
-  revert(step, witness) {
-    const [agent, seq] = witness.split(".");
-    const { first, end } = step ?? {};
-    if (
-      step?.agent !== agent ||
-      ![first, end].every(Number.isInteger) ||
-      !(first >= 0 && first < end && end <= Number(seq))
-    )
-      return false;
-    const all = new Uint8Array(BigUint64Array.of(BigInt(`0x${agent}`), BigInt(first), BigInt(end)).buffer);
-    const { length } = this;
-    this.#document.undo.ignore(() =>
-      this.#host.edit(() => {
-        const steps = this.core.doc.undo(this.#agent, { steps: { all, done: 1 } });
-        const undone = steps.undo();
-        steps.destroy();
-        return undone === null ? [] : undone.patches;
-      }),
-    );
-    return this.length !== length;
+  move(move) {
+    this.#editing.notes.push({ move, values: {} });
   }
 
-  get #agent() {
-    return BigInt(`0x${this.#document.agent}`);
+  /**
+   * Records that the user accepts the new text of a suggested replacement, or rejects it and is about to delete it.
+   * @param {{ index: number, size: number }[]} ranges that text
+   * @param {boolean} accepted
+   */
+  decide(ranges, accepted) {
+    this.#merges.decided(
+      ranges.flatMap(({ index, size }) => this.core.runs(index, index + size)),
+      accepted,
+    );
+  }
+
+  /** Gives the lines that are gone their "\n" back; see weft_rich_mend(). Undo skips that. */
+  mend() {
+    this.#document.undo.ignore(() => this.#host.edit(() => this.core.mend()));
+  }
+
+  /** The agent, as it is written in ids. */
+  get agent() {
+    return this.#document.agent.replace(/^0+/, "");
   }
 
   get #editing() {
@@ -345,7 +373,8 @@ export class Notes {
   #commit(notes) {
     const created = new Map();
     const errors = [];
-    const writeNote = (writer, { id, ends, values }) => {
+    const writeNote = (writer, { id, ends, move, values }) => {
+      if (move) return writer.move(move);
       for (const key of REFERENCES) if (created.has(values[key])) values[key] = created.get(values[key]);
       for (const group of groupsOf(values, (error) => errors.push(error))) {
         if (!ends && this.#isNew(id) && !created.has(id)) created.set(id, writer.create(group));
@@ -395,12 +424,13 @@ export class Notes {
     for (const { kind, values } of notes) if (kind === "root") this.#updateData(values);
     const keys = [...this.#changedKeys];
     this.#changedKeys.clear();
+    this.#merges.changed(notes);
     const has = (wanted) => replaced || notes.some(({ kind }) => kind === wanted);
     if (replaced || edits.length > 0 || notes.some(({ kind }) => kind !== "comment")) {
       for (const watcher of this.#watchers) watcher.add(edits, notes);
       this.#document.emit("rich");
     }
     if (has("root")) this.#document.emit("data", { keys });
-    if (has("comment")) this.#document.emit("comments");
+    if (has("comment") || has("move")) this.#document.emit("comments");
   }
 }

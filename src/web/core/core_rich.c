@@ -121,6 +121,7 @@ static bool put_line(void *context, const struct weft_rich_line *line)
     if (out->status != WEFT_OK)
         return false;
     put_u32(out, line->start);
+    put_u32(out, line->gone);
     put_id(out, line->id);
     put_u32(out, line->index);
     put_u32(out, line->length);
@@ -129,8 +130,8 @@ static bool put_line(void *context, const struct weft_rich_line *line)
     return out->status == WEFT_OK;
 }
 
-/// Answer: for each line, u32 enum weft_rich_start | id | u32 index, length, depth | its path.
-/// The range may end inside a surrogate pair.
+/// Answer: for each line, u32 enum weft_rich_start, gone | id | u32 index, length, depth | its
+/// path. The range may end inside a surrogate pair.
 enum weft_status CORE_EXPORT(rich_lines)(const struct weft_doc *doc, uint32_t index,
                                          uint32_t length);
 enum weft_status rich_lines(const struct weft_doc *doc, uint32_t index, uint32_t length)
@@ -248,6 +249,80 @@ enum weft_status rich_comments(const struct weft_doc *doc)
     return output_end(&out, weft_rich_comments(doc, WEFT_UTF16, put_comment, &out));
 }
 
+// ----------------------------------------------------------------------------------------- merging
+
+static enum weft_status give_id(enum weft_status status, const struct weft_id *id)
+{
+    core_answer.numbers[0] = id->agent;
+    core_answer.numbers[1] = id->seq;
+    return status;
+}
+
+/// Answer: patches.
+enum weft_status CORE_EXPORT(rich_mend)(struct weft_doc *doc);
+enum weft_status rich_mend(struct weft_doc *doc)
+{
+    core_patches_begin(doc);
+    return core_patches_end(doc, weft_rich_mend(doc));
+}
+
+/// Answer: the agent and seq of the element's latest copy, as numbers.
+enum weft_status CORE_EXPORT(rich_follow)(const struct weft_doc *doc, uint64_t agent, uint64_t seq);
+enum weft_status rich_follow(const struct weft_doc *doc, uint64_t agent, uint64_t seq)
+{
+    struct weft_id first = {agent, seq};
+    struct weft_id last = first;
+    return give_id(weft_rich_follow(&first, &last, doc), &first);
+}
+
+static bool put_move(void *context, const struct weft_rich_move *move)
+{
+    put_bytes(context, move, sizeof(*move));
+    return true;
+}
+
+/// Answer: a struct weft_rich_move for each.
+enum weft_status CORE_EXPORT(rich_moves)(const struct weft_doc *doc, uint32_t index,
+                                         uint32_t length);
+enum weft_status rich_moves(const struct weft_doc *doc, uint32_t index, uint32_t length)
+{
+    struct output out = output_begin(doc);
+    return output_end(&out, weft_rich_moves(doc, WEFT_UTF16, index, length, put_move, &out));
+}
+
+struct deletes {
+    struct output out;
+    struct weft_id first;
+    uint64_t end;
+};
+
+static bool put_delete(void *context, const struct weft_run *run)
+{
+    struct deletes *deletes = context;
+    uint64_t first = run->target.seq - (run->backward ? run->length - 1 : 0);
+    if (run->kind == WEFT_RUN_UNDELETE ||
+        (run->kind == WEFT_RUN_DELETE && run->target.agent == deletes->first.agent &&
+         first < deletes->end && first + run->length > deletes->first.seq)) {
+        put_u32(&deletes->out, run->kind + run->backward * 2);
+        put_u32(&deletes->out, run->length);
+        put_id(&deletes->out, (struct weft_id){run->agent, run->seq});
+        put_id(&deletes->out, (struct weft_id){run->target.agent, first});
+    }
+    return true;
+}
+
+/// Answer: for all undeletes, and the deletes that touch an agent's elements [first, end): u32 1
+/// for a delete, 2 for an undelete, 3 for a delete backward | u32 length | id | its least target.
+enum weft_status CORE_EXPORT(rich_deletes)(const struct weft_doc *doc, uint64_t agent,
+                                           uint64_t first, uint64_t end);
+enum weft_status rich_deletes(const struct weft_doc *doc, uint64_t agent, uint64_t first,
+                              uint64_t end)
+{
+    struct deletes deletes = {output_begin(doc), {agent, first}, end};
+    weft_doc_visit_runs(doc, put_delete, &deletes);
+    return output_end(&deletes.out, WEFT_OK);
+}
+
 // ----------------------------------------------------------------------------------------- writing
 
 static void take_bytes(void *value_out, const uint8_t **input, size_t size)
@@ -283,13 +358,6 @@ static enum weft_status take_values(struct weft_rich_values *values_out, const u
     }
     *values_out = (struct weft_rich_values){(const void *)all->data, count};
     return WEFT_OK;
-}
-
-static enum weft_status give_id(enum weft_status status, const struct weft_id *id)
-{
-    core_answer.numbers[0] = id->agent;
-    core_answer.numbers[1] = id->seq;
-    return status;
 }
 
 /// Answer: the handle of a writer, which rich_commit() destroys.
@@ -349,6 +417,13 @@ enum weft_status rich_mark(struct weft_rich_writer *writer, const uint8_t *input
     struct weft_cursor from = {{from_agent, from_seq}, (enum weft_side)from_side};
     struct weft_cursor to = {{to_agent, to_seq}, (enum weft_side)to_side};
     return weft_rich_mark(writer, from, to, marks);
+}
+
+enum weft_status CORE_EXPORT(rich_move)(struct weft_rich_writer *writer,
+                                        const struct weft_rich_move *move);
+enum weft_status rich_move(struct weft_rich_writer *writer, const struct weft_rich_move *move)
+{
+    return weft_rich_move(writer, move);
 }
 
 /// Answer: the comment's agent and seq, as numbers.

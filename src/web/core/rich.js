@@ -23,7 +23,14 @@ import { canonicalJson } from "./json.js";
  * @property {(values: Values) => string} create
  * @property {(id: string, values: Values) => string} set
  * @property {(from: Cursor, to: Cursor, values: Values) => string} mark
+ * @property {(move: Move) => void} move
  */
+/** @typedef {{ first: string, length: number }} Run elements with consecutive ids */
+/**
+ * A run that was deleted, and the copy of its first element. `until` is enum weft_rich_until.
+ * @typedef {Run & { copy: string, until: string | null }} Move
+ */
+/** @typedef {Move & { note: string, lamport: number }} RecordedMove */
 
 export const ROOT = "root";
 export const REFERENCES = new Set(["$parent", "$column", "$from", "$to"]);
@@ -35,12 +42,19 @@ const [BARE, HEADLESS] = [1, 2]; // enum weft_rich_start
 const NODE_LINE = 2; // enum weft_rich_node_kind
 const RUN_NOTES = 3; // enum weft_run_kind
 const RUN_BYTES = 56; // of struct run in core_past.c
-const CHANGES = ["root", "element", "box", "marks", "comment"];
+const CHANGES = ["root", "element", "box", "marks", "comment", "move"];
+const UNTIL = [null, "next", "line"];
+const MOVE_WORDS = 9; // of struct weft_rich_move, which consists of 64-bit words
+const BLAME_BYTES = 28; // of put_blame() in core_past.c
+const [UNDELETE, DELETE_BACKWARD] = [2, 3]; // see rich_deletes()
 const encoder = new TextEncoder();
 
 let lastAgent = { text: "0", number: 0n }; // neighbouring ids usually have the same agent, and converting it is slow
 
 const orNull = (id) => (id === ROOT ? null : id);
+
+// The value of $gone is a flag, or the element that a line was joined to.
+const isReference = (key, value) => REFERENCES.has(key) || (key === "$gone" && typeof value === "string");
 
 function formatId(agent, seq) {
   if (agent === 0n && seq === ROOT_SEQ) return ROOT;
@@ -61,10 +75,9 @@ function parseId(id) {
 }
 
 function encodeValues(values) {
-  const entries = Object.entries(values).map(([key, value]) => [
-    key,
-    value === undefined || REFERENCES.has(key) ? value : canonicalJson(value),
-  ]);
+  const entries = Object.entries(values).map(([key, value]) =>
+    value === undefined || isReference(key, value) ? [key, value, REF] : [key, canonicalJson(value), JSON_VALUE],
+  );
   const bytes = new Uint8Array(entries.reduce((size, [key, value]) => size + 24 + 3 * (key + value).length, 4));
   const data = new DataView(bytes.buffer);
   let at = 0;
@@ -75,15 +88,36 @@ function encodeValues(values) {
     at += written;
   };
   putNumber(entries.length);
-  for (const [key, value] of entries) {
+  for (const [key, value, type] of entries) {
     putString(key);
-    const type = REFERENCES.has(key) ? REF : JSON_VALUE;
     putNumber(value === undefined ? NONE : type);
     if (value === undefined) continue;
     if (type === JSON_VALUE) putString(value);
     else for (const half of parseId(value)) data.setBigUint64((at += 8) - 8, half, true);
   }
   return bytes.subarray(0, at);
+}
+
+// Splits a run of deletes where undeletes have cancelled some of it.
+function partsInForce({ kind, length, atom, first }, undeletes) {
+  const [deleter, seq] = parseId(atom);
+  const [agent, least] = parseId(first);
+  const backward = kind === DELETE_BACKWARD;
+  const cancelled = undeletes
+    .map((run) => ({ id: parseId(run.first), length: run.length }))
+    .filter(({ id }) => id[0] === deleter)
+    .map(({ id, length: count }) => [Number(id[1] - seq), Number(id[1] - seq) + count])
+    .sort((a, b) => a[0] - b[0]);
+  const parts = [];
+  let from = 0;
+  for (const [start, end] of [...cancelled, [length, length]]) {
+    const to = Math.min(start, length);
+    const target = formatId(agent, least + BigInt(backward ? length - to : from));
+    if (from < to)
+      parts.push({ atom: formatId(deleter, seq + BigInt(from)), first: target, length: to - from, backward });
+    from = Math.max(from, end);
+  }
+  return parts;
 }
 
 // Reads the first part of the core's answer in place. Don't call the core while using it.
@@ -104,6 +138,11 @@ class Reader {
 
   number() {
     return this.data.getUint32((this.at += 4) - 4, true);
+  }
+
+  /** Reads the lower half of a 64-bit word. */
+  word() {
+    return this.data.getUint32((this.at += 8) - 8, true);
   }
 
   id() {
@@ -203,6 +242,114 @@ export class RichDocument {
     return this.core.count(0);
   }
 
+  /**
+   * The visible element before another one, or ROOT.
+   * @param {string} id
+   */
+  idBefore(id) {
+    const { agent, seq } = this.doc.cursorAt(this.indexOf(id), "after");
+    return formatId(agent, seq);
+  }
+
+  /** @param {string} id */
+  isElement(id) {
+    return this.doc.exports.doc_index_of(this.doc.handle, ...parseId(id)) === 0;
+  }
+
+  /** @param {string} id false if it is no element */
+  isVisible(id) {
+    return this.isElement(id) && this.core.count(1) !== 0;
+  }
+
+  /**
+   * The element at an index, which may be two units long.
+   * @param {number} index
+   */
+  charAt(index) {
+    const { doc } = this;
+    return this.read(index, doc.indexOfCursor({ ...doc.cursorAt(index, "before"), side: "after" }));
+  }
+
+  /**
+   * The elements of a range.
+   * @param {number} from
+   * @param {number} to
+   * @returns {Run[]}
+   */
+  runs(from, to) {
+    this.#call("doc_blame", position(from), position(to - from));
+    return this.doc.records(BLAME_BYTES, (data, at) => {
+      const first = formatId(data.getBigUint64(at, true), data.getBigUint64(at + 8, true));
+      return [{ first, length: data.getUint32(at + 16, true) }, 0];
+    });
+  }
+
+  /**
+   * The latest copy of an element that was moved; otherwise the element.
+   * @param {string} id
+   */
+  follow(id) {
+    this.#call("rich_follow", ...parseId(id));
+    return formatId(this.core.number(0), this.core.number(1));
+  }
+
+  /**
+   * The same for a cursor.
+   * @param {Cursor} cursor
+   * @returns {Cursor}
+   */
+  followCursor({ agent, seq, side }) {
+    this.#call("rich_follow", agent, seq);
+    return { agent: this.core.number(0), seq: this.core.number(1), side };
+  }
+
+  /**
+   * What has been moved away from a range, or from its ends.
+   * @param {number} from
+   * @param {number} to
+   * @returns {RecordedMove[]}
+   */
+  moves(from, to) {
+    return this.#list(
+      (reader) => ({
+        first: reader.id(),
+        copy: reader.id(),
+        length: reader.word(),
+        until: UNTIL[reader.word()],
+        note: reader.id(),
+        lamport: reader.word(),
+      }),
+      "rich_moves",
+      position(from),
+      position(to - from),
+    );
+  }
+
+  /**
+   * The deletes in force that name any of some elements, and perhaps a few more. Each is the run that it deletes, with
+   * its own first atom. It reads the whole log.
+   * @param {Run[]} runs
+   */
+  deletes(runs) {
+    const spans = new Map();
+    for (const { first, length } of runs) {
+      const [agent, seq] = parseId(first);
+      const [from, end] = spans.get(agent) ?? [Infinity, 0];
+      spans.set(agent, [Math.min(from, Number(seq)), Math.max(end, Number(seq) + length)]);
+    }
+    return [...spans].flatMap(([agent, [from, end]]) => {
+      const read = (reader) => ({
+        kind: reader.number(),
+        length: reader.number(),
+        atom: reader.id(),
+        first: reader.id(),
+      });
+      const all = this.#list(read, "rich_deletes", agent, BigInt(from), BigInt(end));
+      const undeletes = all.filter(({ kind }) => kind === UNDELETE);
+      return all.filter(({ kind }) => kind !== UNDELETE).flatMap((run) => partsInForce(run, undeletes));
+    });
+  }
+
   /** @param {string} id */
   values(id) {
     return this.#list((reader) => reader.values(), "rich_get", ...parseId(id))[0];
@@ -227,7 +374,7 @@ export class RichDocument {
 
   /**
    * The lines that touch a range. A line without a "\n" has no id; `after` is the leaf before it, or null at the start
-   * of the text.
+   * of the text. If a line is `gone`, its "\n" is deleted.
    *
    * @param {number} from
    * @param {number} to
@@ -236,6 +383,7 @@ export class RichDocument {
     return this.#list(
       (reader) => {
         const kind = reader.number();
+        const gone = reader.number() !== 0;
         const id = orNull(reader.id());
         const start = reader.number();
         const end = start + reader.number();
@@ -246,6 +394,7 @@ export class RichDocument {
           id: kind === HEADLESS ? null : id,
           after: kind === HEADLESS ? id : null,
           bare: kind === BARE,
+          gone,
           start,
           end,
           path,
@@ -374,9 +523,41 @@ export class RichDocument {
         create: (values) => this.#callWithValues("rich_new", writer, values),
         set: (id, values) => this.#callWithValues("rich_set", writer, values, ...parseId(id)),
         mark: (from, to, values) => this.#callWithValues("rich_mark", writer, values, ...cursor(from), ...cursor(to)),
+        move: ({ first, copy, length, until }) => {
+          const words = new BigUint64Array(MOVE_WORDS);
+          words.set([...parseId(first), ...parseId(copy), BigInt(length), BigInt(UNTIL.indexOf(until))]);
+          check(
+            this.core.with([new Uint8Array(words.buffer)], ([at]) => this.doc.exports.rich_move(writer, at)),
+            "move",
+          );
+        },
       });
     } finally {
       check(this.doc.exports.rich_commit(writer), "commit");
+    }
+  }
+
+  /** Gives the lines that are gone their "\n" back. Returns patches. */
+  mend() {
+    this.#call("rich_mend");
+    return this.core.patches();
+  }
+
+  /**
+   * Cancels deletes, as the document's agent. Returns patches.
+   * @param {bigint} agent the document's
+   * @param {string} atom the first of them
+   * @param {number} length
+   */
+  undelete(agent, atom, length) {
+    const [deleter, seq] = parseId(atom);
+    const all = new Uint8Array(BigUint64Array.of(deleter, seq, seq + BigInt(length)).buffer);
+    const steps = this.doc.undo(agent, { steps: { all, done: 1 } });
+    try {
+      const undone = steps.undo();
+      return undone === null ? [] : undone.patches;
+    } finally {
+      steps.destroy();
     }
   }
 

@@ -415,7 +415,9 @@ Test(rich, a_concurrent_row_and_column_leave_a_hole_and_later_edits_move_no_text
     weft_buffer_init(&rows, NULL);
     weft_buffer_init(&values, NULL);
     OK(weft_rich_get(&values, ada, id_at(ada, 0)));
-    OK(weft_rich_path(&path, ada, ((struct weft_rich_value *)(void *)values.data)->ref));
+    OK(weft_rich_path(
+        &path, ada,
+        weft_rich_values_find((struct weft_rich_values){(void *)values.data, 2}, "$parent")->ref));
     OK(weft_rich_axis(&rows, ada, path.boxes[0], WEFT_SHAPE_ROW));
     set(ada, *(struct weft_id *)(void *)rows.data, VALUES(JSON("$order", "9")));
     put(ada, TABLE(ROW(CELL("below") "," CELL("new")) "," ROW(CELL("one") "," CELL("right"))));
@@ -466,6 +468,160 @@ Test(rich, bad_json_is_refused)
         cr_assert_eq(parse(&tree, NULL, all[i]), WEFT_MALFORMED, "%s", all[i]);
         weft_rich_tree_destroy(tree);
     }
+}
+
+// ----------------------------------------------------------------------------------------- meaning
+
+static void expect_text(const struct weft_doc *doc, const char *text)
+{
+    struct weft_buffer found;
+    weft_buffer_init(&found, NULL);
+    OK(weft_doc_text(&found, doc));
+    OK(weft_buffer_append(&found, "", 1));
+    cr_assert_str_eq((const char *)found.data, text);
+    weft_buffer_finish(&found);
+}
+
+static void expect_comment(const struct weft_doc *doc, const char *range)
+{
+    char found[32] = "";
+    OK(weft_rich_comments(doc, WEFT_UTF8, print_range, found));
+    cr_assert_str_eq(found, range);
+}
+
+Test(rich, text_typed_into_a_removed_row_keeps_its_cell_and_any_number_may_mend_it)
+{
+    const char *both =
+        "table(tableRow(tableCell(paragraph('900')))tableRow(tableCell(paragraph('250'))))";
+    put(ada, TABLE(ROW(CELL("900")) "," ROW(CELL("food"))));
+    sync_both();
+    put(ada, TABLE(ROW(CELL("900"))));
+    type(bob, 9, "250");
+    expect_merged(both);
+    expect_text(ada, "\n900250");
+    OK(weft_rich_mend(ada));
+    OK(weft_rich_mend(bob));
+    expect_merged(both);
+    expect_text(ada, "\n900\n250");
+    OK(weft_doc_delete(bob, WEFT_UTF8, 4, 1));
+    expect_merged("table(tableRow(tableCell(paragraph('900250'))))");
+}
+
+Test(rich, text_typed_into_a_joined_line_is_joined_too_and_stays_out_of_the_line_before)
+{
+    put(ada, DOC(P("one") "," P("two") "," P("six")));
+    sync_both();
+    put(ada, DOC(P("one") "," P("twosix")));
+    type(bob, 12, "!");
+    expect_merged("paragraph('one')paragraph('twosix!')");
+    put(ada, DOC(P("one")));
+    type(bob, 12, "?");
+    expect_merged("paragraph('one')paragraph('?')");
+}
+
+Test(rich, undoing_a_block_leaves_it_to_those_who_typed_in_it_but_not_to_older_text)
+{
+    struct weft_undo *undo;
+    struct weft_buffer delta;
+    weft_buffer_init(&delta, NULL);
+    put(ada, DOC(P("Prices") "," P("old")));
+    OK(weft_undo_create(&undo, ada, 1, NULL));
+    OK(weft_doc_delete(ada, WEFT_UTF8, 8, 3));
+    OK(weft_undo_note(undo, ada, 0));
+    put(ada, DOC(P("Prices") "," NODE("paragraph", "") "," NODE("bulletList", ITEM("tea"))));
+    OK(weft_undo_note(undo, ada, 1000));
+    sync_both();
+    type(bob, 12, "4");
+    OK(weft_undo_undo(&delta, undo, ada));
+    pull(bob, ada);
+    expect(bob, "paragraph('Prices')paragraph()bulletList(listItem(paragraph('4')))");
+    OK(weft_undo_undo(&delta, undo, ada));
+    expect(ada, "paragraph('Prices')paragraph('old')");
+    weft_undo_destroy(undo);
+    weft_buffer_finish(&delta);
+}
+
+Test(rich, a_mark_grows_to_the_end_of_its_line_and_keeps_its_own_text_when_that_is_split)
+{
+    share("Due Friday\nend");
+    mark(ada, 4, 10, "bold", "{}");
+    type(bob, 10, "!\nnotes");
+    type(bob, 7, "\n");
+    expect_merged("('Due ''Fri'[bold])('day!'[bold])('notes')('end')");
+}
+
+Test(rich, a_suggestion_takes_in_nobody_elses_text)
+{
+    share("a big dog");
+    mark(ada, 2, 9, "deletion", "{}");
+    type(bob, 9, "!");
+    type(bob, 6, "red ");
+    expect_merged("('a ''big '[deletion]'red ''dog'[deletion]'!')");
+}
+
+static bool find_later(void *found, const struct weft_rich_note *note)
+{
+    *(bool *)found |= weft_rich_values_find(note->values, "$later") != NULL;
+    return true;
+}
+
+Test(rich, hidden_marks_are_never_shown_but_survive_replacing_and_renewing)
+{
+    struct weft_doc *copy;
+    put(ada, DOC(P("one two")));
+    mark(ada, 1, 4, "$later", "1");
+    put(ada, DOC(P("one six")));
+    expect(ada, "paragraph('one six')");
+    OK(weft_doc_create(&copy, NULL));
+    OK(weft_rich_copy_initial(copy, ada));
+    bool found = false;
+    OK(weft_rich_notes(copy, find_later, &found));
+    cr_assert(found);
+    weft_doc_destroy(copy);
+}
+
+Test(rich, a_comment_follows_lines_that_change_places_however_often)
+{
+    struct weft_id id;
+    put(ada, DOC(P("call the bank") "," P("a long line that stays") "," P("pay the rent")));
+    sync_both();
+    OK(weft_rich_add_comment(&id, bob, WEFT_UTF8, 6, 8, VALUES(JSON("body", "\"?\""))));
+    put(ada, DOC(P("pay the rent") "," P("a long line that stays") "," P("call the bank")));
+    sync_both();
+    expect_comment(ada, "42+8");
+    put(ada, DOC(P("call the bank") "," P("pay the rent") "," P("a long line that stays")));
+    expect_comment(ada, "6+8");
+}
+
+Test(rich, a_comment_stays_on_what_replaces_its_word_but_not_on_its_neighbours)
+{
+    struct weft_id id;
+    share("on Monday at");
+    OK(weft_rich_add_comment(&id, ada, WEFT_UTF8, 3, 6, VALUES(JSON("body", "\"?\""))));
+    sync_both();
+    OK(weft_doc_delete(ada, WEFT_UTF8, 3, 6));
+    expect_comment(ada, "3+0");
+    type(ada, 3, "Sunday noon");
+    expect_comment(ada, "3+11");
+}
+
+Test(rich, the_content_of_an_inline_node_is_text_that_merges)
+{
+    struct weft_buffer json;
+    put(ada, DOC(NODE("paragraph", TEXT("See") "," NODE("footnote", TEXT("Smith page")))));
+    sync_both();
+    put(ada, DOC(NODE("paragraph", TEXT("See") "," NODE("footnote", TEXT("Smith 2019 page")))));
+    put(bob, DOC(NODE("paragraph", TEXT("See") "," NODE("footnote", TEXT("Smith page 12")))));
+    sync_both();
+    weft_buffer_init(&json, NULL);
+    OK(weft_rich_json(&json, ada));
+    OK(weft_buffer_append(&json, "", 1));
+    for (char *quote; (quote = strchr((char *)json.data, '"'));)
+        *quote = '\'';
+    cr_assert_str_eq(
+        (char *)json.data,
+        DOC(NODE("paragraph", TEXT("See") "," NODE("footnote", TEXT("Smith 2019 page 12")))));
+    weft_buffer_finish(&json);
 }
 
 // --------------------------------------------------------------------------------------- bad input

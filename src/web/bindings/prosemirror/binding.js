@@ -14,6 +14,8 @@ import { Outline } from "./outline.js";
 import { Overlay } from "./overlay.js";
 import { patch } from "./patch.js";
 import { indexAt, indexNear, positionAt } from "./positions.js";
+import { storeSchema } from "./schema.js";
+import { writeOrder } from "./tables.js";
 import { write, writeText } from "./write.js";
 
 /** @import { Node } from "prosemirror-model" */
@@ -106,6 +108,7 @@ export class Binding {
   #stops = []; // functions that remove listeners
   #busy = false;
   #hidden = false;
+  #hasSharedSchema = false;
   #wasReady = true; // at the last update; start() updates the view itself
   #typedAt = 0;
   /** @type {number | undefined} */
@@ -182,7 +185,9 @@ export class Binding {
     this.#busy = true;
     try {
       const changes = takeChanges(this.view.state);
-      if (changes.some(({ wanted }) => wanted)) this.#guard(() => this.#write(changes));
+      if (changes.some(({ wanted }) => wanted) && !this.#isPremature(changes)) this.#guard(() => this.#write(changes));
+      this.#guard(() => this.#mendOwn(reveal));
+      this.#guard(() => this.#shareSchema());
       this.#guard(() => this.#show(reveal));
       if (this.#wasReady !== this.ready) this.dispatch(this.view.state.tr); // the view then checks `editable`
       this.#wasReady = this.ready;
@@ -288,22 +293,61 @@ export class Binding {
     return this.#shadow;
   }
 
+  // Plugins such as Tiptap's UniqueID change the stand-in for an empty document. Every device would write its own.
+  #isPremature(changes) {
+    const { doc } = this.view.state;
+    const isBlank = doc.content.size === changes[0].before.content.size && doc.textContent === "";
+    return (
+      this.#notes.length === 0 &&
+      changes.every(({ undoable }) => !undoable) &&
+      isBlank &&
+      doc.sameMarkup(changes[0].before)
+    );
+  }
+
+  // Gives lines their "\n" back if they are gone with the user's text in them, or through the user's undo. Then the
+  // plain text has these lines too. Others leave that to this user, who may move the text instead (client/merges.js).
+  #mendOwn(isUndo) {
+    this.#refresh();
+    const notes = this.#notes;
+    const isOwn = (id) => notes.isOwn(notes.idAt(notes.indexOf(id)));
+    if (this.editable && this.#outline.gone.size > 0 && (isUndo || [...this.#outline.gone].some(isOwn))) notes.mend();
+  }
+
+  // Nodes need the schema only once the stored tree does not fit it. Reading alone never writes anything.
+  #shareSchema() {
+    const notes = this.#notes;
+    if (this.#hasSharedSchema || !this.#fitter.hasAdapted || this.#typedAt === 0 || !this.editable) return;
+    this.#hasSharedSchema = true;
+    this.doc.undo.ignore(() => storeSchema(notes, this.view.state.schema));
+  }
+
   #write(changes) {
-    const shadow = this.#currentShadow();
     const notes = this.#notes;
     const [{ before }] = changes;
     let steps = changes.flatMap((change) => change.steps);
     let { doc } = this.view.state;
+    const shadow = this.#currentShadow();
     if (!adopt(shadow, before)) ({ steps, doc } = rebase(steps, before, shadow.node));
     this.#selection = null;
     this.#typedAt = performance.now();
-    const edit = () =>
-      notes.edit(() => {
-        if (steps.length === 1 && writeText(notes, shadow, steps[0])) return;
-        write(notes, shadow, doc, new Mapping(steps.map((step) => step.getMap())));
-      }, this.view);
-    if (changes.some(({ undoable }) => undoable)) edit();
-    else this.doc.undo.ignore(edit);
+    const isUndoable = changes.some(({ undoable }) => undoable);
+    const transact = (call) => {
+      const edit = () => this.doc.transact(call, this.view);
+      return isUndoable ? edit() : this.doc.undo.ignore(edit);
+    };
+    if (steps.length === 1 && transact(() => notes.edit(() => writeText(notes, shadow, steps[0])))) return;
+    const old = shadow.node;
+    if (this.#outline.gone.size > 0) notes.mend();
+    transact(() => {
+      adopt(this.#currentShadow(), old);
+      let mapping = new Mapping(steps.map((step) => step.getMap()));
+      if (notes.edit(() => writeOrder(notes, this.#shadow, doc))) {
+        if (adopt(this.#currentShadow(), doc)) return;
+        ({ mapping } = patch(new Transform(this.#currentShadow().node), doc));
+      }
+      notes.edit(() => write(notes, this.#currentShadow(), doc, mapping));
+    });
   }
 
   #show(reveal) {
@@ -367,12 +411,12 @@ export class Binding {
   /**
    * Returns a function from an index of the text to a position in an editor's document, or to null if it is hidden.
    * @param {Node} doc
-   * @returns {(index: number) => number | null}
+   * @returns {(index: number, isEnd?: boolean) => number | null}
    */
   positionsIn(doc) {
     const mapping = this.#mappingFrom(doc).invert();
-    return (index) => {
-      const pos = positionAt(this.#notes, this.#outline, this.#shadow, index);
+    return (index, isEnd = false) => {
+      const pos = positionAt(this.#notes, this.#outline, this.#shadow, index, isEnd);
       return pos === null ? null : mapping.map(pos);
     };
   }
@@ -383,7 +427,7 @@ export class Binding {
     if (!this.current || !(selection instanceof TextSelection)) return;
     const ends = selection.empty ? [selection.$head] : [selection.$anchor, selection.$head];
     const cursors = ends.map(($pos) => {
-      const index = $pos.parent.isInline ? null : indexAt(this.#notes, this.#shadow, $pos);
+      const index = indexAt(this.#notes, this.#shadow, $pos);
       return index === null ? null : this.doc.cursor(index, $pos.pos < selection.to ? "before" : "after");
     });
     if (cursors.every((cursor) => cursor !== null)) this.#selection = { of: selection, cursors };
@@ -400,8 +444,10 @@ export class Binding {
       return;
     }
     const ends = this.#selection.cursors.map((cursor) => {
-      const index = this.doc.position(cursor);
-      return index === null ? null : positionAt(this.#notes, this.#outline, this.#shadow, index);
+      const index = this.doc.position(this.#notes.core.followCursor(cursor));
+      return index === null
+        ? null
+        : positionAt(this.#notes, this.#outline, this.#shadow, index, cursor.side === "after");
     });
     if (ends.includes(null)) return;
     const selection = TextSelection.between(tr.doc.resolve(ends[0]), tr.doc.resolve(ends.at(-1)));

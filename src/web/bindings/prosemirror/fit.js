@@ -5,13 +5,15 @@
 //     an unknown or misplaced box        is left out, and its content is shown
 //     an unknown line                    is shown as a paragraph
 //     an unknown embed                   is shown as its character
+//     an embed that is a block here      is shown between the parts of its line
+//     blocks beside the only top box     are shown in it
 //     unknown marks and attributes       are not shown
 //     attributes that cannot be drawn    have their defaults
 //
 // The result is a shadow of the editor's document. Unchanged sources keep their shadows.
 import { Fragment, Mark, MarkType } from "prosemirror-model";
 import { sameHead, sameTail } from "./common.js";
-import { EMBED, NO_VALUES } from "./outline.js";
+import { EMBED, END_TYPE, NO_VALUES } from "./outline.js";
 
 /** @import { Node, NodeType, Schema } from "prosemirror-model" */
 /** @import { RichNode } from "../../client/index.js" */
@@ -26,6 +28,7 @@ import { EMBED, NO_VALUES } from "./outline.js";
  * @property {NodeType | null} within the type of parent in which it can be used again as it is
  */
 
+const INLINE_DEPTH_MAX = 16; // WEFT_RICH_INLINE_DEPTH_MAX
 const REFITTED_MAX = 64; // if more children of a box change, fitting all of them costs little more
 
 // Few schemas validate their attributes, and an exception while drawing would break the editor of every reader.
@@ -84,12 +87,10 @@ function marksOf(parent, stored) {
   return set;
 }
 
-function embedOf(schema, match, values, marks) {
-  const type = schema.nodes[values.$type];
-  const attrs = type?.isInline && !type.isText && match?.matchType(type) && attrsOf(type, values);
-  if (!attrs) return null;
+// Returns the inline node that is stored as a single embed. In weft 0.10, that had its content as a value.
+function atomOf(type, attrs, { $content }, marks) {
   try {
-    const node = type.create(attrs, Fragment.fromJSON(schema, values.$content), marks);
+    const node = type.create(attrs, Fragment.fromJSON(type.schema, $content === true ? null : $content), marks);
     node.check();
     return node;
   } catch {
@@ -97,17 +98,84 @@ function embedOf(schema, match, values, marks) {
   }
 }
 
-function inlineContent(type, pieces) {
-  const { schema } = type;
-  let match = type.contentMatch;
-  return Fragment.fromArray(
-    pieces.map(({ text, marks, embed }) => {
-      const set = marksOf(type, marks);
-      const node = (embed && embedOf(schema, match, embed, set)) || schema.text(text, set);
+// Returns a map from the index of each piece that opens an inline node to that of the piece that ends it.
+function findEnds(pieces) {
+  const ends = new Map();
+  const open = [];
+  pieces.forEach(({ embed }, i) => {
+    if (embed?.$content === true && open.length < INLINE_DEPTH_MAX) open.push(i);
+    else if (embed?.$type === END_TYPE && open.length > 0) ends.set(open.pop(), i);
+  });
+  return ends;
+}
+
+// Returns the content of a line, and sets its `atoms` and `isAdapted`.
+function inlineContent(lineType, line) {
+  const { schema } = lineType;
+  const { pieces } = line;
+  const ends = pieces.length > 1 ? findEnds(pieces) : null;
+  const build = (parent, from, to, start, atoms) => {
+    const nodes = [];
+    let match = parent.contentMatch;
+    for (let i = from, at = start; i < to; at += nodes[nodes.length - 1].nodeSize, i++) {
+      const { text, marks, embed } = pieces[i];
+      const set = marksOf(parent, marks);
+      const type = embed && schema.nodes[embed.$type];
+      const attrs = type?.isInline && !type.isText && match?.matchType(type) && attrsOf(type, embed);
+      const end = ends?.get(i);
+      let node = null;
+      if (attrs && end === undefined) {
+        node = atomOf(type, attrs, embed, set);
+        if (node?.nodeSize > 1) atoms.push({ at, size: node.nodeSize });
+      } else if (attrs && !type.isLeaf && !refused.has(i)) {
+        const inner = [];
+        const content = build(type, i + 1, end, at + 1, inner);
+        if (type.validContent(content)) [node, i] = [type.create(attrs, content, set), end];
+        else refused.add(i); // or nested refusals would take exponential time
+        if (node) atoms.push(...inner);
+      }
+      line.isAdapted ||= (embed && !node) || set.length < Object.keys(marks).length;
+      nodes.push((node ??= schema.text(text, set)));
       match = match?.matchType(node.type);
-      return node;
-    }),
-  );
+    }
+    return Fragment.fromArray(nodes);
+  };
+  const refused = new Set();
+  line.isAdapted = false;
+  return build(lineType, 0, pieces.length, 0, (line.atoms = []));
+}
+
+// Splits a line at the embeds that are blocks in a schema, as images are in Tiptap. Returns null if it has none.
+function partsOf(schema, line) {
+  const isBlock = ({ embed }) => embed && schema.nodes[embed.$type]?.isBlock && schema.nodes[embed.$type].isLeaf;
+  if (!line.pieces?.some(isBlock)) return null;
+  const common = { path: line.path, bare: false, gone: false, after: null };
+  const parts = [{ ...line, pieces: [], length: 0 }];
+  for (const piece of line.pieces) {
+    const last = parts[parts.length - 1];
+    if (isBlock(piece)) {
+      const lead = line.length === 1 && line.id !== null && !line.gone ? 2 : 1;
+      parts.push(
+        { ...common, id: piece.id, values: { ...piece.embed, $shape: "leaf" }, pieces: [], length: 0, lead },
+        { ...common, id: null, after: piece.id, values: NO_VALUES, pieces: [], length: 0 },
+      );
+    } else {
+      last.pieces.push(piece);
+      last.length += piece.text.length;
+    }
+  }
+  return parts.filter(({ lead, pieces }) => lead || pieces.some(({ text }) => text.trim() !== ""));
+}
+
+// Some schemas, such as BlockNote's, keep all blocks in one box. Returns the top-level blocks as one box of that type.
+function withinOneBox(top, sources) {
+  const { contentMatch } = top;
+  const only = contentMatch.edgeCount === 1 ? contentMatch.edge(0) : null;
+  if (!only || only.next.edgeCount > 0 || only.type.inlineContent || only.type.isLeaf || sources.length < 2)
+    return sources;
+  const isOwn = ({ values, children }) => children && values.$type === only.type.name;
+  const { id = null, values = { $type: only.type.name } } = sources.find(isOwn) ?? {};
+  return [{ id, values, children: sources.flatMap((source) => (isOwn(source) ? source.children : [source])) }];
 }
 
 /**
@@ -166,6 +234,7 @@ function wrapped(shadow, wrappers) {
 
 export class Fitter {
   hidden = false; // whether the last result lacks something for which the schema has no room
+  hasAdapted = false; // whether anything was ever shown in another way than it is stored
   #schema;
   #textblocks;
   #gridTypes; // by shape: the types that have this role in a table
@@ -190,7 +259,7 @@ export class Fitter {
     const attrs = attrsOf(type, root.values) ?? attrsOf(type, NO_VALUES);
     if (type.inlineContent) {
       const [line] = root.children;
-      return (root.shadow = line.shadow = makeShadow(type.create(attrs, inlineContent(type, line.pieces)), line, null));
+      return (root.shadow = line.shadow = makeShadow(type.create(attrs, inlineContent(type, line)), line, null));
     }
     this.hidden = false;
     return (root.shadow = this.#refit(root, type, attrs, null) ?? this.#fitBox(root, type, attrs, null, true).shadow);
@@ -199,12 +268,17 @@ export class Fitter {
   // Returns { shadow, rest } for a box or a leaf; see #fill(). There is no shadow if it cannot be completed.
   #fitBox(source, type, attrs, marks, isTop = false) {
     const sources = source.children ?? [];
-    const { children, matches, complete, rest } = this.#fill(type, sources, isTop);
+    const { children, matches, complete, rest } = this.#fill(
+      type,
+      isTop ? withinOneBox(type, sources) : sources,
+      isTop,
+    );
     const shadow = (complete || isTop) && makeShadow(type.create(attrs, nodesOf(children), marks), source, children);
     const isExact =
       shadow &&
       children.length === sources.length &&
       children.every((child, i) => child.source === sources[i] && child.within === type);
+    this.hasAdapted ||= !isExact && sources.length > 0;
     source.fitted = isExact ? { shadow, matches, sources: sources.slice(), changed: new Set() } : null;
     return { shadow, rest };
   }
@@ -286,7 +360,7 @@ export class Fitter {
         children.push(child);
         matches.push((match = match.matchType(child.node.type)));
       }
-      const rest = placed?.rest ?? source.children;
+      const rest = placed?.rest ?? source.children ?? source.parts;
       if (placed && inGrid)
         for (const each of rest) spilled.push(each); // shown after the table, which stays whole
       else if (rest) for (let i = rest.length - 1; i >= 0; i--) stack.push(rest[i]);
@@ -309,6 +383,7 @@ export class Fitter {
   #place(parent, match, source) {
     const types = this.#typesFor(source);
     source.shadow = null;
+    if ((source.parts ??= partsOf(this.#schema, source))) return null;
     for (const type of types) {
       const attrs = source.refused?.includes(type) ? null : attrsOf(type, source.values);
       if (attrs === null) continue;
@@ -333,7 +408,8 @@ export class Fitter {
 
   #fitAs(source, type, attrs, marks) {
     if (type.isTextblock) {
-      const content = inlineContent(type, source.pieces);
+      const content = inlineContent(type, source);
+      this.hasAdapted ||= source.isAdapted;
       const node = type.validContent(content) && type.create(attrs, content, marks);
       return { shadow: node && makeShadow(node, source, null), rest: [] };
     }

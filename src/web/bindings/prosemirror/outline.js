@@ -14,9 +14,14 @@ import { sameHead } from "./common.js";
  * @property {string | null} id of its "\n"; null if it has none
  * @property {string | null} after for a line without an id, the leaf before it
  * @property {boolean} bare
+ * @property {boolean} gone its "\n" is deleted, but somebody has text in it
  * @property {string[]} path the boxes around it, outermost first
  * @property {Values} values
- * @property {{ text: string, marks: Values, embed: Values | null }[]} pieces
+ * @property {{ text: string, marks: Values, embed: Values | null, id?: string }[]} pieces
+ * @property {{ at: number, size: number }[]} [atoms] set by fit.js: inline nodes that are larger than their one element
+ * @property {boolean} [isAdapted] set by fit.js: some of its marks or embeds are not shown
+ * @property {Line[] | null} [parts] set by fit.js: what is shown instead, if the line has embeds that are blocks
+ * @property {number} [lead] of such an embed as a part: the elements that it stands for
  * @property {number} length
  * @property {Line | null} previous lines are linked in the order of the text
  * @property {Line | null} next
@@ -33,6 +38,7 @@ import { sameHead } from "./common.js";
 /** @typedef {Line | Box} Source */
 
 export const EMBED = "\ufffc";
+export const END_TYPE = "$end"; // of the embed that ends an inline node
 export const NO_VALUES = Object.freeze(Object.create(null));
 
 const SPLICED_LINES_MAX = 64; // a splice takes time for each sibling, so regrouping is faster beyond this
@@ -46,21 +52,21 @@ export const keyOf = ({ id, after }) => id ?? `after ${after}`;
 /**
  * Where the text of a line begins now.
  * @param {Notes} notes
- * @param {{ id: string | null, after?: string | null, offset?: number }} line
+ * @param {{ id: string | null, after?: string | null, offset?: number, gone?: boolean }} line
  */
 export function startOf(notes, line) {
   const id = line.id ?? line.after;
-  return id ? notes.indexOf(id) + 1 : (line.offset ?? 0);
+  return id ? notes.indexOf(id) + (line.gone ? 0 : 1) : (line.offset ?? 0);
 }
 
 const samePath = (a, b) => a.path.length === b.path.length && sameHead(a.path, b.path) === a.path.length;
-const samePlace = (a, b) => keyOf(a) === keyOf(b) && samePath(a, b);
+const samePlace = (a, b) => keyOf(a) === keyOf(b) && a.gone === b.gone && samePath(a, b);
 const hasContent = (line) => line.length > 0 || line.values.$shape === "leaf";
 
 // Tells fit.js that a node has changed, and so have the boxes around it.
 function invalidate(node) {
   for (; node; node = node.parent) {
-    node.shadow = node.refused = null;
+    node.shadow = node.refused = node.parts = null;
     node.parent?.fitted?.changed.add(node);
   }
 }
@@ -105,14 +111,14 @@ function readContent(notes, found) {
   const text = notes.read(first, last);
   const stretches = notes.marks(first, last);
   let next = 0;
-  return found.map(({ id, after, offset, bare, path, start, end }) => {
+  return found.map(({ id, after, offset, bare, gone, path, start, end }) => {
     const pieces = [];
     for (let at = start; at < end;) {
       while (stretches[next].end <= at) next++;
       const { marks, end: stop } = stretches[next];
       for (const part of text.slice(at - first, Math.min(stop, end) - first).split(/(\ufffc)/)) {
-        const embed = part === EMBED ? notes.values(notes.idAt(at)) : null;
-        if (part !== "") pieces.push({ text: part, marks, embed });
+        const element = part === EMBED ? notes.idAt(at) : undefined;
+        if (part !== "") pieces.push({ text: part, marks, embed: element ? notes.values(element) : null, id: element });
         at += part.length;
       }
     }
@@ -122,6 +128,7 @@ function readContent(notes, found) {
       after,
       offset,
       bare,
+      gone,
       path,
       values,
       pieces,
@@ -131,6 +138,7 @@ function readContent(notes, found) {
       parent: null,
       shadow: null,
       refused: null,
+      parts: null,
     };
   });
 }
@@ -138,6 +146,8 @@ function readContent(notes, found) {
 export class Outline {
   /** @type {Box} */
   root; // set by the first update()
+  /** @type {Set<string>} */
+  gone = new Set(); // the ids of the lines that are gone
   #notes;
   #flat;
   /** @type {Pick<Line, "path" | "next">} */
@@ -173,10 +183,15 @@ export class Outline {
     if (work.regroup) this.#regroup();
   }
 
-  /** The line that contains an index of the text; undefined if there is none. */
-  lineAt(index) {
+  /**
+   * The line that contains an index of the text; undefined if there is none.
+   * @param {number} index
+   * @param {boolean} isEnd A line that is gone begins where the one before it ends. This chooses the latter.
+   */
+  lineAt(index, isEnd = false) {
     if (this.#flat) return this.#head.next;
-    const found = this.#notes.lines(index, index).at(-1);
+    const lines = this.#notes.lines(index, index);
+    const found = isEnd && lines.at(-1)?.gone ? lines[0] : lines.at(-1);
     return found && this.#lines.get(keyOf(found));
   }
 
@@ -190,6 +205,7 @@ export class Outline {
       : notes.lines(0, length);
     const lines = readContent(notes, found);
     this.#lines.clear();
+    this.gone.clear();
     this.#boxes.clear();
     this.#link(this.#head, lines, null);
     if (this.#flat) this.root = makeBox("root", notes.values("root"), lines);
@@ -204,6 +220,7 @@ export class Outline {
   #link(previous, lines, next) {
     for (const line of lines) {
       this.#lines.set(keyOf(line), line);
+      if (line.gone) this.gone.add(line.id);
       for (const id of line.path) this.#valuesOf(id);
       line.previous = previous;
       previous = previous.next = line;
@@ -276,8 +293,8 @@ export class Outline {
     const notes = this.#notes;
     const { length } = notes;
     const isStable = (line) => {
-      const known = line.id !== null && line.start > to && this.#lines.get(line.id);
-      return known && known.bare === line.bare && samePath(known, line);
+      const known = line.id !== null && !line.gone && line.start > to && this.#lines.get(line.id);
+      return known && !known.gone && known.bare === line.bare && samePath(known, line);
     };
     for (let reach = Math.min(to + 1, length); ;) {
       const found = notes.lines(from, reach);
@@ -315,7 +332,10 @@ export class Outline {
       after = keep(olds.at(-1 - right), news.at(-1 - right));
     [olds, news] = [olds, news].map((lines) => lines.slice(left, lines.length - right));
     if (olds.length + news.length === 0) return;
-    for (const old of olds) this.#lines.delete(keyOf(old));
+    for (const old of olds) {
+      this.#lines.delete(keyOf(old));
+      this.gone.delete(old.id);
+    }
     this.#link(previous, news, after);
     work.regroup ||= !this.#canSplice(previous, olds, news, after);
     if (work.regroup) return;

@@ -94,7 +94,7 @@ export class Overlay {
         .threads()
         .filter(({ resolved }) => !resolved)
         .flatMap((thread) => {
-          const [from, to] = [thread.from, thread.to].map(positionOf);
+          const [from, to] = [positionOf(thread.from), positionOf(thread.to, true)];
           return from === null || to === null ? [] : { id: thread.id, from, to };
         });
     const people = settings.cursors

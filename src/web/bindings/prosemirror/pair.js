@@ -15,8 +15,10 @@ import { EMBED, startOf } from "./outline.js";
 
 /** @typedef {{ key: string, tokens: { text: string }[] }} Word */
 
-export const LINE = "line";
-const CLOSED = "closed";
+// The texts of tokens that are not text. Well-formed text never begins with half a surrogate pair.
+export const LINE = "\udc00line";
+export const END = "\udc00end"; // of an inline node
+const CLOSED = "\udc00closed";
 const WORD_EDITS_MAX = 2000;
 const WORD_CHARACTER = /^[\p{sc=Latin}\p{sc=Greek}\p{sc=Cyrillic}\p{sc=Arabic}\p{sc=Hebrew}\p{M}\p{N}_]$/u;
 
@@ -39,15 +41,30 @@ const makeItem = (node, pos, parent, shadow) => ({
   id: null,
 });
 
+// Inline nodes that are stored as one element although they can have content. They stay so until they are edited.
+const atoms = new WeakSet();
+
 function tokensOf(item) {
   const tokens = [{ text: LINE, size: 1, pos: item.pos, item, node: null, partner: null, index: null }];
-  item.node.forEach((node, offset) => {
-    let pos = item.pos + 1 + offset;
-    for (const text of node.isText ? node.text : EMBED) {
-      tokens.push({ text, size: text.length, pos, item, node, partner: null, index: null });
-      pos += text.length;
-    }
-  });
+  const start = item.pos + 1;
+  const stored = item.shadow?.source?.atoms;
+  const add = (text, size, pos, node) => tokens.push({ text, size, pos, item, node, partner: null, index: null });
+  const addContent = (parent, from) =>
+    parent.forEach((node, offset) => {
+      let pos = from + offset;
+      if (node.isText) {
+        for (const text of node.text) add(text, text.length, (pos += text.length) - text.length, node);
+        return;
+      }
+      if (stored?.some(({ at }) => start + at === pos)) atoms.add(node);
+      else if (stored) atoms.delete(node);
+      add(EMBED, 1, pos, node);
+      if (node.isLeaf || atoms.has(node)) return;
+      tokens[tokens.length - 1].opens = true;
+      addContent(node, pos + 1);
+      add(END, 1, pos + node.nodeSize - 1, null);
+    });
+  addContent(item.node, start);
   return (item.tokens = tokens);
 }
 
@@ -59,6 +76,7 @@ function locate(notes, { tokens, shadow: { source } }) {
     if (token.text !== LINE || source.id !== null) token.index = index;
     index += token.size;
   }
+  if (source.lead) Object.assign(tokens[0], { index: index - source.lead, size: source.lead });
 }
 
 const itemsOf = (nodes, shadows, pos, parent) =>
@@ -118,8 +136,8 @@ export function open(notes, item) {
   const old = item.partner;
   item.closed = old.closed = false;
   if (isLine(item.node)) {
-    tokensOf(item);
     tokensOf(old);
+    tokensOf(item);
     locate(notes, old);
     old.tokens.forEach((token, i) => token.index !== null && join(token, item.tokens[i]));
     return;
@@ -180,7 +198,18 @@ function flatten(root, { head, tail }, closes) {
   return { tokens, boxes };
 }
 
-/** Returns { root, deleted, boxes }: the item of the new document, the old tokens that are gone, and the old boxes. */
+/** The ranges of the text that old tokens take up, in its order: [{ index, size }]. */
+export function rangesOf(tokens) {
+  const ranges = [];
+  for (const { index, size } of tokens.sort((a, b) => a.index - b.index)) {
+    const last = ranges.at(-1);
+    if (last && last.index + last.size === index) last.size += size;
+    else ranges.push({ index, size });
+  }
+  return ranges;
+}
+
+/** Returns { root, olds, boxes }: the item of the new document, the stored old tokens, and the old boxes. */
 export function pair(notes, shadow, doc, mapping) {
   const kept = (pos) => {
     const result = mapping.mapResult(pos, 1);
@@ -216,7 +245,7 @@ export function pair(notes, shadow, doc, mapping) {
       (mapping.map(old.pos + 1, -1) === inside && kept(old.pos + 1) === inside ? retyped : null);
     if (box && !box.partner) join(old, box);
   }
-  return { root, deleted: olds.filter(({ partner }) => !partner), boxes: before.boxes.slice(1) };
+  return { root, olds, boxes: before.boxes.slice(1) };
 }
 
 // Pairs the tokens that the mapping keeps, and then whatever is equal in the gaps between them.
@@ -266,7 +295,7 @@ function linesOf(words) {
 }
 
 function pairEqual(olds, news) {
-  if (olds.length === 1 && (olds[0].text === LINE || olds[0].text === EMBED)) {
+  if (olds.length === 1 && [LINE, EMBED, END].includes(olds[0].text)) {
     // it got another type or attribute
     const token = news.filter((other) => sameToken(olds[0], other)).at(-1);
     if (token) join(olds[0], token);

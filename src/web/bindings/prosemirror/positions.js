@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Converts between positions in the editor and indexes in the document's text. An inline node counts as one element.
+// Converts between positions in the editor and indexes in the document's text. Within a line they advance
+// alike, except over its `atoms`.
 import { startOf } from "./outline.js";
 
 /** The shadow of the ancestor of a resolved position at a depth; undefined inside an inline node. */
@@ -8,6 +9,10 @@ export function shadowAt(shadow, $pos, depth) {
   return shadow;
 }
 
+/** Whether a resolved position is between the halves of a surrogate pair. */
+export const isInsidePair = ($pos) =>
+  $pos.textOffset > 0 && /[\udc00-\udfff]/.test($pos.parent.child($pos.index()).text[$pos.textOffset]);
+
 /** The index of a resolved position in a stored line; null if it is in none. */
 export function indexAt(notes, root, $pos) {
   let depth = $pos.depth;
@@ -15,13 +20,11 @@ export function indexAt(notes, root, $pos) {
   const node = $pos.node(depth);
   const line = node.inlineContent && shadowAt(root, $pos, depth).source;
   if (!line) return null;
-  let index = startOf(notes, line);
-  let rest = $pos.pos - $pos.start(depth);
-  for (let i = 0; rest > 0; rest -= node.child(i++).nodeSize) {
-    const { isText, text } = node.child(i);
-    index += !isText ? 1 : Math.min(text.length, /[\udc00-\udfff]/.test(text[rest] ?? "") ? rest + 1 : rest);
-  }
-  return index;
+  const offset = $pos.pos - $pos.start(depth);
+  let index = startOf(notes, line) + offset;
+  for (const { at, size } of line.atoms) if (at < offset) index -= Math.min(size, offset - at) - 1;
+  const isInAtom = line.atoms.some(({ at, size }) => at < offset && offset < at + size);
+  return !isInAtom && isInsidePair($pos) ? index + 1 : index;
 }
 
 /** Like indexAt(), but a position between blocks counts as the nearest edge of a line in a direction, 1 or -1. */
@@ -61,19 +64,15 @@ function positionBefore(root, shadow) {
   return pos;
 }
 
-/** The position in the editor of an index; null if its line is not shown. */
-export function positionAt(notes, outline, root, index) {
-  const line = outline.lineAt(index) ?? outline.lineAt(Math.min(index + 1, notes.length));
+/** The position in the editor of an index; null if its line is not shown. isEnd: see Outline.lineAt(). */
+export function positionAt(notes, outline, root, index, isEnd = false) {
+  const whole = outline.lineAt(index, isEnd) ?? outline.lineAt(Math.min(index + 1, notes.length));
+  const line = whole?.parts ? (whole.parts.findLast((part) => startOf(notes, part) <= index) ?? whole.parts[0]) : whole;
   const before = line?.shadow ? positionBefore(root, line.shadow) : null;
   if (before === null) return null;
   const { node } = line.shadow;
   if (!node.inlineContent) return before + node.nodeSize;
-  let pos = before + 1;
-  let rest = index - startOf(notes, line);
-  for (let i = 0; rest > 0 && i < node.childCount; i++) {
-    const { isText, nodeSize } = node.child(i);
-    pos += isText ? Math.min(rest, nodeSize) : nodeSize;
-    rest -= isText ? nodeSize : 1;
-  }
-  return pos;
+  let offset = Math.max(0, index - startOf(notes, line));
+  for (const { at, size } of line.atoms) if (at < offset) offset += size - 1;
+  return before + 1 + Math.min(offset, node.content.size);
 }

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Writes the rows, columns and cells of a table that follows the conventions of prosemirror-tables.
+import { differences, forEachCommon } from "./common.js";
 import { withoutRuns } from "./pair.js";
+import { shadowAt } from "./positions.js";
+
+const MOVES_MAX = 64; // of rows or columns, that are told apart from those that stay
+const NEIGHBOUR_STEP = 2 ** -16; // the part of a gap that a row takes next to another row of the same person
 
 const roleOf = (node) => node.type.spec.tableRole;
 const isCell = (node) => (roleOf(node) === "cell" || roleOf(node) === "header_cell") && !node.inlineContent;
@@ -12,34 +17,108 @@ export const isGrid = (node) =>
 
 /** Removes all rows and columns of a table that was deleted, so that only cells with new content can bring it back. */
 export function hideTable(notes, table) {
-  for (const shape of ["row", "column"]) hideOthers(notes, table, shape, []);
+  for (const shape of ["row", "column"]) hide(notes, notes.axis(table, shape));
 }
 
-function hideOthers(notes, table, shape, ids) {
-  const kept = new Set(ids);
-  for (const id of notes.axis(table, shape))
-    if (!kept.has(id) && notes.values(id).$shown) notes.set(id, { $shown: false });
+function hide(notes, ids) {
+  for (const id of ids) if (notes.values(id).$shown) notes.set(id, { $shown: false });
+}
+
+// Returns a number between two others. Each person starts at another place in the gap, and then stays close to their
+// own rows. So the rows that two people add at one place do not interleave.
+function orderBetween(notes, before, after) {
+  const low = before?.order ?? 0;
+  const high = after?.order ?? low + 1;
+  const isOwn = (lane) => lane && (lane.id === null || notes.isOwn(lane.id));
+  let share = 0.25 + parseInt(notes.agent.slice(-6), 16) / 2 ** 25;
+  if (isOwn(before) && isOwn(after)) share = 0.5;
+  else if (isOwn(before)) share = NEIGHBOUR_STEP;
+  else if (isOwn(after)) share = 1 - NEIGHBOUR_STEP;
+  return [low + (high - low) * share, (low + high) / 2, low + 1].find((order) => order > low);
 }
 
 // Makes `ids` the rows or columns of a table, in this order. create(index, order) replaces each null.
 function writeAxis(notes, table, shape, ids, create) {
-  hideOthers(notes, table, shape, ids);
-  const stored = ids.map((id) => (id === null ? {} : notes.values(id)));
-  let last = 0;
+  const axis = notes.axis(table, shape);
+  const wanted = new Set(ids);
+  const lanes = ids.map((id) => ({ id, order: null, stored: id === null ? {} : notes.values(id) }));
+  const known = lanes.filter(({ id }) => id !== null);
+  const before = axis.filter((id) => wanted.has(id));
+  hide(
+    notes,
+    axis.filter((id) => !wanted.has(id)),
+  );
+  // As few as possible get a new place.
+  const found = differences(before, known, (id, lane) => id === lane.id, MOVES_MAX);
+  forEachCommon(found, before.length, (i, j) => (known[j].order = known[j].stored.$order));
   let ahead = 0;
-  return ids.map((id, index) => {
-    const { $order, $shown } = stored[index];
-    const fits = (order) => typeof order === "number" && order > last;
-    for (ahead = Math.max(ahead, index); ahead < ids.length && !fits(stored[ahead].$order);) ahead++;
-    const between = ahead < ids.length ? (last + stored[ahead].$order) / 2 : last + 1;
-    last = [$order, between].find(fits) ?? last + 1;
-    const box = id ?? create(index, last);
+  return lanes.map((lane, index) => {
+    const { id, stored } = lane;
+    const fits = ({ order }) => typeof order === "number" && order > (lanes[index - 1]?.order ?? 0);
+    for (ahead = Math.max(ahead, index); ahead < lanes.length && !fits(lanes[ahead]);) ahead++;
+    if (ahead > index) lane.order = orderBetween(notes, lanes[index - 1], lanes[ahead]);
+    const box = id ?? create(index, lane.order);
     notes.set(box, {
-      ...(id !== null && last !== $order && { $order: last }),
-      ...($shown !== true && { $shown: true }),
+      ...(id !== null && lane.order !== stored.$order && { $order: lane.order }),
+      ...(stored.$shown !== true && { $shown: true }),
     });
     return box;
   });
+}
+
+// Returns, for each of `news`, the index of one of `olds` with the same content; null if they differ in other ways, or
+// not at all. Each is an array of cells. Equal ones are told apart by the identity of their content.
+function findPermutation(olds, news) {
+  const tests = [(a, b) => a.content === b.content, (a, b) => a.content.eq(b.content)];
+  const free = new Set(olds.keys());
+  const found = news.map(() => -1);
+  for (const isSame of tests) {
+    const matches = (i, j) =>
+      free.has(j) && olds[j].length === news[i].length && news[i].every((cell, k) => isSame(cell, olds[j][k]));
+    for (const i of found.keys()) if (found[i] < 0 && matches(i, i)) free.delete((found[i] = i));
+    for (const i of found.keys()) {
+      if (found[i] >= 0) continue;
+      for (const j of free) {
+        if (!matches(i, j)) continue;
+        free.delete((found[i] = j));
+        break;
+      }
+      if (found[i] < 0 && isSame === tests[1]) return null;
+    }
+  }
+  return found.some((j, i) => j !== i) ? found : null;
+}
+
+const rowsOf = (table) => table.content.content.map((row) => row.content.content);
+const columnsOf = (rows) => rows[0].map((_, x) => rows.map((row) => row[x]));
+
+/**
+ * If a change reorders the rows or columns of a stored table, gives them their new places, so that their text stays
+ * what it is. Returns whether it did. Other differences are left to the caller.
+ */
+export function writeOrder(notes, shadow, doc) {
+  const start = shadow.node.content.findDiffStart(doc.content);
+  if (start === null) return false;
+  const [$old, $new] = [shadow.node, doc].map((each) => each.resolve(start));
+  for (let depth = $old.depth; depth > 0; depth--) {
+    const { source, children } = shadowAt(shadow, $old, depth) ?? {};
+    const table = $new.node(depth);
+    if (source?.values.$shape !== "table" || table.childCount !== children.length || !isGrid(table)) continue;
+    if (shadow.node.content.size - doc.content.size !== $old.node(depth).nodeSize - table.nodeSize) continue;
+    const [olds, news] = [$old.node(depth), table].map(rowsOf);
+    const rows = findPermutation(olds, news);
+    const isPlain = [...olds, ...news].every(
+      (row) => row.length === olds[0].length && row.every(({ attrs }) => !(attrs.colspan > 1)),
+    );
+    const columns = !rows && isPlain && findPermutation(columnsOf(olds), columnsOf(news));
+    const ids = rows
+      ? rows.map((y) => children[y].source?.id)
+      : columns && columns.map((x) => children[0].children[x].source?.values.$column);
+    if (!ids || !ids.every(Boolean)) continue;
+    writeAxis(notes, source.id, rows ? "row" : "column", ids, null);
+    return true;
+  }
+  return false;
 }
 
 // Whether a change stayed inside stored cells.

@@ -10,10 +10,11 @@
 import { Mark } from "prosemirror-model";
 import { ReplaceStep } from "prosemirror-transform";
 import { sameValue } from "./common.js";
+import { recordDecisions } from "./decisions.js";
 import { markKey, markValue, writeMarks } from "./marks.js";
-import { NO_VALUES, startOf } from "./outline.js";
-import { LINE, open, pair, withoutRuns } from "./pair.js";
-import { indexAt, shadowAt } from "./positions.js";
+import { EMBED, END_TYPE, NO_VALUES, startOf } from "./outline.js";
+import { END, LINE, open, pair, rangesOf, withoutRuns } from "./pair.js";
+import { indexAt, isInsidePair, shadowAt } from "./positions.js";
 import { hideTable, isGrid, writeTable } from "./tables.js";
 
 /** @import { Node } from "prosemirror-model" */
@@ -25,6 +26,10 @@ const FILLER = "filler"; // stands for the id of a wrapper that is not stored
 const LONE_SURROGATE = /[\ud800-\udfff]/gu; // with the u flag, a whole pair does not match
 
 const wellFormed = (text) => text.replace(LONE_SURROGATE, "\ufffd");
+const CHARACTERS = new Map([
+  [LINE, "\n"],
+  [END, EMBED],
+]);
 
 /** Writes a step that only edits the text of one stored line, such as a key. Returns false for any other step. */
 export function writeText(notes, shadow, step) {
@@ -36,9 +41,9 @@ export function writeText(notes, shadow, step) {
   const node = slice.content.firstChild;
   if (!$from.sameParent($to) || (node && !node.isText)) return false;
   const line = $from.parent.inlineContent && shadowAt(shadow, $from, $from.depth)?.source;
-  if (!line || line.id === null || (node?.text.includes("\n") && line.values.$shape !== "pre")) return false;
-  const insidePair = ({ nodeAfter }) => /^[\udc00-\udfff]/.test(nodeAfter?.text ?? "");
-  if (insidePair($from) || insidePair($to)) return false;
+  if (!line || line.id === null || line.gone || (node?.text.includes("\n") && line.values.$shape !== "pre"))
+    return false;
+  if (isInsidePair($from) || isInsidePair($to)) return false;
   const index = indexAt(notes, shadow, $from);
   const end = step.to > step.from ? indexAt(notes, shadow, $to) : index;
   if (index === null || end === null) return false;
@@ -58,16 +63,11 @@ export function writeText(notes, shadow, step) {
  * @param {Mapping} mapping of the steps between them
  */
 export function write(notes, shadow, doc, mapping) {
-  const { root, deleted, boxes } = pair(notes, shadow, doc, mapping);
+  const { root, olds, boxes } = pair(notes, shadow, doc, mapping);
   const writer = new Writer(notes, shadow);
   writer.prepare(root);
-  const ranges = [];
-  for (const { index, size } of deleted.sort((a, b) => b.index - a.index)) {
-    const last = ranges.at(-1);
-    if (last && last.index === index + size) Object.assign(last, { index, size: last.size + size });
-    else ranges.push({ index, size });
-  }
-  for (const { index, size } of ranges) notes.delete(index, size);
+  recordDecisions(notes, olds);
+  for (const { index, size } of rangesOf(olds.filter(({ partner }) => !partner)).reverse()) notes.delete(index, size);
   if (root.tokens) writer.writeField(root);
   else writer.writeChildren(root, []);
   for (const {
@@ -291,7 +291,7 @@ class Writer {
   #startOfKept(item) {
     if (item.closed) {
       const line = edgeOf(item.partner.shadow, 1);
-      return line && startOf(this.notes, line) - (line.id === null ? 0 : 1);
+      return line && startOf(this.notes, line) - (line.lead ?? (line.id === null ? 0 : 1));
     }
     if (item.tokens) return item.anchor && this.notes.indexOf(item.anchor);
     for (const child of item.children) {
@@ -338,17 +338,18 @@ class Writer {
       if (!token.partner && (i === 0 || tokens[i - 1].partner)) {
         let text = "";
         for (let end = i; end < tokens.length && !tokens[end].partner; end++, this.inserted++)
-          text += tokens[end].text === LINE ? "\n" : wellFormed(tokens[end].text);
+          text += CHARACTERS.get(tokens[end].text) ?? wellFormed(tokens[end].text);
         notes.insert(this.#at, text);
       }
       token.index = this.#at;
       this.#at += token.size;
     });
-    for (const { node, index, partner } of tokens) {
+    for (const { text, node, index, partner, opens } of tokens) {
+      if (text === END && !partner) notes.set(notes.idAt(index), { $type: END_TYPE });
       if (node === null || node.isText || node === partner?.node) continue;
       const id = notes.idAt(index);
-      const same = partner?.node.content.eq(node.content);
-      const reserved = same ? {} : { $content: node.content.toJSON() ?? undefined };
+      const isSame = partner && opens === partner.opens && (opens || partner.node.content.eq(node.content));
+      const reserved = isSame ? {} : { $content: opens ?? node.content.toJSON() ?? undefined };
       notes.set(id, changes(notes.values(id), node, partner?.node, reserved));
     }
   }
@@ -357,12 +358,23 @@ class Writer {
     const { notes } = this;
     const { node, tokens } = item;
     this.#moveTo(item.anchor ? notes.indexOf(item.anchor) : this.#nextIndex());
+    const lead = tokens[0].partner?.item.shadow.source.lead;
+    if (lead) {
+      // It stands in for an embed, which cannot have a place of its own among the blocks.
+      notes.delete(this.#at, lead);
+      tokens[0].partner = null;
+    }
     this.#writeTokens(tokens);
     const id = notes.idAt(tokens[0].index);
     const isPre = node.type.whitespace === "pre" || node.textContent.includes("\n");
     const textShape = isPre ? "pre" : undefined;
     const $shape = node.isTextblock ? textShape : "leaf";
-    notes.set(id, changes(notes.values(id), node, tokens[0].partner?.item.node, { $shape, $parent }));
+    const stored = tokens[0].partner ? notes.values(id) : NO_VALUES;
+    const isAdded = tokens.every(({ partner }) => !partner); // and not split off another line
+    notes.set(
+      id,
+      changes(stored, node, tokens[0].partner?.item.node, { $shape, $parent, ...(isAdded && { $gone: false }) }),
+    );
     item.written = { id, length: this.#at - tokens[0].index - 1 };
     this.#lines.push({ tokens, type: node.type, start: () => notes.indexOf(id) });
   }
@@ -385,7 +397,9 @@ class Writer {
         const marks = node?.marks ?? null;
         const last = spans.at(-1);
         index += size;
-        if (node && partner?.item.node.type === type && Mark.sameSet(partner.node.marks, marks)) continue;
+        // A mark grows only within a line, so text that is split off or joined may have other marks now.
+        const isInPlace = tokens[0].text !== LINE || partner?.item === tokens[0].partner?.item;
+        if (node && isInPlace && partner?.item.node.type === type && Mark.sameSet(partner.node.marks, marks)) continue;
         if (last && last.to === from && last.marks === marks) last.to = index;
         else spans.push({ from, to: index, marks });
       }

@@ -8,12 +8,10 @@ import { addComment, comments } from "../../bindings/prosemirror.js";
 import { addressOf } from "../shell/address.js";
 import { colorOf } from "../shell/colors.js";
 import { hide } from "../shell/dialogs.js";
-import { copyText, element, remember, remembered, required, speak } from "../shell/dom.js";
+import { copyText, element, required, speak } from "../shell/dom.js";
 import { awaitName, me, needsName, ownName, postponeQuestion } from "../account/me.js";
-import { notice, removeNotice } from "../shell/notices.js";
+import { notice } from "../shell/notices.js";
 import { personOf } from "../document/people.js";
-import { shorten } from "./card.js";
-import { conflictsOf, recordDecision, repair } from "./decisions.js";
 import { Margin } from "./margin.js";
 import { ReviewList } from "./review_list.js";
 import { decorating } from "./schema.js";
@@ -53,7 +51,6 @@ const CARDS_MAX = 300; // around the open card or the caret; thousands would sta
 const OPENING_MS = 3000; // comments that arrive within this time were there before
 const CLOCK_MS = 60000; // times in words go stale
 const QUOTE_MAX = 200; // characters
-const WARNED_MAX = 200; // dismissed warnings that this browser remembers
 const LATIN_LAST = 0x36f; // the last code point of the Latin letters and their accents
 const DRAFT = "draft";
 const PART_OF_WORD = "[\\p{L}\\p{N}\\p{M}'’]*";
@@ -95,23 +92,6 @@ function textNear(doc, pos) {
   return word.from < word.to ? word : { from: $from.start(), to: $from.end() };
 }
 
-// Decides on a replacement, and leaves a comment about it; see decisions.js.
-function decideReplacement({ doc, editor: { view } }, accepted, id) {
-  const { state } = view;
-  const suggestion = listSuggestions(state.doc).find((each) => each.id === id);
-  if (!suggestion) return;
-  const tr = decide(state.tr, accepted, id).setMeta(ALLOWED, true);
-  const decision = recordDecision(doc, id, accepted, () => view.dispatch(tr));
-  const quote = `replace “${shorten(suggestion.deletion)}” with “${shorten(suggestion.insertion)}”`;
-  const record = addComment(`${accepted ? "Accepted" : "Rejected"} the suggestion to ${quote}.`, {
-    time: Date.now(),
-    quote,
-    ...decision,
-  });
-  const kept = { from: tr.mapping.map(suggestion.from, -1), to: tr.mapping.map(suggestion.to) };
-  if (record(selecting(view.state, kept), () => {})) doc.comments.resolve(doc.comments.list().at(-1).id);
-}
-
 function decorationsOf({ id, from, to, suggestion }, isOpen) {
   const attributes = {
     class: `${suggestion ? "suggested" : "commented"}${isOpen ? " open" : ""}`,
@@ -141,8 +121,6 @@ export class Review {
   #openingUntil = Date.now() + OPENING_MS; // until then, the text may move to make room for cards
   #isTouch = false; // the last click in the text was a tap
   #wasOpen = false; // it hit the item that was already open
-  /** @type {string | undefined} the id of the decision that the user is being warned about */
-  #warning;
   #drawn = "[]";
   #timer = 0;
 
@@ -299,7 +277,6 @@ export class Review {
     this.margin.show(shown, this.openId);
     this.list.update();
     this.#announceNews();
-    this.#settleConflicts();
     this.#followLink();
   }
 
@@ -333,37 +310,6 @@ export class Review {
         .flatMap((item) => (item.resolved ? [] : item.messages))
         .find((message) => !known.has(message.id) && !this.isMine(message));
     if (news) speak(`${this.personOf(news.author).name} commented`);
-  }
-
-  // Repairs contradicting decisions. Both people are notified until they dismiss the notice.
-  #settleConflicts() {
-    const conflicts = conflictsOf(this.items);
-    if (this.mayDecide && conflicts.some((conflict) => repair(this.doc, conflict))) return this.refresh();
-    const isNew = (item) => this.isMine(item) && !remembered("warned", []).some((id) => id === item.id);
-    const { acceptance, rejection } = conflicts.find((pair) => Object.values(pair).some(isNew)) ?? {};
-    const [own, other] = acceptance && isNew(acceptance) ? [acceptance, rejection] : [rejection, acceptance];
-    if (own?.id === this.#warning) return;
-    this.#warning = own?.id;
-    if (!own || !other || !rejection) return removeNotice("conflict");
-    const [mine, theirs] = own.data.accepted ? ["accepted", "rejected"] : ["rejected", "accepted"];
-    const Show = () =>
-      this.editor
-        .chain()
-        .focus()
-        .setTextSelection(this.items.find(({ id }) => id === rejection.id)?.from ?? 0)
-        .scrollIntoView()
-        .run();
-    const done = () => {
-      remember("warned", [...remembered("warned", []), own.id].slice(-WARNED_MAX));
-      this.refresh();
-    };
-    const outcome = rejection.isOrphan ? "Both texts were deleted." : "The old text was kept.";
-    notice(
-      "conflict",
-      `You ${mine} the suggestion to ${textOf(own.data.quote)}, and ` +
-        `${this.personOf(other.author).name} ${theirs} it at the same time. ${outcome}`,
-      { actions: { Show }, done },
-    );
   }
 
   // Opens the comment that the address names, as soon as it is here, or known to be gone.
@@ -583,14 +529,8 @@ export class Review {
       editor: { view },
     } = this;
     const items = only ? [only] : this.items.filter(({ suggestion }) => suggestion);
-    const replacements = items.filter(({ suggestion }) => suggestion?.insertion && suggestion.deletion);
     doc.undo.stop();
-    this.attempt(() =>
-      doc.transact(() => {
-        for (const { id } of replacements) decideReplacement(this, accept, id);
-        view.dispatch(decide(view.state.tr, accept, only?.id).setMeta(ALLOWED, true));
-      }),
-    );
+    view.dispatch(decide(view.state.tr, accept, only?.id).setMeta(ALLOWED, true));
     doc.undo.stop();
     this.attempt((all) => items.flatMap(({ threads }) => threads).forEach((id) => all.resolve(id)));
     this.leave();
@@ -606,7 +546,6 @@ export class Review {
     clearTimeout(this.#timer);
     clearInterval(this.clock);
     for (const stop of this.listening) stop();
-    removeNotice("conflict");
     this.margin.destroy();
     this.list.destroy();
   }

@@ -1,0 +1,363 @@
+// SPDX-License-Identifier: MIT
+// Completes the merges that take an edit, because the text can only be where it was inserted.
+//
+//     two people moved the same text               the older copy is moved onto the newer one
+//     text was deleted while it was moved          its copy is deleted
+//     text was typed into text that was moved      it is moved into the copy
+//     a replacement was accepted and rejected      the new text is undeleted
+//
+// Whoever made the late edit does this as soon as they learn of the move. They may have left by then, so the mover
+// looks once more, a moment after a node has the move. If both do it, the first rule removes the double.
+// docs/internals/rich-text.md has the notes.
+import { holdLater } from "./emitter.js";
+import { idAfter, joinMoves } from "./moves.js";
+
+/** @import { Move, RecordedMove, RichDocument, Run } from "../core/rich.js" */
+/** @import { Notes, RichHost } from "./notes.js" */
+/** @import { WeftDocument } from "./types.js" */
+
+export const SECOND_LOOK_MS = 2100; // long enough for an author who is online to go first
+const REJECTED = "$rejected/";
+const REJECTED_RUNS_MAX = 400; // so that they fit into one value
+/** @type {Set<unknown>} */
+const TABLE_SHAPES = new Set(["table", "row", "cell"]);
+
+const agentOf = (id) => id.slice(0, id.indexOf("."));
+const seqOf = (id) => Number(id.slice(id.indexOf(".") + 1));
+const isRun = (run) => /^[0-9a-f]{1,16}\.\d{1,9}$/.test(run?.first) && Number.isInteger(run.length) && run.length > 0;
+const isNewer = (a, b) =>
+  a.lamport === b.lamport ? BigInt(`0x${agentOf(a.note)}`) > BigInt(`0x${agentOf(b.note)}`) : a.lamport > b.lamport;
+
+// The offsets in run `a` of the elements that run `b` has too.
+function sharedOffsets(a, b) {
+  if (agentOf(a.first) !== agentOf(b.first)) return [];
+  const shift = seqOf(b.first) - seqOf(a.first);
+  const from = Math.max(0, shift);
+  return Array.from({ length: Math.max(0, Math.min(a.length, shift + b.length) - from) }, (_, i) => from + i);
+}
+
+/**
+ * Groups runs into moves. The notes of one move have consecutive ids.
+ * @param {Map<string, RecordedMove>} runs by their notes
+ */
+function groupRuns(runs) {
+  /** @type {RecordedMove[][]} */
+  const moves = [];
+  for (const { note } of runs.values()) {
+    if (runs.has(idAfter(note, -1))) continue;
+    const move = [];
+    for (let run; (run = runs.get(idAfter(note, move.length)));) move.push(run);
+    moves.push(move);
+  }
+  return moves;
+}
+
+export class Merges {
+  #document;
+  #host;
+  #notes;
+  /** @type {Set<string>} */
+  #own = new Set(); // the agents that have edited on this device, as far as this page knows
+  /** @type {Map<string, RecordedMove>} */
+  #runs = new Map(); // those near the moves that have arrived, by their notes
+  /** @type {Set<string>} */
+  #subjects = new Set(); // deleted elements whose values have changed
+
+  /**
+   * @param {WeftDocument} document
+   * @param {RichHost} host
+   * @param {Notes} notes
+   */
+  constructor(document, host, notes) {
+    this.#document = document;
+    this.#host = host;
+    this.#notes = notes;
+    document.on("rich", () => this.#settle()); // before any editor shows the change
+    document.on("change", ({ origin }) => origin === "remote" || this.#own.add(notes.agent));
+  }
+
+  /**
+   * Whether an element was written on this device.
+   * @param {string} id
+   */
+  isOwn(id) {
+    return this.#own.has(agentOf(id));
+  }
+
+  /** @param {ReturnType<RichDocument["changes"]>} changes what notes have just changed; may be none */
+  changed(changes) {
+    if (changes.length === 0) return;
+    for (const agent of this.#host.editors()) this.#own.add(agent.toString(16));
+    if (this.#own.size === 0) return;
+    const searched = new Set();
+    for (const { kind, id, from, to } of changes) {
+      if (kind === "element" && from === to) this.#subjects.add(id);
+      if (kind !== "move" || searched.has(`${from} ${to}`)) continue;
+      searched.add(`${from} ${to}`);
+      for (const run of this.#notes.core.moves(from, to)) this.#runs.set(run.note, run);
+    }
+  }
+
+  /** Forgets what has not been settled, because ids mean something else after a renewal. */
+  reset() {
+    this.#runs.clear();
+    this.#subjects.clear();
+  }
+
+  // Makes `call` an edit that undo skips.
+  #edit(call) {
+    this.#document.undo.ignore(() => this.#notes.edit(call));
+  }
+
+  #settle() {
+    if (this.#runs.size + this.#subjects.size === 0) return;
+    const moves = groupRuns(this.#runs);
+    const subjects = [...this.#subjects];
+    this.reset();
+    if (!this.#host.mayWrite()) return;
+    for (const subject of subjects) this.#settleDecision(subject);
+    for (const move of moves) this.#settleMove(move, moves, false);
+  }
+
+  // ------------------------------------------------------------------------------------------------------- decisions
+
+  /**
+   * Records, during Notes.edit(), that the new text of a replacement is accepted, or is about to be deleted.
+   * @param {Run[]} runs that text
+   * @param {boolean} accepted
+   */
+  decided(runs, accepted) {
+    const rejection = { [REJECTED + this.#notes.agent]: runs.slice(0, REJECTED_RUNS_MAX) };
+    this.#notes.set(runs[0].first, accepted ? { $accepted: true } : rejection);
+  }
+
+  #settleDecision(subject) {
+    const values = this.#notes.values(subject);
+    if (values.$accepted !== true) return;
+    for (const [key, runs] of Object.entries(values)) {
+      if (!key.startsWith(REJECTED) || !Array.isArray(runs)) continue;
+      this.#edit(() => {
+        this.#undelete(runs.filter(isRun), key.slice(REJECTED.length));
+        this.#notes.set(subject, { [key]: undefined });
+      });
+    }
+  }
+
+  /**
+   * Cancels one agent's deletes of some elements.
+   * @param {Run[]} runs
+   * @param {string} agent
+   */
+  #undelete(runs, agent) {
+    for (const deleted of this.#notes.core.deletes(runs)) {
+      if (agentOf(deleted.atom) !== agent) continue;
+      for (const offsets of runs.map((run) => sharedOffsets(deleted, run)).filter(({ length }) => length > 0)) {
+        const offset = deleted.backward ? deleted.length - offsets[0] - offsets.length : offsets[0];
+        this.#host.edit(() =>
+          this.#notes.core.undelete(BigInt(`0x${this.#notes.agent}`), idAfter(deleted.atom, offset), offsets.length),
+        );
+      }
+    }
+  }
+
+  // ----------------------------------------------------------------------------------------------------------- moves
+
+  /**
+   * Call this when the user has moved something.
+   * @param {Move[]} runs
+   */
+  moved(runs) {
+    const { core } = this.#notes;
+    const look = () => {
+      const document = this.#document;
+      if (document.destroyed || this.#notes.core !== core || !this.#host.mayWrite()) return;
+      if (document.pending.count > 0 || document.loading) return void holdLater(SECOND_LOOK_MS, look);
+      const places = new Set(runs.map(({ first }) => core.indexOf(first)));
+      const near = [...places].flatMap((index) => core.moves(index, index));
+      const moves = groupRuns(new Map(near.map((run) => [run.note, run])));
+      for (const move of moves) if (this.isOwn(move[0].note)) this.#settleMove(move, moves, true);
+    };
+    holdLater(SECOND_LOOK_MS, look);
+  }
+
+  /**
+   * @param {RecordedMove[]} move
+   * @param {RecordedMove[][]} others those near it
+   * @param {boolean} forAll whether to act for other people, too
+   */
+  #settleMove(move, others, forAll) {
+    const { core } = this.#notes;
+    if (!move.every((run) => this.#isMoved(run))) return;
+    const rivals = others.filter((other) => other !== move && other.every((run) => this.#isMoved(run)));
+    for (const rival of rivals) {
+      const isOurs = this.isOwn(move[0].note) || this.isOwn(rival[0].note);
+      if (isOurs && isNewer(rival[0], move[0])) this.#mergeCopies(move, rival);
+    }
+    if (forAll || !this.isOwn(move[0].note)) {
+      const moved = (forAll ? rivals : rivals.filter(([{ note }]) => this.isOwn(note))).flat();
+      const deletes = core.deletes(move).filter(({ atom }) => this.isOwn(atom) !== forAll);
+      this.#deleteCopies(move, deletes, moved);
+    }
+    for (let i = 0; i < move.length; i++) this.#carryLateText(move, i, forAll);
+  }
+
+  // Whether the elements of a run exist and are still deleted. Mending may have given a "\n" back.
+  #isMoved({ first, length, copy }) {
+    const { core } = this.#notes;
+    const ends = [first, copy].flatMap((id) => [id, idAfter(id, length - 1)]);
+    if (!ends.every((id) => core.isElement(id))) return false;
+    return ends.slice(0, 2).every((id) => !core.isVisible(id) || this.#isNewline(id));
+  }
+
+  #isNewline(id) {
+    const index = this.#notes.indexOf(id);
+    return this.#notes.core.charAt(index) === "\n";
+  }
+
+  // Deletes the visible ones among some elements. Whatever else is in their lines keeps its line.
+  #remove(ids) {
+    const notes = this.#notes;
+    const found = ids.filter((id) => notes.core.isVisible(id)).map((id) => ({ id, index: notes.indexOf(id) }));
+    const ranges = [];
+    for (const { id, index } of found.sort((a, b) => b.index - a.index)) {
+      const character = notes.core.charAt(index);
+      if (character === "\n" && notes.values(id).$type) notes.set(id, { $gone: true });
+      const last = ranges.at(-1);
+      if (last && last.from === index + character.length) last.from = index;
+      else ranges.push({ from: index, to: index + character.length });
+    }
+    for (const { from, to } of ranges) this.#document.text.delete(from, to - from);
+  }
+
+  /**
+   * @param {RecordedMove[]} loser
+   * @param {RecordedMove[]} winner
+   */
+  #mergeCopies(loser, winner) {
+    const { core } = this.#notes;
+    const pairs = loser.flatMap((run) => {
+      const found = winner.flatMap((other) =>
+        sharedOffsets(run, other).map((offset) => {
+          const own = idAfter(run.copy, offset);
+          const copy = core.follow(idAfter(other.copy, seqOf(run.first) + offset - seqOf(other.first)));
+          return { source: idAfter(run.first, offset), own, first: core.follow(own), copy, offset };
+        }),
+      );
+      const untilOf = (offset) => (offset + 1 < run.length ? "next" : run.until);
+      return found.sort((a, b) => a.offset - b.offset).map((pair) => ({ ...pair, until: untilOf(pair.offset) }));
+    });
+    const open = pairs.filter(({ first, copy }) => first !== copy);
+    if (!open.some(({ first }) => core.isVisible(first)) || !open.some(({ copy }) => core.isVisible(copy))) return;
+    const moves = open.map(({ own, first, copy, until }, i) => {
+      const isCut = until === "next" && open[i + 1]?.first !== idAfter(first, 1);
+      return { first, length: 1, copy, until: first !== own || isCut ? null : until };
+    });
+    const sources = open.map(({ source }) => ({ first: source, length: 1, copy: source, until: "next" }));
+    this.#edit(() => {
+      // The originals must come back if the winner undoes the move.
+      if (agentOf(loser[0].note) !== agentOf(winner[0].note))
+        this.#undelete(joinMoves(sources), agentOf(loser[0].note));
+      this.#remove(open.map(({ first, copy }) => (core.isVisible(first) ? first : copy)));
+      for (const move of joinMoves(moves)) this.#notes.move(move);
+    });
+  }
+
+  // Deletes the copies of what some deletes name, unless those were part of moving it.
+  #deleteCopies(move, deletes, moved) {
+    const { core } = this.#notes;
+    const copies = move.flatMap((run) => {
+      const spared = new Set(moved.flatMap((other) => sharedOffsets(run, other)));
+      const offsets = new Set(deletes.flatMap((deleted) => sharedOffsets(run, deleted)));
+      return [...offsets].filter((offset) => !spared.has(offset)).map((offset) => idAfter(run.copy, offset));
+    });
+    if (copies.length > 0) this.#edit(() => this.#remove(copies.map((id) => core.follow(id))));
+  }
+
+  // Where the text ends that was typed into a run of a move, or at its end.
+  #endOf(move, i) {
+    const notes = this.#notes;
+    const { first, length, until } = move[i];
+    if (until === "next" && i + 1 < move.length) return notes.indexOf(move[i + 1].first);
+    const last = idAfter(first, length - 1);
+    const index = notes.indexOf(last) + (notes.core.isVisible(last) ? 1 : 0);
+    if (until !== "line") return index;
+    const isMoved = (id) => move.some((run) => sharedOffsets(run, { first: id, length: 1 }).length > 0);
+    const isOther = ({ id, gone, start }) => gone && start === index && !isMoved(id);
+    return notes.lines(index, index).findLast((line) => !isOther(line))?.end ?? index;
+  }
+
+  // Moves the text that is visible in a run to the same place in its copy.
+  #carryLateText(move, i, forAll) {
+    const notes = this.#notes;
+    const { first, length } = move[i];
+    const indexAt = (offset) => (offset < length ? notes.indexOf(idAfter(first, offset)) : this.#endOf(move, i));
+    for (let offset = 0; offset < length; offset++) {
+      const start = indexAt(offset);
+      for (let high = length; offset + 1 < high;) {
+        const middle = (offset + high) >> 1;
+        if (indexAt(middle) === start) offset = middle;
+        else high = middle;
+      }
+      const anchor = idAfter(first, offset);
+      const isMended = notes.core.isVisible(anchor);
+      const from = isMended ? start + 1 : start;
+      const to = indexAt(offset + 1);
+      if (from < to && (forAll || notes.core.runs(from, to).some((run) => this.isOwn(run.first))))
+        this.#edit(() => this.#carry(move, anchor, from, to));
+      const [line] = from < to && start > 0 ? notes.lines(from, from) : [];
+      if (line?.id && line.start === line.end && sharedOffsets(move[i], { first: line.id, length: 1 }).length > 0)
+        this.#edit(() => this.#remove([line.id]));
+    }
+  }
+
+  // Returns the boxes around a line of a move's copy, by the ids of those around its original.
+  #findBoxes(move, { id, path }) {
+    const notes = this.#notes;
+    const sources = move.flatMap(({ first, length }) => Array.from({ length }, (_, i) => idAfter(first, i)));
+    const original = sources.find((source) => notes.core.follow(source) === id);
+    const boxes = new Map();
+    let depth = path.length;
+    for (let box = original && notes.values(original).$parent; box && !boxes.has(box); box = notes.values(box).$parent)
+      boxes.set(box, path[--depth]);
+    return boxes.set(undefined, path[depth - 1]);
+  }
+
+  // Moves the text [from, to) behind the copy of the element before it, with its marks and values.
+  #carry(move, anchor, from, to) {
+    const notes = this.#notes;
+    const { core } = notes;
+    const copy = core.follow(anchor);
+    const place = notes.indexOf(copy);
+    const index = core.isVisible(copy) ? place + core.charAt(place).length : place;
+    const target = notes.lines(index, index)[0];
+    const lines = notes.lines(from, to);
+    const home = lines.findLast(({ start }) => start <= from);
+    // If the copy's line has been deleted since, the text stays in a line of its own.
+    if (copy === anchor || !target || (!core.isVisible(copy) && (!home?.id || core.follow(home.id) !== target.id)))
+      return;
+    const added = lines.filter(({ start }) => start > from);
+    const boxes = added.length > 0 ? this.#findBoxes(move, target) : new Map();
+    if (added.some(({ path }) => path.some((id) => !boxes.has(id) && TABLE_SHAPES.has(notes.values(id).$shape))))
+      return;
+    const text = notes.read(from, to);
+    const stretches = notes.marks(from, to);
+    const typed = [...text.matchAll(/[\n\ufffc]/g)].map(({ index: at }) => ({
+      at,
+      values: notes.values(notes.idAt(from + at)),
+    }));
+    for (const { path } of added) {
+      const depth = path.findIndex((id) => !boxes.has(id));
+      if (depth >= 0) notes.set(path[depth], { $parent: boxes.get(path[depth - 1]) });
+    }
+    notes.delete(from, to - from);
+    const start = index > from ? index - text.length : index;
+    notes.insert(start, text);
+    for (const { at, values } of typed) {
+      const isLine = text[at] === "\n" && values.$type !== undefined;
+      const $parent = boxes.has(values.$parent) ? boxes.get(values.$parent) : values.$parent;
+      notes.set(notes.idAt(start + at), isLine ? { ...values, $parent } : values);
+    }
+    for (const stretch of stretches)
+      notes.setMarks(start + stretch.start - from, start + stretch.end - from, stretch.marks);
+  }
+}

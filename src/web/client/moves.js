@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: MIT
+// Recognizes moved text. Editors move by deleting and inserting, at once or with a clipboard in between. So inserted
+// lines that equal lines which were just deleted count as their copies.
+
+/** @import { Move, Run } from "../core/rich.js" */
+
+/**
+ * Deleted text. endsLine: its last line was removed as a block.
+ * @typedef {{ text: string, runs: Run[], endsLine: boolean }} Cut
+ */
+/** @typedef {{ text: string, id: string }} Insertion `id` is that of the first element */
+
+const CUTS_MAX = 8; // people tidy up between cutting and pasting
+const CUT_LENGTH_MIN = 3; // shorter text counts as moved only within one edit
+
+/**
+ * The id of a later element of the same agent.
+ * @param {string} id
+ * @param {number} count
+ */
+export function idAfter(id, count) {
+  const dot = id.indexOf(".") + 1;
+  return id.slice(0, dot) + (Number(id.slice(dot)) + count);
+}
+
+// Splits text into lines: [{ body, hasNewline, start, end }]. `start` and `end` are those of the body, in elements.
+function linesOf(text) {
+  let end = -1;
+  return text
+    .split("\n")
+    .map((body, i) => {
+      const start = end + 1;
+      end = start + body.replace(/[\udc00-\udfff]/g, "").length;
+      return { body, hasNewline: i > 0, start, end };
+    })
+    .filter(({ body, hasNewline }) => hasNewline || body !== "");
+}
+
+/**
+ * Gives each line of a cut its copy, and takes that from `copies`. Returns null if most of the text has none.
+ * @returns {{ start: number, end: number, copy: string }[] | null} in elements of the cut
+ */
+function match(cut, copies, lengthMin) {
+  const taken = new Map();
+  const parts = [];
+  let total = 0;
+  let matched = 0;
+  for (const { body, hasNewline, start, end } of linesOf(cut.text)) {
+    const count = taken.get(body) ?? 0;
+    const copy = copies.get(body)?.[count];
+    total += body.length;
+    if (!copy) continue;
+    const lead = hasNewline && copy.hasNewline ? 1 : 0;
+    taken.set(body, count + 1);
+    matched += body.length;
+    parts.push({ start: start - lead, end, copy: idAfter(copy.id, -lead) });
+  }
+  if (matched < lengthMin || 2 * matched < total) return null;
+  for (const [body, count] of taken) copies.get(body).splice(0, count);
+  return parts;
+}
+
+/** @returns {Move[]} */
+function movesOf({ runs, endsLine }, parts) {
+  const length = runs.reduce((sum, run) => sum + run.length, 0);
+  const moves = [];
+  let index = 0;
+  let offset = 0; // of runs[index]
+  parts.forEach(({ start, end, copy }, i) => {
+    for (let at = start; at < end;) {
+      while (offset + runs[index].length <= at) offset += runs[index++].length;
+      const stop = Math.min(end, offset + runs[index].length);
+      const last = end === length && endsLine ? "line" : null;
+      moves.push({
+        first: idAfter(runs[index].first, at - offset),
+        length: stop - at,
+        copy: idAfter(copy, at - start),
+        until: stop < end || parts[i + 1]?.start === end ? "next" : last,
+      });
+      at = stop;
+    }
+  });
+  return moves;
+}
+
+/**
+ * Joins the neighbours among some moves that continue each other.
+ * @param {Move[]} moves
+ */
+export function joinMoves(moves) {
+  /** @type {Move[]} */
+  const joined = [];
+  for (const move of moves) {
+    const last = joined.at(-1);
+    const continues =
+      last?.until === "next" &&
+      idAfter(last.first, last.length) === move.first &&
+      idAfter(last.copy, last.length) === move.copy;
+    if (continues) Object.assign(last, { length: last.length + move.length, until: move.until });
+    else joined.push(move);
+  }
+  return joined;
+}
+
+export class Clipboard {
+  /** @type {Cut[]} */
+  #cuts = []; // of earlier edits, newest first
+
+  get isEmpty() {
+    return this.#cuts.length === 0;
+  }
+
+  /**
+   * Returns the moves of one edit, and remembers what it has deleted without a copy.
+   * @param {Cut[]} cuts
+   * @param {Insertion[]} insertions
+   * @param {(id: string) => boolean} isVisible whether an element is; undo may have taken back a cut
+   */
+  findMoves(cuts, insertions, isVisible) {
+    const copies = new Map();
+    for (const { text, id } of insertions) {
+      for (const { body, hasNewline, start } of linesOf(text)) {
+        if (!copies.has(body)) copies.set(body, []);
+        copies.get(body).push({ hasNewline, id: idAfter(id, start) });
+      }
+    }
+    /** @type {Move[][]} */
+    const moves = [];
+    const isLeft = (cut, lengthMin) => {
+      const parts = copies.size > 0 && !isVisible(cut.runs[0].first) && match(cut, copies, lengthMin);
+      if (parts) moves.push(movesOf(cut, parts));
+      return !parts && cut.text.length >= CUT_LENGTH_MIN;
+    };
+    this.#cuts = [
+      ...cuts.filter((cut) => isLeft(cut, cut.endsLine ? 0 : 1)),
+      ...this.#cuts.filter((cut) => isLeft(cut, CUT_LENGTH_MIN)),
+    ].slice(0, CUTS_MAX);
+    return joinMoves(moves.flat());
+  }
+}

@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: MIT
+// Merges of rich text, one situation at a time. meaning.mjs tries them at random.
+import assert from "node:assert/strict";
+
+import { Cluster, until } from "../browser/support/cluster.mjs";
+import { run } from "../browser/support/tap.mjs";
+import { binding, load } from "./editors.mjs";
+import { schema, Writer } from "./plain_editors.mjs";
+
+const { Schema } = await load("prosemirror-model"), { TextSelection } = await load("prosemirror-state");
+const { addRowAfter, moveTableColumn, moveTableRow } = await load("prosemirror-tables");
+
+const cluster = await Cluster.start(1), [node] = cluster.nodes, { marks } = schema;
+const make = (type) => (...content) =>
+  schema.node(type, null, content.map((each) => (typeof each === "string" ? schema.text(each) : each)));
+const [p, footnote, list] = ["paragraph", "footnote", "bulletList"].map(make);
+const item = (text) => make("listItem")(p(text));
+const table = (...rows) => make("table")(...rows.map((row) =>
+  make("tableRow")(...row.split("|").map((text) => make("tableCell")(text ? p(text) : p())))));
+const JSON_TYPE = "application/vnd.weft.rich+json";
+let count = 0;
+
+class Scene {
+  /** Calls play(scene, ada, ben) for two people who start with these blocks, in both orders of their agents. */
+  static async play(blocks, play, of = schema) {
+    for (const reversed of [false, true]) {
+      const writers = await Writer.openAll(node, `merge-${count++}`, 2, of), scene = new Scene(writers);
+      const [ada, ben] = reversed ? writers.reverse() : writers;
+      if (blocks.length > 0) ada.change((tr) => tr.replaceWith(0, tr.doc.content.size, blocks));
+      await Writer.sync(writers);
+      await play(scene, ada, ben);
+      assert.deepEqual(writers.flatMap(({ errors }) => errors), []);
+      for (const writer of writers) await writer.close();
+    }
+  }
+
+  constructor(writers) {
+    this.writers = writers;
+    this.url = writers[0].url;
+  }
+
+  sync = () => Writer.sync(this.writers);
+
+  async shows(...blocks) {
+    await this.sync();
+    for (const { view } of this.writers) assert.equal(String(view.state.doc), `doc(${blocks.join(", ")})`);
+  }
+
+  async put(type, body) {
+    assert((await fetch(`${this.url}?rich=1`, { method: "PUT", headers: { "Content-Type": type }, body })).ok);
+  }
+
+  read = async (type) => (await fetch(this.url, { headers: { Accept: type } })).text();
+}
+
+const quotesOf = ({ view: { state } }) =>
+  binding.comments(state).map(({ from, to }) => state.doc.textBetween(from, to));
+const comment = (writer, pattern) => binding.addComment("?")(writer.at(pattern).view.state, writer.view.dispatch);
+const undo = ({ view }) => binding.undo(view.state, view.dispatch);
+
+// Moves the block at a depth around the caret to the end of its parent.
+const dragToEnd = (writer, depth = 1) => writer.change((tr) => {
+  const { $from } = tr.selection;
+  tr.delete($from.before(depth), $from.after(depth));
+  return tr.insert(tr.mapping.map($from.end(depth - 1)), $from.node(depth));
+});
+
+const aTableThatIsUndoneStaysForThoseWhoFilledIt = () => Scene.play([p("Prices")], async (scene, ada, ben) => {
+  ada.change((tr) => tr.insert(8, table("|", "|")));
+  await scene.sync();
+  for (const [pos, text] of [[26, "2"], [22, "milk"], [16, "4"], [12, "tea"]])
+    ben.change((tr) => tr.insertText(text, pos));
+  await scene.sync();
+  undo(ada);
+  await scene.shows(p("Prices"), table("tea|4", "milk|2"));
+  assert.equal(await scene.read("text/plain"), "\nPrices\ntea\n4\nmilk\n2");
+});
+
+const boldThatWasTypedKeepsItsTextWhenItIsSplitAndJoined = () => Scene.play([p("a"), p("z")], async (scene, ada) => {
+  const bold = (text) => schema.text(text, [marks.bold.create()]);
+  for (const key of "bcd") ada.change((tr) => tr.insert(tr.doc.firstChild.nodeSize - 1, bold(key)));
+  ada.change((tr) => tr.split(4));
+  await scene.shows(p("a", bold("bc")), p(bold("d")), p("z"));
+  undo(ada);
+  ada.change((tr) => tr.join(6));
+  await scene.shows(p("a", bold("bcd"), "z"));
+});
+
+const REPLACEMENT = p("a ", schema.text("big", [marks.deletion.create({ id: 1 })]),
+  schema.text("small", [marks.insertion.create({ id: 1 })]), " dog");
+const accept = (writer) => writer.change((tr) => tr.removeMark(6, 11, marks.insertion).delete(3, 6));
+const reject = (writer) => writer.change((tr) => tr.delete(6, 11).removeMark(3, 6, marks.deletion));
+
+const acceptingWinsOverRejectingEvenWithoutAnEditor = () => Scene.play([REPLACEMENT], async (scene, ada, ben) => {
+  accept(ada);
+  reject(ben);
+  for (const { view } of [ada, ben]) view.destroy();
+  await scene.sync();
+  assert.equal(await scene.read("text/markdown"), "a small dog\n");
+  ben.doc.text.delete(3, 6);
+  await scene.sync();
+  assert.equal(await scene.read("text/markdown"), "a dog\n");
+});
+
+const aDecisionThatWasUndoneDoesNotCount = () => Scene.play([REPLACEMENT], async (scene, ada, ben) => {
+  accept(ada);
+  undo(ada);
+  reject(ben);
+  await scene.shows(p("a big dog"));
+  undo(ben);
+  await scene.shows(REPLACEMENT);
+});
+
+const rowsAndColumnsThatMoveKeepTheirText = () => Scene.play([table("a|1", "b|2", "c|3")], async (scene, ada, ben) => {
+  const { length } = ada.doc.deltaSince();
+  moveTableRow({ from: 2, to: 0 })(ada.at("c|").view.state, ada.view.dispatch);
+  moveTableColumn({ from: 0, to: 1 })(ada.at("c|").view.state, ada.view.dispatch);
+  assert(ada.doc.deltaSince().length < length + 120 && ada.doc.text.toString() === ben.doc.text.toString());
+  moveTableRow({ from: 2, to: 0 })(ben.at("3|").type("0").view.state, ben.view.dispatch);
+  await scene.shows(table("30|c", "1|a", "2|b"));
+});
+
+const rowsThatTwoPeopleAppendDoNotInterleave = () => Scene.play([table("top")], async (scene, ...writers) => {
+  for (const [writer, names] of [[writers[0], "abc"], [writers[1], "xyz"]]) {
+    writer.at("top|");
+    for (const name of names) {
+      addRowAfter(writer.view.state, writer.view.dispatch);
+      writer.change((tr) => tr.setSelection(TextSelection.atEnd(tr.doc))).type(name);
+    }
+  }
+  await scene.sync();
+  assert.match(writers[0].view.state.doc.textContent, /^top(abcxyz|xyzabc)$/);
+});
+
+const SHOPPING = [list(item("milk and tea"), item("eggs")), p("end")];
+
+const whatIsDoneToAMovedItemFollowsIt = () => Scene.play(SHOPPING, async (scene, ada, ben) => {
+  dragToEnd(ada.at("milk|"), 2);
+  comment(ben, "|tea|");
+  ben.at("| and|").change((tr) => tr.deleteSelection()).at("tea|").type("!").at("|milk").type("oat ");
+  await scene.shows(list(item("eggs"), item("oat milk tea!")), p("end"));
+  ben.type("x");
+  await scene.shows(list(item("eggs"), item("oat xmilk tea!")), p("end"));
+  assert.deepEqual(quotesOf(ada), ["tea"]);
+});
+
+const twoDragsLeaveOneBlockAndEitherMayUndo = () => Scene.play([p("one"), p("two")], async (scene, ada, ben) => {
+  dragToEnd(ada.at("one|"));
+  dragToEnd(ben.at("one|"));
+  await scene.shows(p("two"), p("one"));
+  for (const writer of [ada, ben]) {
+    undo(writer);
+    await scene.sync();
+    assert(writer.view.state.doc.textContent.split("one").length <= 2);
+    if (writer === ada) assert.match(writer.view.state.doc.textContent, /^(onetwo|twoone)$/);
+  }
+});
+
+const aSentenceThatIsCutAndPastedKeepsItsCommentAndLateText = () =>
+  Scene.play([p("We sail at nine. Bring food."), p("Plan: ")], async (scene, ada, ben) => {
+    comment(ben, "|nine|");
+    await scene.sync();
+    ada.at("|We sail at nine.|").change((tr) => tr.deleteSelection());
+    ada.at("Plan: |").change((tr) => tr.insertText("We sail at nine."));
+    ben.at("We |").type("all ");
+    await scene.shows(p(" Bring food."), p("Plan: We all sail at nine."));
+    assert.deepEqual(quotesOf(ben), ["nine"]);
+  });
+
+const theMoverCarriesTheTextOfSomebodyWhoHasLeft = () => Scene.play([p("one"), p("two")], async (scene, ada, ben) => {
+  ben.at("one|").type(" more");
+  await Writer.sync([ben]);
+  dragToEnd(ada.at("one|"));
+  ada.gate.open();
+  await until("the text is carried", () => String(ada.view.state.doc) === `doc(${p("two")}, ${p("one more")})`);
+});
+
+const CITATION = p("See", footnote("Smith, page"), ".");
+
+const twoPeopleTypeInOneFootnote = () => Scene.play([CITATION], async (scene, ada, ben) => {
+  ada.change((tr) => tr.insertText(" 2019", 10));
+  ben.change((tr) => tr.insertText(" 12", 16).insertText("!", 21));
+  await scene.shows(p("See", footnote("Smith 2019, page 12"), ".!"));
+  assert(schema.nodeFromJSON(JSON.parse(await scene.read(JSON_TYPE))).eq(ada.view.state.doc));
+});
+
+const aFootnoteOfVersion010StaysAsItIsUntilItIsEdited = () => Scene.play([p("ab")], async (scene, ada, ben) => {
+  const { notes } = ada.doc.rich;
+  notes.edit(() => {
+    notes.insert(2, "\ufffc");
+    notes.set(notes.idAt(2), { $type: "footnote", $content: [{ type: "text", text: "old" }] });
+  });
+  await scene.sync();
+  ada.change((tr) => tr.insertText("!", 8));
+  ben.change((tr) => tr.addMark(7, 8, marks.bold.create()).removeMark(7, 8).split(1));
+  await scene.shows(p(), p("a", footnote("old"), "b!"));
+  assert.equal(ada.doc.text.toString(), "\n\na\ufffcb!");
+  ada.change((tr) => tr.insertText("er", 8));
+  await scene.shows(p(), p("a", footnote("older"), "b!"));
+});
+
+const imagesInMarkdownAreShownByASchemaThatHasThemAsBlocks = () => Scene.play([p("x")], async (scene, ada) => {
+  await scene.put("text/markdown", "Our ![a](a.png) boat\n\n![b](b.png)\n\nend\n");
+  await scene.shows(p("Our "), "image", p(" boat"), "image", p("end"));
+  ada.at("boat|").type("s").change((tr) => tr.setNodeAttribute(6, "alt", "A"));
+  await scene.shows(p("Our "), "image", p(" boats"), "image", p("end"));
+  ada.change((tr) => tr.delete(15, 16));
+  await scene.shows(p("Our "), "image", p(" boats"), p("end"));
+  assert.deepEqual({ ...ada.view.state.doc.child(1).attrs }, { src: "a.png", alt: "A" });
+});
+
+const BLOCK_EDITOR = new Schema({ nodes: {
+  doc: { content: "group" }, group: { content: "block+" }, block: { content: "paragraph group?" },
+  paragraph: { content: "text*" }, text: {},
+} });
+
+const aSchemaWithOneTopBoxShowsWhatIsBesideIt = () => Scene.play([], async (scene, ada, ben) => {
+  for (const writer of [ada, ben]) writer.change((tr) => tr.insertText("Plan", 3));
+  await scene.sync();
+  await scene.put("text/markdown", `${await scene.read("text/markdown")}\nRisks\n`);
+  await scene.sync();
+  ben.at("Risks|").change((tr) => tr.split(tr.selection.from, 2)).type("More");
+  await scene.shows(`group(${["Plan", "Plan", "Risks", "More"].map((text) => `block(${p(text)})`).join(", ")})`);
+}, BLOCK_EDITOR);
+
+const aPluginThatNamesBlocksWritesNothingIntoAnEmptyDocument = () => Scene.play([], async (scene, ada) => {
+  ada.change((tr) => tr.setNodeAttribute(0, "key", "id").setMeta("addToHistory", false));
+  assert.equal(ada.doc.deltaSince().length, 0);
+});
+
+const theNodesJsonFitsTheSchemaAsTheEditorsDo = () =>
+  Scene.play([list(make("listItem")(p("head"), list(item("sub")))), p("x = 1"), p("both")], async (scene, ada, ben) => {
+    ada.at("|x = 1|").change((tr) => tr.addMark(tr.selection.from, tr.selection.from + 1, marks.bold.create()));
+    ben.at("|x = 1|").change((tr) =>
+      tr.setBlockType(tr.selection.from, tr.selection.to, schema.nodes.codeBlock));
+    for (const [writer, mark] of [[ada, marks.bold], [ben, marks.code]])
+      writer.at("|both|").change((tr) => tr.addMark(tr.selection.from, tr.selection.to, mark.create()));
+    ada.change((tr) => tr.delete(0, tr.doc.firstChild.nodeSize));
+    ben.at("sub|").type("!");
+    await scene.sync();
+    const fits = async () => {
+      const stored = schema.nodeFromJSON(JSON.parse(await scene.read(JSON_TYPE)));
+      stored.check();
+      assert(stored.eq(ada.view.state.doc), `${stored} instead of ${ada.view.state.doc}`);
+    };
+    await fits();
+    await scene.put("text/markdown", "- # a heading\n- - nested\n\nOur ![a](a.png) boat\n");
+    await scene.sync();
+    await fits();
+    for (const $schema of [7, [[], [["doc", 0, 0, []]], [[0, 0, 0]]],
+      [[[1]], [["doc", 0, 9], ["paragraph", 0, 1]], [[], [0, 1, 1]]]]) {
+      ada.doc.rich.notes.edit(() => ada.doc.rich.notes.set("root", { $schema }));
+      await scene.sync();
+      assert.match(JSON.stringify(JSON.parse(await scene.read(JSON_TYPE))), /a heading.*nested.*boat/);
+    }
+  });
+
+await run([
+  theNodesJsonFitsTheSchemaAsTheEditorsDo,
+  aTableThatIsUndoneStaysForThoseWhoFilledIt, boldThatWasTypedKeepsItsTextWhenItIsSplitAndJoined,
+  acceptingWinsOverRejectingEvenWithoutAnEditor, aDecisionThatWasUndoneDoesNotCount,
+  rowsAndColumnsThatMoveKeepTheirText, rowsThatTwoPeopleAppendDoNotInterleave, whatIsDoneToAMovedItemFollowsIt,
+  twoDragsLeaveOneBlockAndEitherMayUndo, aSentenceThatIsCutAndPastedKeepsItsCommentAndLateText,
+  theMoverCarriesTheTextOfSomebodyWhoHasLeft, twoPeopleTypeInOneFootnote,
+  aFootnoteOfVersion010StaysAsItIsUntilItIsEdited, imagesInMarkdownAreShownByASchemaThatHasThemAsBlocks,
+  aSchemaWithOneTopBoxShowsWhatIsBesideIt, aPluginThatNamesBlocksWritesNothingIntoAnEmptyDocument,
+], { eachMs: 60000 });
+await cluster.stop();
