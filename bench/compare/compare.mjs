@@ -25,6 +25,7 @@ without one: automerge-paper, rustcode, friendsforever, node_nodecc.
   -l SECONDS     limit of one library on one trace, after which its other tasks are left out; default 300
   -p PEER,...    some of ${PEERS.join(", ")}
   --editors      only measures rich text in ProseMirror, which otherwise follows the traces when all is measured
+  --merges       only shows how weft and Yjs merge concurrent edits, and writes that into docs/reference/merges.md
 `;
 
 function fail(message) {
@@ -45,7 +46,7 @@ const { values: options, positionals } = argumentsOf({
   options: {
     output: { type: "string", short: "o", default: "table" }, seconds: { type: "string", short: "s", default: "2" },
     limit: { type: "string", short: "l", default: "300" }, peers: { type: "string", short: "p", default: PEERS.join() },
-    help: { type: "boolean", short: "h" }, editors: { type: "boolean" },
+    help: { type: "boolean", short: "h" }, editors: { type: "boolean" }, merges: { type: "boolean" },
   },
 });
 
@@ -156,6 +157,14 @@ function compareEditors() {
   }
 }
 
+// Prints the table of merges.mjs, and puts it in the place of the one in the docs.
+function compareMerges() {
+  const page = new URL("../../docs/reference/merges.md", import.meta.url);
+  const rows = String(execFileSync(process.execPath, [fileURLToPath(new URL("merges.mjs", import.meta.url))]));
+  process.stdout.write(rows);
+  fs.writeFileSync(page, fs.readFileSync(page, "utf8").replace(/(^\|.*\n)+/m, () => rows));
+}
+
 function filesOf(words) {
   try {
     return find(words);
@@ -166,6 +175,8 @@ function filesOf(words) {
 
 if (options.help) {
   process.stdout.write(USAGE);
+} else if (options.merges) {
+  compareMerges();
 } else if (options.editors) {
   compareEditors();
 } else {

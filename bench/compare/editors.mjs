@@ -1,15 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Measures rich text through each library's own ProseMirror binding, without drawing: editors.mjs PEER SHAPE.
 // It prints one JSON object. The document has 1,000 paragraphs of 100 characters, alone, in one list or in one table.
-//
-// The packages are those of src/web, so that both bindings use the same copy of ProseMirror.
-import { pathToFileURL } from "node:url";
+import { editor, load, PEERS } from "./editor_peers.mjs";
 
-const web = (path) => import(new URL(`../../src/web/${path}`, import.meta.url));
-const load = (name) => web(`node_modules/${name}/dist/index.js`);
 const { splitBlock } = await load("prosemirror-commands"), { Schema } = await load("prosemirror-model");
 const { addListNodes, splitListItem } = await load("prosemirror-schema-list");
-const { EditorState, Plugin, TextSelection } = await load("prosemirror-state");
+const { TextSelection } = await load("prosemirror-state");
 const { tableNodes } = await load("prosemirror-tables");
 
 const PARAGRAPHS = 1000, COLUMNS = 4, REPEATS = 100;
@@ -30,54 +26,6 @@ const SHAPES = {
   list: () => node("bullet_list", times(PARAGRAPHS, () => node("list_item", paragraph()))),
   table: () => node("table", times(PARAGRAPHS / COLUMNS, () =>
     node("table_row", times(COLUMNS, () => node("table_cell", paragraph()))))),
-};
-
-// Runs the plugins of an editor, but draws nothing.
-function editor(plugin) {
-  const parts = [], view = { state: EditorState.create({ schema, plugins: [plugin] }), hasFocus: () => false };
-  view.dispatch = (tr) => {
-    const before = view.state;
-    view.state = before.apply(tr);
-    for (const part of parts) part.update?.(view, before);
-  };
-  parts.push(plugin.spec.view?.(view) ?? {});
-  return view;
-}
-
-// Each resolves to { plugins, take(), give(update), history() }: what the author has written since the last take() is
-// given to the reader.
-const PEERS = {
-  // ProseMirror alone: the reader applies the author's steps. No binding can be faster.
-  async none() {
-    const steps = [];
-    let view;
-    const state = { init() {}, apply: (tr) => void steps.push(...tr.steps) };
-    return { plugins: [new Plugin({ state }), new Plugin({ view: (own) => (view = own, {}) })], history: () => 0,
-      take: () => steps.splice(0),
-      give: (all) => view.dispatch(all.reduce((tr, step) => tr.step(step), view.state.tr)) };
-  },
-
-  async weft() {
-    const { connect } = await web("client/index.js"), { weft } = await web("bindings/prosemirror.js");
-    const modules = process.env.WEFT_CORE ? pathToFileURL(`${process.env.WEFT_CORE}/`)
-      : new URL("../../build/src/web/core/", import.meta.url);
-    const options = { rich: true, connect: false, storage: false, WebSocket: class {}, modules };
-    const [author, reader] = [0, 1].map(() => connect("http://localhost", "bench", options));
-    await Promise.all([author.ready, reader.ready]);
-    return { plugins: [author, reader].map((doc) => weft(doc, { cursors: false })),
-      take: () => author.deltaSince(reader.version()), give: (delta) => reader.editElsewhere(() => delta),
-      history: () => author.deltaSince().length };
-  },
-
-  async yjs() {
-    const Y = await web("node_modules/yjs/dist/yjs.mjs");
-    const { ySyncPlugin } = await web("node_modules/y-prosemirror/src/y-prosemirror.js");
-    const [author, reader] = [new Y.Doc(), new Y.Doc()], updates = [];
-    author.on("update", (update) => updates.push(update));
-    return { plugins: [author, reader].map((doc) => ySyncPlugin(doc.getXmlFragment("text"))),
-      take: () => Y.mergeUpdates(updates.splice(0)), give: (update) => Y.applyUpdate(reader, update),
-      history: () => Y.encodeStateAsUpdateV2(author).length };
-  },
 };
 
 const split = (state, dispatch) =>
@@ -112,7 +60,8 @@ function moveTo(view, number) {
 }
 
 async function measure(peer, shape) {
-  const { plugins, take, give, history } = await PEERS[peer](), [author, reader] = plugins.map(editor);
+  const { plugins, take, give, history } = await PEERS[peer](),
+    [author, reader] = plugins.map((plugin) => editor(schema, plugin));
   await new Promise((done) => setTimeout(done));
   author.dispatch(author.state.tr.replaceWith(0, author.state.doc.content.size, SHAPES[shape]()));
   const whole = take(), opening = [], result = { peer, shape };
