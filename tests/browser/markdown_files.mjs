@@ -99,4 +99,4 @@ async function filesComeBackAsTheyWere() {
   if (page) await leave(page);
 }
 
-await runWithTeam([filesComeBackAsTheyWere]);
+await runWithTeam([filesComeBackAsTheyWere], { eachMs: (files.length + 10) * 10000 });

@@ -235,7 +235,7 @@ AS_WRITTEN = [
     "10<sup>6</sup> H<sub>2</sub>O <u>a</u> <mark>b **c**</mark> [`code`](a)", "## C# and F# {#id}",
     "**[a](b)** [**a**](b) **[a](b) c** ***a*** **_a_** ~~**a**~~ <sup>[a](b)</sup>", "**a**  \n**b**",
     "- a\n\n- b", "- a\n  ```\n  b\n  ```\n  c\n  > d\n- e", "- [ ] a\n- b\n- [x] c", "3. [ ] a\n4. b",
-    "| a |\n| --- |\n| b <br/>c<br> |",
+    "| a |\n| --- |\n| b <br/>c<br> |", "a\n    <!-- b -->\n<br> c",
 ]
 
 
@@ -253,6 +253,8 @@ def markdown_comes_back_as_it_was_written():
             equal(json.loads(converted), json.loads(get(node, name, JSON)), "converted")
         equal(call(node, "GET", "missing")[0], 404, "converting stores nothing")
         equal(call(node, "POST", "missing", "/convert", "> " * 1000 + "a")[0], 413, "too deep to convert")
+        put(node, "label", MARKDOWN, "[a][b][^c]\n\n[b]: d")
+        equal(get(node, "label", MARKDOWN), "[a](d)[^c]\n\n[b]: d\n", "a link before a footnote")
         for words in ("$a$ and $$", "!!! a", "[^1]: [[a]]", "\\begin{a} [\\a] <u>b</u>"):
             put(node, "plain", JSON, block("doc", block("horizontalRule"), line(words), block("horizontalRule")))
             put(node, "copy", MARKDOWN, get(node, "plain", MARKDOWN))

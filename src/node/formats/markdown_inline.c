@@ -541,6 +541,16 @@ static void take_spaces(struct writer *writer, struct span *text, bool at_start)
     }
 }
 
+/// Returns whether HTML may open a block if it begins a line. The most common tags cannot.
+static bool may_open_html_block(struct span text)
+{
+    static const char *const inline_tags[] = {"<a ", "</a>", "<img ", "<br", "<kbd", "<span"};
+    for (size_t i = 0; i < sizeof(inline_tags) / sizeof(inline_tags[0]); i++)
+        if (span_begins(text, span_of_text(inline_tags[i])))
+            return false;
+    return text.data[0] == '<';
+}
+
 static void put_piece(struct writer *writer, const struct piece *piece)
 {
     struct span text = bytes_of(writer, piece->text);
@@ -560,6 +570,7 @@ static void put_piece(struct writer *writer, const struct piece *piece)
         take_spaces(writer, &text, true);
     if (text.size == 0 && !is_image)
         return;
+    bool is_first = !writer->line_begun;
     markdown_begin_line(writer);
     put_whitespace(writer);
     open_marks(writer, piece, is_plain && is_letter(utf8_decode(text.data)));
@@ -575,6 +586,9 @@ static void put_piece(struct writer *writer, const struct piece *piece)
     } else if (is_plain) {
         put_text(writer, piece, text);
     } else {
+        bool wraps = !is_first && writer->line == TYPE_PARAGRAPH && !writer->cell_depth &&
+                     writer->sink->out->size == writer->text_start;
+        print(writer, wraps && may_open_html_block(text) ? "    " : "");
         put_raw(writer, text, true);
     }
 }

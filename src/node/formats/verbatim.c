@@ -217,8 +217,10 @@ static size_t copy_with_signals(char *out, struct span text)
 {
     size_t signal_size = strlen(VERBATIM_SIGNAL);
     size_t size = 0;
-    while (text.size > 0) {
-        size_t step = verbatim_inline_size(text);
+    for (const uint8_t *start = text.data; text.size > 0;) {
+        bool is_label = text.data > start && text.data[-1] == ']' && begins(text, "[") &&
+                        !is_one_of(byte_at(text, 1), "^["); // of a link, as in [text][label]
+        size_t step = is_label ? 0 : verbatim_inline_size(text);
         if (step > 0 && text.data[0] != '$') {
             if (out)
                 memcpy(out + size, VERBATIM_SIGNAL, signal_size);

@@ -88,7 +88,7 @@ export async function inspect(page, view) {
   }
 }
 
-export async function runWithTeam(tests) {
+export async function runWithTeam(tests, options = {}) {
   if (!there()) return run(tests, { skip: "no chromium" });
   const folder = mkdtempSync(join(tmpdir(), "weft-team-")), secret = join(folder, "secret");
   writeFileSync(secret, randomBytes(32).toString("hex"), { mode: 0o600 });
@@ -96,7 +96,7 @@ export async function runWithTeam(tests) {
   try {
     [node] = cluster.nodes;
     browser = await launch();
-    await run(tests);
+    await run(tests, options);
   } finally {
     await Promise.all([browser?.close(), cluster.stop()]);
     rmSync(folder, { recursive: true });
