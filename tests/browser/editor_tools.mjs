@@ -121,7 +121,7 @@ async function visit(name, options = {}) {
   await has(name, `${yesterday}- plates\n- cups\n\nThen\n\n- [x] call Ben`);
 
   for (const button of options.hasTouch ? ["#menu", "#menu_share"] : ["#share"]) await press(button);
-  await press("#share_write");
+  await press("#share_address");
   const link = await until("the link is copied", () => page.evaluate(() => globalThis.copied));
   await page.keyboard.press("Escape");
   const colleague = await come(1);
