@@ -152,6 +152,12 @@ def only_copies_are_dropped():
                                    ("images", "a\n", "\n![](a.png)\n", "\n![](b.png)\n")):
             came, _ = merged_by_node(node, name, base, *(base + each for each in added), query="?rich=1")
             same(came, came if came == base + added[1] + added[0] else base + added[0] + added[1])
+        token = put(node, "suggested", "Leave\n", kind=MARKDOWN, query="?rich=1")
+        tree = json.loads(read(node, "suggested", RICH_JSON)[0])
+        tree["content"][0]["content"].append({"type": "text", "text": " now", "marks": [{"type": "insertion"}]})
+        put(node, "suggested", json.dumps(tree), token, kind=RICH_JSON)
+        put(node, "suggested", "Leave now\n", token, kind=MARKDOWN)
+        same(node.text("suggested"), "\nLeave now now")  # the suggestion may still be rejected
         for agent in ("0000000000000001", "7fffffffffffffff"):
             token = put(node, agent, "On Friday.")
             put(node, agent, "On Saturday.", token)

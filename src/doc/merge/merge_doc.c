@@ -340,6 +340,33 @@ static enum weft_status check_structure(struct correction *correction, size_t fi
     return merge_rich_find_rows(&correction->rows, correction->doc, edits, count);
 }
 
+struct suggestion_search {
+    const struct version *base;
+    bool found;
+};
+
+static bool find_suggestion(void *context, const struct weft_rich_stretch *stretch)
+{
+    struct suggestion_search *search = context;
+    int32_t at;
+    search->found =
+        weft_rich_values_find(stretch->marks, "insertion") &&
+        !convert(&at, search->base, (int32_t)(stretch->index + stretch->length - 1), true);
+    return !search->found;
+}
+
+/// Checks that nobody has suggested text in this part since the base. It may still be rejected, so
+/// it cannot stand in for the sender's.
+/// @return WEFT_OK, WEFT_CONFLICT or WEFT_NO_MEMORY.
+static enum weft_status check_suggestions(const struct correction *correction)
+{
+    struct suggestion_search search = {&correction->versions[BASE], false};
+    enum weft_status status =
+        weft_rich_marks(correction->doc, WEFT_UTF8, (uint64_t)correction->start,
+                        (uint64_t)(correction->end - correction->start), find_suggestion, &search);
+    return search.found ? WEFT_CONFLICT : status;
+}
+
 static enum weft_status correct_part(struct correction *correction)
 {
     struct span texts[VERSIONS];
@@ -361,7 +388,9 @@ static enum weft_status correct_part(struct correction *correction)
                              tokens_part(span_of_buffer(&correction->text), correction->start,
                                          correction->end)))
         return status;
-    status = add_edits(correction);
+    status = correction->is_rich ? check_suggestions(correction) : WEFT_OK;
+    if (status == WEFT_OK)
+        status = add_edits(correction);
     if (status == WEFT_OK && correction->is_rich)
         status = check_structure(correction, first);
     if (status != WEFT_CONFLICT)

@@ -48,7 +48,7 @@ static bool next_address(struct reader *reader)
     struct span text = reader->text;
     for (size_t at = reader->end; at < text.size; at++) {
         for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
-            if (text.data[at] != forms[i].before[0] ||
+            if (text.data[at] != (uint8_t)forms[i].before[0] ||
                 !span_begins((struct span){text.data + at, text.size - at},
                              span_of_text(forms[i].before)))
                 continue;
@@ -79,7 +79,7 @@ static bool resolve(char path_out[PATH_MAX], const char *from, const char *addre
         return false;
     memcpy(path_out, from, length);
     while (strncmp(address, "./", 2) == 0 || (length > 0 && strncmp(address, "../", 3) == 0)) {
-        for (length -= address[1] == '.'; length > 0 && path_out[length - 1] != '/';)
+        for (length -= address[1] == '.'; length > 0 && from[length - 1] != '/';)
             length--;
         address = strchr(address, '/') + 1;
     }
