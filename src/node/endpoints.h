@@ -22,7 +22,7 @@ struct room;
 /// checked first.
 enum endpoint_kind {
     ENDPOINT_NODE,  // nothing: the handler responds without opening a document
-    ENDPOINT_READ,  // opens the document, and waits until its edits are on disk
+    ENDPOINT_READ,  // opens the document, and waits until its edits may be shown
     ENDPOINT_EDIT,  // opens it, checks limits and If-Match, and responds when the edit is on disk
     ENDPOINT_WRITE, // opens it; the handler stages records, and calls request_await()
     ENDPOINT_HTTP, // the handler is in io/http/api.c; if it submits the request, the node audits it

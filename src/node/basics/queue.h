@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // A queue of things that wait for a commit: client messages, requests, and questions of peers.
 //
-//   gather     edits that arrive while a batch is being written; they become the next batch
-//   deferred   reads of documents with edits that are not on disk yet
+//   gather     edits that must wait for the batch being written; they become the next batch
+//   deferred   reads of documents with edits that may not be shown yet
 //
 // Items and their bytes are stored one after the other in one buffer. It is reused, so waiting
 // usually allocates nothing. May include: base/, weft/, node/ports.h.

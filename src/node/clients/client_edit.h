@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Handles edits of clients. They are applied at once, or gathered while the disk is behind.
+// Handles edits of clients. They are applied at once, or gathered if they must wait.
 // Private to node/. May include: node/state.h.
 #ifndef WEFT_NODE_CLIENT_EDIT_H
 #define WEFT_NODE_CLIENT_EDIT_H

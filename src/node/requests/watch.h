@@ -18,7 +18,7 @@
 /// Ends a stream, because the requester disconnected or the node shuts down.
 void watch_end(struct node *node, struct request *request);
 void watch_writable(struct node *node, struct request *request);
-/// Sends changes to the watchers once everything is on disk.
+/// Sends changes to the watchers once all of them may be shown.
 void watch_flush(struct node *node, struct room *room);
 
 #endif

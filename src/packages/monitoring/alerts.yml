@@ -64,7 +64,7 @@ groups:
     labels: {severity: ticket}
     annotations:
       summary: "{{ $labels.instance }} cannot apply some edits of another node"
-      runbook: "Search the log for `document_incomplete`. Usually this node is older than the others: upgrade it."
+      runbook: "Search the log for `document_incomplete`. It names the document and the reason."
   - alert: WeftNotLinked
     expr: weft_peers < weft_members or weft_members + 1 < on (job, shard) group_left count by (job, shard) (up == 1)
     for: 1m

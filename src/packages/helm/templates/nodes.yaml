@@ -120,7 +120,7 @@ spec:
     spec:
       {{- include "weft.claim" $.Values.storage | nindent 6 }}
 ---
-# Only one node at a time may be down for upgrades and repairs.
+# Only one node at a time may be down for maintenance.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
