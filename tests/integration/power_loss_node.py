@@ -97,7 +97,7 @@ def acks_are_on_the_disk():
             editor.wait_acked()
 
 
-def unsynced_edits_are_never_shown():
+def unsynced_edits_are_never_acked():
     """once fdatasync fails, nothing more is acked, and the node says why and exits"""
     with Cluster(2) as cluster:
         machine = Machine(cluster)
@@ -158,4 +158,4 @@ def a_full_disk_is_reported():
             raise Failed(f"with room again a PUT answers {said.status}")
 
 
-run(acks_are_on_the_disk, unsynced_edits_are_never_shown, a_full_disk_is_reported)
+run(acks_are_on_the_disk, unsynced_edits_are_never_acked, a_full_disk_is_reported)
