@@ -369,6 +369,7 @@ struct weft_doc_stats {
     uint64_t agents;
     uint64_t parked_runs;
     uint32_t payload_kinds; // bit k is set if it has a run of kind k, from 3 on
+    uint32_t payload_bytes; // of those runs; UINT32_MAX if there are more
     size_t memory;          // bytes allocated by this document
 };
 /// Returns the document's statistics. Cost: O(1).

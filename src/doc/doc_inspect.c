@@ -8,6 +8,7 @@ struct weft_doc_stats weft_doc_stats(const struct weft_doc *doc)
 {
     const struct rga *rga = doc_rga(doc);
     uint64_t length = rga->tree.total.units[WEFT_SCALARS];
+    uint64_t payload_bytes = rga->log.payload_bytes.size;
     return (struct weft_doc_stats){
         .length = length,
         .tombstones = rga->text.length - length,
@@ -17,6 +18,7 @@ struct weft_doc_stats weft_doc_stats(const struct weft_doc *doc)
         .agents = rga->authors,
         .parked_runs = rga->parking.count,
         .payload_kinds = rga->log.payload_kinds,
+        .payload_bytes = payload_bytes < UINT32_MAX ? (uint32_t)payload_bytes : UINT32_MAX,
         .memory = doc->memory->used + sizeof(*doc) + sizeof(*doc->unsettled) +
                   sizeof(*doc->writer) + sizeof(*doc->memory) + sizeof(*doc->rich),
     };

@@ -34,7 +34,7 @@ struct principal;
 struct node_limits {
     uint32_t frame_bytes_max; // one WebSocket message, in either direction
     uint32_t document_name_bytes_max;
-    uint64_t document_bytes_max; // visible text
+    uint64_t document_bytes_max; // visible text, notes and files
     uint64_t document_atoms_max;
     uint32_t rooms_per_client_max;
     uint32_t client_gather_bytes_max; // edits of one client that wait for the store
@@ -209,6 +209,7 @@ struct request_params {
     enum doc_format format;      // of the body of the request or of the response
     bool rich;          // Markdown in the body creates a rich document, or converts a plain one
     bool force;         // renews a document even if that drops operations of a later version
+    bool importing;     // a file may come before its document
     bool without_index; // set by the node: the search index could not answer
     bool head;          // only the size of the body is needed
     bool trusted;       // from the control socket: may do everything

@@ -14,12 +14,14 @@ const statusOf = async (name, hash) => (await fetch(`${node.origin}/v1/docs/${na
 
 async function aFileAddedOfflineIsSentOnTheNextVisit() {
   const laptop = device(), first = await laptop.open("offline", { connect: false });
+  first.text.insert(0, "Album");
   const hash = await first.files.add(GIF);
   await first.flush({ level: "kept" });
-  assert.deepEqual([first.pending.count, first.pending.kept, await statusOf("offline", hash)], [1, true, 404]);
+  assert.deepEqual([first.pending.count > 1, first.pending.kept, await statusOf("offline", hash)], [true, true, 404]);
+  const { count } = first.pending;
   await laptop.close(first);
   const second = await laptop.open("offline", { connect: false });
-  assert.deepEqual([second.pending.count, await (await second.files.get(hash)).text()], [1, "GIF89a"]);
+  assert.deepEqual([second.pending.count, await (await second.files.get(hash)).text()], [count, "GIF89a"]);
   second.connect();
   await second.flush();
   assert.deepEqual([second.pending.count, await statusOf("offline", hash)], [0, 200]);
@@ -32,6 +34,7 @@ async function aFileAddedOfflineIsSentOnTheNextVisit() {
 
 async function aDocumentIsNotSyncedUntilTheNodeHasItsFiles() {
   const doc = await device().open("refused"), { http } = doc;
+  doc.text.insert(0, "Album");
   await synced(doc);
   doc.http = async () => new Response("{}", { status: 503 });
   const hash = await doc.files.add(GIF);

@@ -96,7 +96,7 @@ def a_missing_file_is_reported():
     with Cluster(2) as cluster, Cluster(1) as apart:
         one, _ = cluster.start()
         alone, = apart.start()
-        equal(put(alone, "d", PNG).status, 201, "PUT")
+        equal(put(alone, "d", PNG, "?importing=1").status, 201, "PUT")
         result = weft("verify", "--all", "--wait", "0s", "--nodes", f"{alone.url},{one.url}", check=False)
         equal((result.returncode, f"damaged at {one.url}".encode() in result.stdout), (1, True), "weft verify")
         put_markdown(one, "d", f"![](files/{hash_of(PNG)})")
@@ -109,6 +109,8 @@ def only_images_are_shown():
     """only the four types of images are shown inline, and bad uploads are refused"""
     with Cluster(1) as cluster:
         node, = cluster.start()
+        equal(put(node, "d", PNG).status, 404, "a file without a document")
+        weft("put", node.url, "d", stdin=b"text")
         for content, kind in [(PNG, "image/png"), (b"\xff\xd8\xff\xe0", "image/jpeg"), (b"GIF89a", "image/gif"),
                               (b"RIFF\0\0\0\0WEBP", "image/webp"), (b"<svg onload='alert(1)'/>", None),
                               (b"<!doctype html><script>alert(1)</script>", None), (b"RIFF\0\0\0\0WAVE", None)]:
@@ -147,10 +149,11 @@ def files_have_the_rights_of_their_document():
             return {"Authorization": "Bearer " + re.search(r"#k=([\w-]+)", link.decode())[1]}
 
         writer, viewer, stranger = bearer("d", "write"), bearer("d", "view"), bearer("e", "manage")
+        equal(put(node, "d", PNG, "?importing=1", headers=writer).status, 403, "a file before its document")
+        node.request("PUT", node.document("d"), "text", writer)
         equal([put(node, "d", PNG, headers=who).status for who in (None, stranger, viewer, writer)],
               [401, 403, 403, 201], "PUT")
         equal([get(node, "d", PNG, headers=who).status for who in (None, stranger, viewer)], [401, 403, 200], "GET")
-        node.request("PUT", node.document("d"), "text", writer)
         node.request("PATCH", node.document("d", "/data"), '{"trashed":true}', writer)
         equal([get(node, "d", PNG, headers=who).status for who in (viewer, writer)], [404, 200], "in the trash")
         equal(node.get("/v1/files", headers=writer).status, 403, "the list of all files")
@@ -199,7 +202,7 @@ def files_are_erased_with_their_document():
         one, other = cluster.start()
         weft("put", one.url, "d", stdin=b"text")
         put(one, "d", first)
-        put(one, "kept", PNG)
+        put(one, "kept", PNG, "?importing=1")
         wait_for(other, "d", first)
         wait_for(other, "kept", PNG)
         one.stop()
@@ -214,6 +217,7 @@ def files_are_erased_with_their_document():
             wait_until(lambda: not has_secret(node), 90, f"the files to leave the disk of {node.name}")
             wait_for(node, "kept", PNG)
         equal(put(one, "d", first, "?epoch=" + "0" * 48).status, 412, "an upload that began before the erasure")
+        weft("put", one.url, "d", stdin=b"text")
         equal(put(one, "d", first).status, 201, "a new upload")
         wait_for(other, "d", first)
         cluster.verify("--all", "--wait", "30s")
@@ -228,7 +232,7 @@ def bytes_written(node):
 def files_are_copied_once():
     """a new node, or a new shard, writes at most three times the size of the files that it gets"""
     files = [image(4 * MIB + i) for i in range(20)]
-    with Cluster(0) as cluster:
+    with Cluster(0, options=["--max-document-bytes", "128MiB"]) as cluster:
         (one,) = cluster.add_shard("a")
         cluster.start()
         weft("put", one.url, "album", stdin=b"text")
@@ -248,5 +252,38 @@ def files_are_copied_once():
         equal(max(ratios) <= 3, True, "at most three times")
 
 
+def files_and_text_share_a_quota():
+    """a document's files and text share one quota, and a deleted file gives its space back on all nodes"""
+    with Cluster(2, options=["--max-document-bytes", "1MiB"]) as cluster:
+        one, other = cluster.start()
+        first, second = image(500 << 10), image(400 << 10)
+
+        def listed(node):
+            return [row["hash"] for row in json.loads(node.get(node.document("d", "/files")).body)["files"]]
+
+        def write(size):
+            return one.request("PUT", one.document("d"), hash_of(first) + "x" * size).status
+
+        equal([write(1), put(one, "d", first).status, put(one, "d", second).status], [201, 201, 413], "two files")
+        equal([write(600 << 10), write(500 << 10)], [413, 200], "text beside a file")
+        growing = json.dumps([{"find": "x" * 100, "replace": "y" * 120, "all": True}])
+        response = one.request("PATCH", one.document("d"), growing, {"Content-Type": "application/json"})
+        equal(response.status, 413, "a PATCH")
+        equal([put(one, "d", image(100 << 10)).status, write(1)], [413, 200], "a file beside text")
+        wait_for(other, "d", first)
+        equal([put(other, "d", second).status, listed(other)], [413, [hash_of(first)]], "at the other node")
+        path = one.document("d", f"/files/{hash_of(first)}")
+        equal([one.request("DELETE", path).status for _ in range(2)], [200, 404], "DELETE")
+        for node in cluster:
+            wait_until(lambda: get(node, "d", first).status == 404 and not listed(node), 30, "the file to go")
+        equal(put(other, "d", second).status, 201, "a file in its place")
+        equal(other.request("DELETE", other.document("d", f"/files/{hash_of(second)}")).status, 200, "DELETE")
+        equal(put(other, "d", first).status, 201, "the deleted file again")
+        wait_for(one, "d", first)
+        equal(json.loads(one.get("/v1/recovery").body)["recovery"], [], "recovery copies")
+        cluster.verify("--all", "--wait", "30s")
+
+
 run(files_are_copied_once, files_reach_all_nodes, a_missing_file_is_reported, only_images_are_shown,
-    files_have_the_rights_of_their_document, files_follow_their_document, files_are_erased_with_their_document)
+    files_have_the_rights_of_their_document, files_follow_their_document, files_are_erased_with_their_document,
+    files_and_text_share_a_quota)

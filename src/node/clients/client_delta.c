@@ -66,7 +66,10 @@ static struct refusal check_room(uint32_t *kinds_out, struct node *node, struct 
     }
     struct weft_delta_extent extent;
     enum weft_status status = weft_delta_measure(&extent, delta.data, delta.size);
-    if (status == WEFT_OK && !edit_fits(node, room, delta.size, &code))
+    // A full document must let people delete. The name of their agent comes with that.
+    bool shrinks =
+        status == WEFT_OK && !(extent.kinds & ~(1U << WEFT_RUN_DELETE | 1U << WEFT_RUN_AUTHOR));
+    if (status == WEFT_OK && !edit_fits(node, room, shrinks ? 0 : delta.size, &code))
         return (struct refusal){.code = code, .reason = METRICS_REJECT_LIMIT};
     if (status == WEFT_OK && !edit_extent_fits(node, room->doc, &extent))
         return (struct refusal){.code = WIRE_TOO_LARGE, .reason = METRICS_REJECT_LIMIT};

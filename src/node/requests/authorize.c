@@ -120,8 +120,8 @@ bool request_is_hidden(const struct node *node, const struct request_params *par
 /// Returns whom or what a request is about, besides documents. No row has more than one of these.
 static struct span object_of(const struct request_params *params)
 {
-    const struct span objects[] = {params->who,  params->author, params->from,
-                                   params->node, params->shard,  params->to};
+    const struct span objects[] = {params->who,   params->author, params->from, params->node,
+                                   params->shard, params->to,     params->file, params->comment};
     for (size_t i = 0; i < sizeof(objects) / sizeof(*objects); i++)
         if (objects[i].size > 0)
             return objects[i];

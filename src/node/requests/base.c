@@ -356,7 +356,7 @@ enum weft_status base_edit(struct base_edit *edit, struct node *node,
     edit->end = weft_doc_next_seq(copy, agent);
     uint64_t size = weft_doc_length(room->doc, WEFT_UTF8) + weft_doc_length(copy, WEFT_UTF8);
     bool is_retry = weft_doc_next_seq(room->doc, agent) > seq;
-    if (!is_retry && size > size_before + node->limits.document_bytes_max) {
+    if (!is_retry && size > size_before && !request_allows_text(node, params, size - size_before)) {
         status = WEFT_LIMIT;
         goto out;
     }

@@ -9,7 +9,9 @@
 #include "node/basics/basics.h"
 #include "node/basics/idmap.h"
 #include "node/basics/queue.h"
+#include "node/rooms/quota.h"
 #include "node/rooms/room.h"
+#include "node/storage/documents.h"
 #include "node/storage/journal.h"
 
 static struct span copy_span(struct request *request, size_t *at, struct span from)
@@ -161,4 +163,10 @@ uint32_t request_list_limit(const struct request_params *params)
 {
     uint32_t limit = params->limit ? params->limit : LIST_DEFAULT;
     return limit < LIST_MAX ? limit : LIST_MAX;
+}
+
+bool request_allows_text(struct node *node, const struct request_params *params, uint64_t size)
+{
+    struct room *room = documents_find(node, params->document)->room;
+    return size <= weft_doc_length(room->doc, WEFT_UTF8) || quota_allows_text(node, room, size);
 }

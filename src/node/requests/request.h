@@ -233,9 +233,7 @@ void request_audit(struct node *node, const struct request_params *params, struc
 struct grant request_watch_needs(struct node *node, const struct request_params *params);
 struct grant request_grant_needs(struct node *node, const struct request_params *params);
 struct grant request_revoke_needs(struct node *node, const struct request_params *params);
-// What the audit log says about comments, and about changes of the access list.
-void request_describe_comment(struct audit_event *event, struct node *node,
-                              const struct request_params *params);
+// What the audit log says about changes of the access list.
 void request_describe_grant(struct audit_event *event, struct node *node,
                             const struct request_params *params);
 void request_describe_revoke(struct audit_event *event, struct node *node,
@@ -246,6 +244,9 @@ void request_refuse_invitation(struct node *node, struct request_id id, enum wef
 void request_refuse_revoke(struct node *node, struct request_id id, enum weft_status status);
 /// Returns whether a request edits the access list.
 bool request_edits_list(const struct request_params *params);
+/// Returns whether an edit may leave its document with a text of this many bytes. The document must
+/// be loaded.
+bool request_allows_text(struct node *node, const struct request_params *params, uint64_t size);
 /// Starts to notify the members about an edit of the access list that is on this disk.
 void request_spread(struct node *node, struct request *request);
 /// Answers such a request if all reachable members apply the edit, or if nobody waits any more;

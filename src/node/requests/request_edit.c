@@ -116,13 +116,25 @@ static bool await_match(struct node *node, struct request *request)
     return true;
 }
 
+/// Returns by how much a request asks its document to grow, as far as its body tells.
+static uint64_t growth_of(const struct request_params *params, const struct room *room)
+{
+    uint64_t size = weft_doc_length(room->doc, WEFT_UTF8);
+    bool is_text = params->endpoint->body == BODY_TEXT || params->endpoint->body == BODY_PATCH;
+    if (params->json || (params->endpoint->body == BODY_BYTES && params->endpoint->body_bytes_max))
+        return params->body.size;
+    if (!is_text || params->body.size < size || request_has_rich_body(params, room->doc))
+        return 0;
+    return params->body.size - size;
+}
+
 static bool refuse_unfit(struct node *node, struct request *request, struct room *room)
 {
     uint32_t code;
     bool grows = !(request->params.endpoint->flags & ENDPOINT_ENDS_EPOCH);
     // The access list has limits of its own, which always leave room to lock somebody out.
     if (grows && !request_edits_list(&request->params) &&
-        !edit_fits(node, room, request->params.json ? request->params.body.size : 0, &code)) {
+        !edit_fits(node, room, growth_of(&request->params, room), &code)) {
         request_fail(node, request, code, NULL);
         return true;
     }

@@ -171,7 +171,8 @@ enum weft_status epoch_begin_at(struct node *node, struct room *room,
     struct weft_epoch before = room->head.epoch;
     struct span name = document_name(room->document);
     bool renewed = from.size > 0 && epoch->counter == before.counter + 1;
-    bool erased = room->is_file ? room->head.recorded : before.counter < erasure_before(epoch);
+    bool erased = room->is_file ? room->head.recorded || weft_doc_stats(room->doc).atoms > 0
+                                : before.counter < erasure_before(epoch);
     stage_room(node, room);
     enum weft_status status =
         erased ? WEFT_OK : save_whole(node, room, renewed ? epoch : NULL, wall_ms);

@@ -8,6 +8,7 @@ node_sources += files(
   'edit_admit.c',
   'epoch.c',
   'heal.c',
+  'quota.c',
   'recovery.c',
   'renewal.c',
   'replay.c',

@@ -33,6 +33,8 @@ static struct room *create(struct node *node, struct document *document)
     weft_buffer_init(&room->cuts, &node->allocator);
     weft_buffer_init(&room->replay.version, &node->allocator);
     weft_buffer_init(&room->next_from, &node->allocator);
+    if (room->is_file)
+        list_append(&node->rooms.files, &room->files);
     document->room = room;
     node->rooms.count++;
     return room;
@@ -100,6 +102,7 @@ static void room_destroy(struct node *node, struct room *room)
     assert(document->room == room);
     list_remove(&node->rooms.idle, &room->idle);
     list_remove(&node->rooms.quiet, &room->quiet);
+    list_remove(&node->rooms.files, &room->files);
     room_unload(node, room);
     while (room->ring_first < room->ring_end)
         frame_release(room->ring[room->ring_first++ % room->ring_capacity]);

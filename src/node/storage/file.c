@@ -6,6 +6,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/endian.h"
 #include "base/hash.h"
 #include "base/hex.h"
 #include "base/spans.h"
@@ -17,6 +18,18 @@
 _Static_assert(FILE_SLICE_BYTES % (WEFT_INITIAL_RUN_BYTES / 4 * 3) == 0, "slices are whole runs");
 
 static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+
+uint64_t file_deletions(const struct weft_epoch *epoch)
+{
+    return endian_get_be64(epoch->random + 8);
+}
+
+struct weft_epoch file_deleting_epoch(const struct weft_epoch *epoch)
+{
+    struct weft_epoch next = *epoch;
+    endian_put_be64(next.random + 8, file_deletions(epoch) + 1);
+    return next;
+}
 
 uint64_t file_text_length(size_t size)
 {

@@ -4,7 +4,8 @@
 //
 //   name    the document's name, U+0001, and the BLAKE2b-256 of the bytes in hex (codec/record.h)
 //   text    the bytes in base64, and a line break. A text without it has not fully arrived.
-//   epoch   the counter of the document's epoch when the file was added, and 16 zero bytes
+//   epoch   the counter of the document's epoch when the file was added, 8 zero bytes, and
+//           how often the file has been deleted since, big-endian
 //
 // The text is initial content, so all nodes create the same operations for the same file. Nothing
 // here depends on struct node. May include: base/, codec/, weft/.
@@ -14,6 +15,11 @@
 #include <weft/doc.h>
 
 #include "base/bytes.h"
+
+/// Returns how often a file has been deleted since the epoch of its document began.
+uint64_t file_deletions(const struct weft_epoch *epoch);
+/// Returns the epoch that deletes a file.
+struct weft_epoch file_deleting_epoch(const struct weft_epoch *epoch);
 
 /// Returns the length of the complete text of a file with `size` bytes.
 uint64_t file_text_length(size_t size);

@@ -96,7 +96,7 @@ static const struct config_option table[] = {
      .help = "length of a document's name"},
     {"max_document_bytes", CONFIG_SIZE,
      NUMBER(limits.document_bytes_max, KIB(1), GIB(2), LIMIT_DOCUMENT_BYTES), .value = "SIZE",
-     .help = "size of a document's text"},
+     .help = "size of a document, with its notes and files"},
     {"max_document_atoms", CONFIG_COUNT,
      NUMBER(limits.document_atoms_max, 1000, 1ULL << 31, LIMIT_DOCUMENT_ATOMS), .value = "N",
      .help = "characters that were ever inserted into or deleted from a document"},

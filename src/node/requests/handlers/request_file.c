@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
-// Requests that add, read and list the files of documents (node/storage/file.h).
+// Requests that add, delete, read and list the files of documents (node/storage/file.h).
 //
 // A file is added in slices, one with each commit, so that typing goes on meanwhile. It is read
 // from its snapshot, without loading it.
 #include <string.h>
 
 #include "base/spans.h"
+#include "node/access/principal.h"
 #include "node/access/shard_map.h"
 #include "node/basics/epoch_hex.h"
 #include "node/basics/erasure.h"
@@ -14,6 +15,7 @@
 #include "node/requests/request.h"
 #include "node/rooms/edit.h"
 #include "node/rooms/epoch.h"
+#include "node/rooms/quota.h"
 #include "node/rooms/room.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
@@ -21,6 +23,7 @@
 #include "node/sync/catch_up.h"
 
 #define NOT_YET "the file has not arrived at this node yet; try again"
+#define OVER_QUOTA "the document would be larger than max_document_bytes; delete some of its files"
 
 // ------------------------------------------------------------------------------------------ adding
 
@@ -36,6 +39,12 @@ static bool admit(struct node *node, struct request *request, const struct room 
         request_fail(node, request, WIRE_BEHIND, NULL);
     else if (added.counter < erasure_before(&owner->head.epoch))
         request_fail(node, request, WIRE_EPOCH_MISMATCH, "the document was erased since");
+    else if (request->params.importing && node->guard &&
+             principal_right(node, request->params.principal, request->params.document) <
+                 RIGHT_MANAGE)
+        request_fail(node, request, WIRE_FORBIDDEN, "only a manager may import");
+    else if (weft_doc_stats(owner->doc).atoms == 0 && !request->params.importing)
+        request_fail(node, request, WIRE_NO_DOCUMENT, "create the document before you add files");
     else if (!file_has_hash(body, request->params.file))
         request_fail(node, request, WIRE_BAD_REQUEST, "HASH must be the BLAKE2b-256 of the body");
     else
@@ -46,24 +55,35 @@ static bool admit(struct node *node, struct request *request, const struct room 
 
 /// Stages the next slice of a file, in the epoch that belongs to its document's.
 /// @return 0, or the code with which to refuse the request.
-static uint32_t stage_slice(struct node *node, struct request *request, struct room *room,
-                            const struct weft_epoch *epoch)
+static uint32_t stage_slice(struct node *node, struct request *request, struct room *owner,
+                            struct room *room)
 {
     struct span body = request->params.body;
+    struct weft_epoch epoch = {.counter = owner->head.epoch.counter};
+    bool begins = request->slices++ == 0;
     uint32_t code;
-    int order = weft_epoch_compare(epoch, &room->head.epoch);
-    if (order < 0)
+    if (!begins && (epoch.counter != request->epoch.counter ||
+                    weft_epoch_compare(&room->head.epoch, &request->epoch) != 0))
+        return WIRE_EPOCH_MISMATCH; // it may have been erased or deleted
+    if (epoch.counter < room->head.epoch.counter)
         return WIRE_BEHIND; // another node knows a later epoch of the document
-    if (order > 0 && epoch_begin(node, room, epoch, true, (struct span){0}))
+    // A file that is here already needs no more space.
+    enum weft_status status =
+        begins && !file_is_complete(room->doc)
+            ? quota_reserve_file(node, owner, room, file_text_length(body.size))
+            : WEFT_OK;
+    if (status)
+        return request_code_of(status);
+    if (epoch.counter > room->head.epoch.counter &&
+        epoch_begin(node, room, &epoch, true, (struct span){0}))
         return WIRE_INTERNAL;
     if (file_is_complete(room->doc)) {
         request->repeated = true;
         return 0;
     }
-    if (!edit_fits(node, room, file_text_length(body.size) - weft_doc_length(room->doc, WEFT_UTF8),
-                   &code))
+    if (!edit_fits(node, room, 0, &code))
         return code;
-    enum weft_status status = file_append_slice(room->doc, body, &node->scratch);
+    status = file_append_slice(room->doc, body, &node->scratch);
     if (status)
         return request_code_of(status);
     edit_stage_new(node, room, EDIT_MADE_HERE, 0);
@@ -72,26 +92,47 @@ static uint32_t stage_slice(struct node *node, struct request *request, struct r
     return 0;
 }
 
+/// Opens the file of a request. If that fails, the request is refused and destroyed.
+static struct room *open_file(struct node *node, struct request *request)
+{
+    struct record_key name = record_key_file(request->params.document, request->params.file);
+    struct room *file = request_open_document(node, request->id, record_key_span(&name));
+    if (!file)
+        request_destroy(node, request);
+    return file;
+}
+
 void handle_put_file(struct node *node, struct request *request, struct room *room)
 {
-    struct weft_epoch epoch = {.counter = room->head.epoch.counter};
-    struct record_key name = record_key_file(request->params.document, request->params.file);
     if (request->slices == 0 && !admit(node, request, room))
         return;
-    if (request->slices++ > 0 && weft_epoch_compare(&epoch, &request->epoch) != 0) {
-        request_fail(node, request, WIRE_EPOCH_MISMATCH, NULL); // it may have been erased
+    struct room *file = open_file(node, request);
+    if (!file)
         return;
-    }
-    struct room *file = request_open_document(node, request->id, record_key_span(&name));
-    if (!file) {
-        request_destroy(node, request);
-        return;
-    }
-    uint32_t code = stage_slice(node, request, file, &epoch);
+    uint32_t code = stage_slice(node, request, room, file);
     if (code)
-        request_fail(node, request, code, NULL);
+        request_fail(node, request, code, code == WIRE_TOO_LARGE ? OVER_QUOTA : NULL);
     else
         request_await(node, request, file);
+}
+
+void handle_delete_file(struct node *node, struct request *request, struct room *room)
+{
+    struct room *file = open_file(node, request);
+    if (!file)
+        return;
+    struct weft_epoch next = file_deleting_epoch(&file->head.epoch);
+    if (weft_doc_stats(file->doc).atoms == 0) {
+        bool is_known = catch_up_knows(node, document_name(file->document));
+        request_fail(node, request, is_known ? WIRE_NO_DOCUMENT : WIRE_BEHIND,
+                     is_known ? "no such file" : NOT_YET);
+    } else if (epoch_begin(node, file, &next, true, (struct span){0})) {
+        request_fail(node, request, WIRE_INTERNAL, NULL);
+    } else {
+        quota_release_file(room, file);
+        request->status = 200;
+        request_await(node, request, file);
+    }
 }
 
 // ----------------------------------------------------------------------------------------- reading
@@ -127,7 +168,7 @@ static enum weft_status read_file(struct weft_buffer *out, struct node *node, st
     struct doc_store_head head;
     struct span stored;
     if (!(document && document->room) &&
-        doc_store_head(&head, &node->storage.doc_store, name) == WEFT_OK &&
+        doc_store_head(&head, &node->storage.doc_store, name) == WEFT_OK && head.length > 0 &&
         document_last(document) <= head.through &&
         doc_store_text(&stored, &node->storage.doc_store, &head, name) == WEFT_OK)
         return file_decode(out, stored);
@@ -201,7 +242,10 @@ void handle_get_file(struct node *node, struct request_id id, const struct reque
     if (status == WEFT_OK)
         status = read_file(&bytes, node, record_key_span(&name));
     // The edit that adds an image often arrives before the image does.
+    struct weft_epoch epoch;
     if (status == WEFT_NOT_FOUND && members_any(node) &&
+        !(epoch_find(&epoch, node, record_key_span(&name)) == WEFT_OK &&
+          file_deletions(&epoch) > 0) &&
         (node->metrics.lag_entries > 0 || is_mentioned(node, params)))
         status = WEFT_BEHIND;
     if (status == WEFT_OK)
@@ -270,4 +314,25 @@ void handle_list_files(struct node *node, struct request_id id, const struct req
                                   list_visit, &listing) != WEFT_OK;
     request_put_next(&json, record_key_span(&listing.next));
     request_respond_page(node, id, &json);
+}
+
+static void put_own_file(void *context, struct span hash, uint64_t size)
+{
+    struct json *json = context;
+    json_raw(json, json->failed || json->out->data[json->out->size - 1] == '[' ? "\n{" : ",\n{");
+    json_add_string(json, "hash", hash);
+    json_add_u64(json, "bytes", size);
+    json_raw(json, "}");
+}
+
+void handle_list_document_files(struct node *node, struct request_id id,
+                                const struct request_params *params)
+{
+    struct weft_buffer body;
+    struct json json = {&body, false};
+    weft_buffer_init(&body, &node->allocator);
+    json_raw(&json, "{\"files\":[");
+    json.failed |= quota_visit_files(node, params->document, put_own_file, &json) != WEFT_OK;
+    json_raw(&json, "]}");
+    request_respond_json(node, id, 200, &json, NULL, NULL);
 }

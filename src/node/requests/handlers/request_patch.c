@@ -20,6 +20,7 @@ struct splice {
 
 struct patch {
     struct node *node;
+    const struct request_params *params;
     const struct weft_doc *doc;
     struct weft_buffer splices; // in the order in which they apply
     uint64_t length;            // of the text after them
@@ -206,14 +207,15 @@ static enum weft_status resolve(struct patch *patch, struct span body)
         return WEFT_MALFORMED;
     uint64_t size = weft_doc_length(patch->doc, WEFT_UTF8);
     bool grows = patch->has_text && patch->text.size > size;
-    return grows && patch->text.size > patch->node->limits.document_bytes_max ? WEFT_LIMIT
-                                                                              : WEFT_OK;
+    return grows && !request_allows_text(patch->node, patch->params, patch->text.size) ? WEFT_LIMIT
+                                                                                       : WEFT_OK;
 }
 
 enum weft_status request_apply_patch(struct node *node, const struct request_params *params,
                                      struct weft_doc *doc)
 {
-    struct patch patch = {.node = node, .doc = doc, .length = weft_doc_length(doc, WEFT_SCALARS)};
+    struct patch patch = {
+        .node = node, .params = params, .doc = doc, .length = weft_doc_length(doc, WEFT_SCALARS)};
     weft_buffer_init(&patch.splices, &node->allocator);
     weft_buffer_init(&patch.text, &node->allocator);
     enum weft_status status = resolve(&patch, params->body);

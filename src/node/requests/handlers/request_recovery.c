@@ -338,8 +338,8 @@ static enum weft_status find_missing(struct weft_buffer *delta_out, struct node 
 }
 
 /// Checks whether the document may grow by this much.
-static enum weft_status check_size(const struct node *node, const struct room *room,
-                                   const struct weft_doc *doc, struct span missing)
+static enum weft_status check_size(struct node *node, struct room *room, const struct weft_doc *doc,
+                                   struct span missing)
 {
     struct weft_delta_extent extent;
     uint64_t length = weft_doc_length(doc, WEFT_UTF8); // part of it may be here already

@@ -13,7 +13,6 @@
 #include "base/json_scan.h"
 #include "base/spans.h"
 #include "codec/notes.h"
-#include "node/access/audit.h"
 #include "node/access/principal.h"
 #include "node/access/sender.h"
 #include "node/basics/json.h"
@@ -138,8 +137,8 @@ static enum weft_status read_body(struct format_content *content_out, struct nod
     enum weft_status status =
         format_read(content_out, doc, params->format, params->body, &node->allocator);
     if (status == WEFT_OK &&
-        weft_rich_tree_stats(content_out->tree).text_bytes > node->limits.document_bytes_max)
-        return refuse(node, WEFT_LIMIT, "the text would be larger than max_document_bytes");
+        !request_allows_text(node, params, weft_rich_tree_stats(content_out->tree).text_bytes))
+        return refuse(node, WEFT_LIMIT, "the document would be larger than max_document_bytes");
     return refuse(node, status, content_out->problem);
 }
 
@@ -698,11 +697,4 @@ enum weft_status handle_remove_comment(struct node *node, const struct request_p
     if (!commenting.is_own)
         return forbid(node, "only the author of a comment or a manager can remove it");
     return set_value(&commenting, NOTES_REMOVED, notes_word(NOTES_TRUE));
-}
-
-void request_describe_comment(struct audit_event *event, struct node *node,
-                              const struct request_params *params)
-{
-    (void)node;
-    event->detail = params->comment;
 }

@@ -77,15 +77,15 @@ void request_refuse_version(struct node *node, struct request_id id, enum weft_s
 // --------------------------------------------------------------------------------------- restoring
 
 /// Checks that the text at a version is no larger than a document may be.
-static enum weft_status check_size_at(const struct node *node, const struct room *room,
-                                      const struct weft_buffer *version)
+static enum weft_status check_size_at(struct node *node, const struct request_params *params,
+                                      const struct room *room, const struct weft_buffer *version)
 {
     uint64_t bytes;
     enum weft_status status =
         weft_doc_length_at(&bytes, room->doc, WEFT_UTF8, version->data, version->size);
     if (status)
         return status;
-    return bytes > node->limits.document_bytes_max ? WEFT_LIMIT : WEFT_OK;
+    return request_allows_text(node, params, bytes) ? WEFT_OK : WEFT_LIMIT;
 }
 
 enum weft_status handle_restore_version(struct node *node, const struct request_params *params,
@@ -97,7 +97,7 @@ enum weft_status handle_restore_version(struct node *node, const struct request_
     enum weft_status status = request_read_version(version, room, params->body);
     if (status)
         return status;
-    status = check_size_at(node, room, version);
+    status = check_size_at(node, params, room, version);
     if (status)
         return status;
     status = weft_doc_set_agent(room->doc, agent);
@@ -151,7 +151,7 @@ static enum weft_status respond_past(struct node *node, struct request_id id,
         return status;
     if (version->size <= 1)
         return WEFT_NOT_FOUND; // the document did not exist yet
-    status = check_size_at(node, room, version);
+    status = check_size_at(node, params, room, version);
     if (status)
         return status;
     epoch_hex(head.epoch, &room->head.epoch);

@@ -66,11 +66,13 @@ static int read_file(struct weft_buffer *bytes_out, struct copying *copying, con
 static int copy_file(struct copying *copying, const char *hash)
 {
     struct weft_buffer bytes;
+    char rest[RECORD_HASH_DIGITS + 32];
+    snprintf(rest, sizeof(rest), "/files/%s?importing=1", hash);
     weft_buffer_init(&bytes, NULL);
     int code = read_file(&bytes, copying, hash);
     if (code == EXIT_FINE) {
         struct remote_request request = {.method = "PUT",
-                                         .path = {"/v1/docs/", copying->new_name, "/files/", hash},
+                                         .path = {"/v1/docs/", copying->new_name, rest},
                                          .fields = {OCTETS},
                                          .body = span_of_buffer(&bytes)};
         code = remote_expect(&copying->target, &request);

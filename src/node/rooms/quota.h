@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: MIT
+// The quota of a document: its text, its notes and its files together have at most
+// max_document_bytes. Files may take three quarters of that, and never count for more, so they
+// cannot keep people from typing. Private to node/. May include: node/state.h.
+#ifndef WEFT_NODE_QUOTA_H
+#define WEFT_NODE_QUOTA_H
+
+#include "node/state.h"
+
+/// Returns whether a document may have a text of this size. The room must have its document.
+/// Cost: O(1); near the quota, the files are counted once a second.
+bool quota_allows_text(struct node *node, struct room *room, uint64_t text_bytes);
+/// Returns whether a document's notes alone have used up its quota.
+bool quota_is_full_of_notes(const struct node *node, const struct room *room);
+
+/// Sets space aside for a file that is being added.
+/// @param length Of its complete text.
+/// @return WEFT_OK, WEFT_LIMIT or an error of the store. Cost: O(files of the document).
+WEFT_MUST_USE enum weft_status quota_reserve_file(struct node *node, struct room *owner,
+                                                  struct room *file, uint64_t length);
+/// Call this when a file of a document was deleted.
+void quota_release_file(struct room *owner, struct room *file);
+
+/// Visits the files of a document in no particular order, including those that are being added.
+/// @param visit Gets the hash in hex, and about the size of the file.
+/// @return WEFT_OK or an error of the store.
+WEFT_MUST_USE enum weft_status
+quota_visit_files(struct node *node, struct span document,
+                  void (*visit)(void *context, struct span hash, uint64_t size), void *context);
+
+#endif
