@@ -85,6 +85,10 @@ def bad_streams():
                               (gzip.compress(gzip.decompress(good)[:-4096], 1), "intact")):
             refused(DAMAGED, words, "backup", "restore", "-", volume, stdin=stream)
         refuses_to_start(node, volume, "did not finish")
+        weft("put", node.url, "altered", stdin=b"Pay 100")
+        altered = gzip.compress(gzip.decompress(weft("backup", node.data, "-").stdout).replace(b"Pay 100", b"Pay 900"))
+        refused(DAMAGED, "altered", "backup", "restore", "-", volume, stdin=altered)
+        weft("backup", "restore", "--damaged", "-", volume, stdin=altered)
         refused(DAMAGED, "incomplete", "backup", "restore", "-", f"{cluster.folder}/new", stdin=good[:half])
         expect(os.path.exists(f"{cluster.folder}/new"), False, "a directory made for a bad stream remains")
         os.mkdir(f"{cluster.folder}/empty")
@@ -215,10 +219,10 @@ def one_document():
     file = "/files/" + hashlib.blake2b(image, digest_size=32).hexdigest()
     with Cluster(1).start() as old, Cluster(2).start() as new:
         source, target, backup = old[0], new[0], f"{old.folder}/backup"
-        source.request("PUT", source.document("a/b", file), image)
         for author, text in (("Ada", "# Plan\n"), ("Bob", f"# Plan\n\n**Look** ![a]({file[1:]})\n")):
             source.request("PUT", source.document("a/b", "?rich=1"), text,
                            {"Content-Type": "text/markdown", "X-Weft-Author": author})
+        source.request("PUT", source.document("a/b", file), image)
         comment = source.request("POST", source.document("a/b", "/comments"),
                                  '{"from": 0, "to": 3, "body": "Why?"}')
         expect(comment.status < 300, True, comment.body)

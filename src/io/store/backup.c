@@ -407,13 +407,20 @@ static bool has_second_store(const struct store_lmdb_target *target,
     return found;
 }
 
-/// Checks that the target's file is one store. Damaged records do not count, because the stream's
-/// checksum has shown that the original had them too.
-static enum weft_status check_restored(struct store_lmdb_target *target,
+/// Checks that the target's file is one store. The stream's checksum shows only that nobody has
+/// changed it by accident.
+static enum weft_status check_restored(struct store_lmdb_target *target, bool allows_damaged,
                                        struct store_lmdb_report *report_out, char *error)
 {
     enum weft_status status = store_lmdb_verify(target->partial, NULL, report_out, error);
-    if (status == WEFT_MALFORMED && report_out->damages == 0 && report_out->records_bad > 0)
+    bool has_bad_records =
+        status == WEFT_MALFORMED && report_out->damages == 0 && report_out->records_bad > 0;
+    if (has_bad_records && !allows_damaged) {
+        snprintf(error, STORE_LMDB_ERROR_BYTES,
+                 "the backup has damaged or altered records; --damaged restores it anyway");
+        return WEFT_MALFORMED;
+    }
+    if (has_bad_records)
         status = WEFT_OK;
     if (status == WEFT_OK && has_second_store(target, report_out)) {
         snprintf(error, STORE_LMDB_ERROR_BYTES, "the input contains several backups in a row");
@@ -425,8 +432,8 @@ static enum weft_status check_restored(struct store_lmdb_target *target,
     return WEFT_MALFORMED;
 }
 
-enum weft_status store_lmdb_restore(const char *path, int fd, struct store_lmdb_report *report_out,
-                                    char *error)
+enum weft_status store_lmdb_restore(const char *path, int fd, bool allows_damaged,
+                                    struct store_lmdb_report *report_out, char *error)
 {
     struct store_lmdb_target target;
     gzFile stream = gzdopen(fd, "rb");
@@ -440,7 +447,7 @@ enum weft_status store_lmdb_restore(const char *path, int fd, struct store_lmdb_
         goto out;
     status = inflate_into(&target, stream, error);
     if (status == WEFT_OK)
-        status = check_restored(&target, report_out, error);
+        status = check_restored(&target, allows_damaged, report_out, error);
     int code = status == WEFT_OK ? target_publish(&target) : 0;
     if (code != 0) {
         snprintf(error, STORE_LMDB_ERROR_BYTES, "cannot write %.300s: %s", path, strerror(code));

@@ -156,11 +156,13 @@ void store_lmdb_record_backup(struct store_lmdb *store);
 /// of it. After a failure, the directory has no data.mdb.
 /// @param path As for store_lmdb_backup().
 /// @param fd Taken.
+/// @param allows_damaged Whether to accept records with a wrong checksum.
 /// @param report_out The result of checking the restored file.
 /// @return WEFT_OK, WEFT_MALFORMED (incomplete, damaged or not a backup), WEFT_CONFLICT (`path` is
 /// not empty), WEFT_UNSUPPORTED, WEFT_STORAGE or WEFT_NO_MEMORY; `error` says why.
-WEFT_MUST_USE enum weft_status
-store_lmdb_restore(const char *path, int fd, struct store_lmdb_report *report_out, char *error);
+WEFT_MUST_USE enum weft_status store_lmdb_restore(const char *path, int fd, bool allows_damaged,
+                                                  struct store_lmdb_report *report_out,
+                                                  char *error);
 
 /// Starts to rewrite the data file without its free pages, unless that is in progress. Commits and
 /// reads continue. The disk needs room for a second copy. The store also does this by itself after

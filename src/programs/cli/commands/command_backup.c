@@ -211,23 +211,28 @@ static int run_restore(const struct arguments *arguments)
     int fd = strcmp(from, "-") == 0 ? STDIN_FILENO : open(from, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return print_error(EXIT_REFUSED, "cannot read %s: %s", from, strerror(errno));
-    enum weft_status status = store_lmdb_restore(to, fd, &report, error);
+    enum weft_status status =
+        store_lmdb_restore(to, fd, arguments_has(arguments, "damaged"), &report, error);
     if (status != WEFT_OK)
         return print_error(status == WEFT_MALFORMED ? EXIT_DAMAGED : EXIT_REFUSED, "%s", error);
     remark("%s is restored; start a node with --data %s", to, to);
     if (report.records_bad > 0)
-        remark("warning: %" PRIu64 " records were already damaged when the backup was made; see "
-               "weft check",
-               report.records_bad);
+        remark("warning: %" PRIu64 " records are damaged; see weft check", report.records_bad);
     remark("warning: " STORE_LMDB_RESTORE_WARNING);
     return EXIT_FINE;
 }
+
+static const struct command_option restore_options[] = {
+    {"damaged", '\0', NULL, "restore it even if some of its records are damaged"},
+    {.name = NULL},
+};
 
 const struct command backup_restore_command = {
     .name = "backup restore",
     .arguments = "-|FILE.gz DIR",
     .summary = "Restore a backup into a new or empty data directory.",
     .details = "An incomplete or damaged backup is refused with exit code 5.",
+    .options = restore_options,
     .examples = {"aws s3 cp s3://backups/weft.gz - | weft backup restore - ./data",
                  "weft backup restore /backup/weft-2026-12-21.gz ./data"},
     .positional_min = 2,
