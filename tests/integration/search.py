@@ -230,6 +230,10 @@ def people_find_only_what_they_may_view():
         expect("trashed" in names(search(node, "salaries", headers=guest)), False, "text in the trash, for a viewer")
         expect(search(node, "vault", headers=guest), {"documents": [], "next": None}, "a name that is not shared")
         expect(request(node, "salaries").status, 401, "without a credential")
+        put(node, "shared", "salaries of the board", admin)
+        wait_until(lambda: "board" in str(search(node, "board", headers=guest)["documents"][:1]), 30, "the index")
+        put(node, "shared", "salaries", admin)
+        expect("board" in str(search(node, "salaries", headers=guest)), False, "deleted text, for a viewer")
 
 
 def viewers_get_no_suggested_or_trashed_text():

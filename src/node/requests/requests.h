@@ -94,6 +94,7 @@ struct search_feed {
     uint64_t generation;        // the same
     enum search_lag lag;
     struct change_log log;   // the documents with changes that the index lacks
+    uint64_t put_count;      // of documents that the index has got
     uint32_t late_count;     // how many of them are due
     struct idmap stamps[2];  // hash of a name -> stamp (search.c), for this period and the last
     uint64_t stamps_ms;      // when this period began

@@ -148,6 +148,7 @@ static enum weft_status put_document(struct node *node, struct span name,
                                        .changed_ms = changed_ms,
                                        .erased_before = erasure_before(&epoch),
                                        .trashed = heading.trashed};
+    feed->put_count++;
     status = feed->index->put(feed->index, &document);
     if (status)
         goto out;
@@ -400,6 +401,18 @@ bool search_submit(struct node *node, struct request_id id, const struct request
     if (request) {
         request->state = REQUEST_SEARCHING;
         request->behind = feed->lag != SEARCH_CURRENT || (needs_texts && round.is_stale);
+        request->sequence = feed->put_count;
     }
     return submitted;
+}
+
+bool search_was_current(struct node *node, const struct request *request, struct span name)
+{
+    const struct search_feed *feed = &node->requests.search;
+    const struct document *document = documents_find(node, name);
+    if (idmap_find(&feed->log.latest, documents_hash(node, name)))
+        return false;
+    // The index may have got a document that is being edited only after it had answered.
+    return !document || (document_last(document) <= feed->log.through &&
+                         (!document->room || request->sequence == feed->put_count));
 }

@@ -35,5 +35,7 @@ bool search_is_busy(const struct node *node);
 /// Erases a document from the index, although it has not changed. search_commit() must follow.
 void search_remove(struct node *node, struct span name);
 void search_commit(struct node *node);
+/// Returns whether the index had all edits of a document when it answered a request.
+bool search_was_current(struct node *node, const struct request *request, struct span name);
 
 #endif

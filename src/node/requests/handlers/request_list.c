@@ -590,6 +590,10 @@ void request_list_found(struct node *node, const struct node_event *event)
         listing.excerpt = span_take(&hits);
         listing.detail = span_take(&hits);
         memcpy(&listing.score, span_take(&hits).data, sizeof(listing.score));
+        // Viewers may not read the history, and an old excerpt may have text that was deleted.
+        if (principal_right(node, request->params.principal, listing.only) < RIGHT_READ &&
+            !search_was_current(node, request, listing.only))
+            listing.excerpt.size = 0;
         if (record_name_valid(listing.only) &&
             doc_store_list(&node->storage.doc_store, (struct span){0}, listing.only, list_visit,
                            &listing))
