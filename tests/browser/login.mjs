@@ -140,9 +140,20 @@ async function aGuestSignsInBesidePublicDocumentsAndKeepsTheGreaterRight() {
   await page.close();
 }
 
+async function aTokenForAnotherRequestIsRefused() {
+  issuer.who = { sub: "17", name: "Ada", roles: ["docs"] };
+  const page = await browser.newPage();
+  await page.route(/[?&]nonce=(?!other)/, (route) =>
+    route.fulfill({ status: 302, headers: { Location: route.request().url().replace(/nonce=[^&]+/, "nonce=other") } }));
+  await page.goto(address);
+  await page.waitForSelector("text=Couldn't sign you in.");
+  await page.close();
+}
+
 try {
   if (there()) await start();
   await run([someoneInManyGroupsSignsInAndStaysSignedIn, someoneWithoutRightsIsToldTheirGroups,
+    aTokenForAnotherRequestIsRefused,
     aGuestSignsInBesidePublicDocumentsAndKeepsTheGreaterRight], { skip: there() ? null : "no chromium" });
 } finally {
   await browser?.close();

@@ -80,13 +80,17 @@ function fresh() {
  * Gets an ID token, and the cookie that lets the node include the text in its first response.
  * @param {Provider} provider
  * @param {Record<string, string>} fields
+ * @param {string} [expected] the nonce that the token must have
+ * @returns {Promise<string | null>} null if the provider gave no ID token, as some don't for a refresh
  */
-async function requestToken({ endpoint, client, end }, fields) {
+async function requestToken({ endpoint, client, end }, fields, expected) {
   const { id_token: id, refresh_token: refresh = fields.refresh_token } = await fetchJson(
     endpoint,
     new URLSearchParams({ client_id: client, ...fields }),
   );
-  const { iat, exp } = JSON.parse(atob(id.split(".")[1].replaceAll("-", "+").replaceAll("_", "/")));
+  if (!id) return null;
+  const { iat, exp, nonce } = JSON.parse(atob(id.split(".")[1].replaceAll("-", "+").replaceAll("_", "/")));
+  if (expected && nonce !== expected) throw new Error("the ID token is for another request");
   const { pass, person, name, groups = [] } = await fetchPass(id);
   const until = Date.now() + 1000 * (exp - iat);
   remember("login", { id, pass, refresh, endpoint, client, end, person, name, groups, until });
@@ -98,7 +102,8 @@ async function renew() {
   if (login === null) return null;
   const { refresh } = login;
   try {
-    if (refresh) return await requestToken(login, { grant_type: "refresh_token", refresh_token: refresh });
+    const id = refresh && (await requestToken(login, { grant_type: "refresh_token", refresh_token: refresh }));
+    if (id) return id;
   } catch (error) {
     if (!(error.status < 500)) throw error; // it may work later
   }
@@ -130,6 +135,7 @@ export async function signIn(clicked = false) {
   } = await fetchJson(`${issuer.replace(/\/$/, "")}/.well-known/openid-configuration`);
   const state = randomText();
   const verifier = randomText();
+  const nonce = randomText();
   const url = new URL(authorizationEndpoint);
   const hash = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(verifier));
   const fields = {
@@ -138,12 +144,13 @@ export async function signIn(clicked = false) {
     redirect_uri: home,
     scope: scopes,
     state,
+    nonce,
     code_challenge: encode(hash),
     code_challenge_method: "S256",
   };
   for (const [name, value] of Object.entries(fields)) url.searchParams.set(name, value);
   const back = location.pathname + location.search;
-  remember("signing_in", { state, verifier, client, endpoint: tokenEndpoint, end, back });
+  remember("signing_in", { state, nonce, verifier, client, endpoint: tokenEndpoint, end, back });
   location.assign(url);
 }
 
@@ -159,7 +166,7 @@ export function signOut() {
   location.assign(url);
 }
 
-/** @returns {(Provider & { state: string, verifier: string, back: string }) | null} */
+/** @returns {(Provider & { state: string, nonce?: string, verifier: string, back: string }) | null} */
 const begunLogin = () => remembered("signing_in", null);
 
 async function handleRedirect() {
@@ -168,12 +175,13 @@ async function handleRedirect() {
   if (begun === null || query.get("state") !== begun.state) return;
   remember("signing_in", null);
   try {
-    await requestToken(begun, {
+    const fields = {
       grant_type: "authorization_code",
       code: query.get("code") ?? "",
       redirect_uri: home,
       code_verifier: begun.verifier,
-    });
+    };
+    if (!(await requestToken(begun, fields, begun.nonce))) throw new Error("the login gave no ID token");
     location.replace(begun.back);
     await new Promise(() => {}); // this page ends here
   } catch ({ detail }) {
