@@ -84,10 +84,40 @@ async function theCredentialNamesTheAuthorAndOnlySheEditsHerComments() {
 async function anotherNameInOfflineEditsIsMarked() {
   const ada = await write("Ada", "offline", "Mine");
   const mallory = await open("Mallory", "offline", "write", { author: "Ada", connect: false });
+  assert.equal(mallory.access, "unknown");
   mallory.text.insert(0, "Forged");
   mallory.comments.add({ from: 0, to: 6, body: "I agree" });
   mallory.connect();
   await shows(ada, "Ada, passed on by Mallory: I agree");
+}
+
+async function aManagerRemovesAnyCommentAndAuthorsAreStructures() {
+  const name = "สมชาย ".repeat(10).trim(), before = Date.now();
+  const writer = await write(name, "moderated", "Price"), anna = await open("Anna", "moderated", "manage");
+  const id = writer.comments.add({ from: 0, to: 5, body: "Spam" });
+  await shows(anna, `${name}: Spam`);
+  const [{ by, time }] = anna.comments.list();
+  assert.deepEqual([by.name, by.status, by.id.length, time >= before], [name, "verified", 32, true]);
+  assert.throws(() => anna.comments.edit(id, "Ham"), /only the author/);
+  anna.comments.remove(id);
+  await shows(writer, "");
+}
+
+async function aSuggestionNamesWhoMadeItAlsoAfterARenewal() {
+  const bob = await open("Bob", "suggested", "write"), anna = await open("Anna", "suggested", "manage");
+  const marks = [{ type: "insertion", attrs: { id: "s1", author: "Ada" } }];
+  const content = [{ type: "text", text: "New", marks }];
+  bob.rich.replace({ type: "doc", content: [{ type: "paragraph", content }] });
+  await synced(bob);
+  await sameText([anna], "\nNew");
+  anna.text.insert(2, "e");
+  await synced(anna);
+  const names = () => anna.rich.notes.suggesters([{ kind: "insertion", from: 1, to: 5, isBreak: false }])
+    .map(({ name }) => name).join();
+  await until("both are named", () => names() === "Bob,Anna");
+  await fetch(`${cluster.nodes[0].origin}/v1/docs/suggested/renew`,
+    { method: "POST", headers: { Authorization: `Bearer ${token("Anna", "suggested", "manage")}` } });
+  await until("the copy names Bob", () => JSON.stringify(anna.rich.toJSON()).includes(`"author":"Bob"`));
 }
 
 await run([
@@ -95,6 +125,8 @@ await run([
   offlineEditsOfSomebodyWhoMayNowOnlyCommentAreRefusedButKept,
   theCredentialNamesTheAuthorAndOnlySheEditsHerComments,
   anotherNameInOfflineEditsIsMarked,
+  aManagerRemovesAnyCommentAndAuthorsAreStructures,
+  aSuggestionNamesWhoMadeItAlsoAfterARenewal,
 ], { eachMs: 60000 });
 for (const each of devices) await each.stop();
 await cluster.stop();

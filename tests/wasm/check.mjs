@@ -236,10 +236,10 @@ const tests = {
   async authorsSayWhoTheyAreWithTheirFirstEdit() {
     const core = await Core.load(full), doc = core.create(), other = core.create();
     doc.setAgent(7n);
-    doc.apply(authorDelta(7n, " Zoë\n" + "é".repeat(40)), { strict: true });
+    doc.apply(authorDelta(7n, " Zoë\n" + "é".repeat(140)), { strict: true });
     doc.insert(0, "text");
     other.apply(doc.deltaOwn(7n, 0n), { strict: true });
-    assert.deepEqual(other.people(), [{ agent: 7n, name: "Zoë " + "é".repeat(29) }], "64 bytes are the most");
+    assert.deepEqual(other.people(), [{ agent: 7n, name: "Zoë " + "é".repeat(125) }], "256 bytes are the most");
     assert.equal(other.text(), "text");
     assert.equal(authorDelta(7n, " \n"), null);
   },

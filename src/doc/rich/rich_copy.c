@@ -47,10 +47,11 @@ struct copy {
     enum weft_run_kind kind; // that is being copied
     uint32_t left_out;       // a bit for each kind
     struct weft_buffer text;
-    struct weft_buffer subjects; // uint64_t each: the root, and each visible "\n" and U+FFFC
-    struct weft_buffer boxes;    // struct copied_box for each note
-    struct weft_buffer needed;   // struct needed each
-    struct weft_buffer person;   // the JSON of the $person that is being written
+    struct weft_buffer subjects;      // uint64_t each: the root, and each visible "\n" and U+FFFC
+    struct weft_buffer boxes;         // struct copied_box for each note
+    struct weft_buffer needed;        // struct needed each
+    struct weft_buffer person;        // the JSON of the $person that is being written
+    struct weft_buffer signed_values; // struct weft_buffer each: JSON that sign() has made
     struct weft_buffer values;
     struct weft_buffer scratch;
 };
@@ -71,9 +72,51 @@ static enum weft_status load_values(struct copy *copy, uint64_t subject)
     return rich_index_values(&copy->values, NULL, copy->index, subject);
 }
 
-// Takes `values` from the budget, and removes those that no note can hold. If they exceed the
-// budget, it removes all of them and returns false.
-static bool charge(struct copy *copy)
+// Appends the JSON object of a suggestion with another `author`.
+static bool put_signed(struct weft_buffer *out, struct span object, struct span author)
+{
+    bool ok = weft_buffer_append(out, "{\"author\":", 10) == WEFT_OK &&
+              json_scan_quote(out, author) == WEFT_OK;
+    for (struct span key, value; ok && json_scan_next(&object, &key, &value);)
+        ok = span_is(key, "\"author\"") ||
+             (weft_buffer_append(out, ",", 1) == WEFT_OK &&
+              weft_buffer_append(out, key.data, key.size) == WEFT_OK &&
+              weft_buffer_append(out, ":", 1) == WEFT_OK &&
+              weft_buffer_append(out, value.data, value.size) == WEFT_OK);
+    return ok && weft_buffer_append(out, "}", 1) == WEFT_OK;
+}
+
+// Makes a suggestion name the author in the receipt of its note, because its copy has no receipt.
+static enum weft_status sign(struct copy *copy, struct weft_rich_value *value)
+{
+    struct span key = rich_values_key(value);
+    struct weft_author author;
+    struct weft_buffer json;
+    uint8_t text[WEFT_AUTHOR_BYTES_MAX];
+    if ((!span_is(key, "insertion") && !span_is(key, "deletion")) ||
+        value->type != WEFT_RICH_JSON || value->json[0] != '{')
+        return WEFT_OK;
+    if (weft_doc_find_author(&author, copy->from, value->note) != WEFT_OK)
+        return WEFT_NO_MEMORY;
+    if (author.status == WEFT_AUTHOR_UNVERIFIED)
+        return WEFT_OK;
+    struct span name = author.status == WEFT_AUTHOR_INITIAL
+                           ? (struct span){author.via, author.via_size}
+                           : (struct span){text, weft_author_format(text, &author)};
+    weft_buffer_init(&json, &copy->values.allocator);
+    if (!put_signed(&json, (struct span){value->json, value->json_size}, name) ||
+        weft_buffer_append(&copy->signed_values, &json, sizeof(json)) != WEFT_OK) {
+        weft_buffer_finish(&json);
+        return WEFT_NO_MEMORY;
+    }
+    value->json = json.data;
+    value->json_size = json.size;
+    return WEFT_OK;
+}
+
+// Takes `values` from the budget, signs them, and removes those that no note can hold. If they
+// exceed the budget, it removes all of them and returns WEFT_LIMIT.
+static enum weft_status charge(struct copy *copy)
 {
     struct weft_rich_value *values = (void *)copy->values.data;
     size_t count = copy->values.size / sizeof(*values);
@@ -83,12 +126,15 @@ static bool charge(struct copy *copy)
         cost = 0;
     bool fits = cost <= copy->budget;
     copy->budget -= fits ? cost : 0;
-    for (size_t i = 0; i < count && fits; i++)
+    for (size_t i = 0; i < count && fits; i++) {
+        if (sign(copy, &values[i]) != WEFT_OK)
+            return WEFT_NO_MEMORY;
         if (rich_values_fit((struct weft_rich_values){&values[i], 1}))
             values[kept++] = values[i];
+    }
     copy->values.size = kept * sizeof(*values);
     copy->left_out |= (uint32_t)(kept < count) << copy->kind;
-    return fits;
+    return fits ? WEFT_OK : WEFT_LIMIT;
 }
 
 // Turns the refusal of a note into leaving it out. Readers accept more than the writer does.
@@ -231,7 +277,8 @@ static enum weft_status write_box(struct copy *copy, uint32_t note)
         (box->order > 0 &&
          put_value(copy, rich_values_make(NOTES_ORDER, span_of_buffer(&copy->scratch))) != WEFT_OK))
         return WEFT_NO_MEMORY;
-    charge(copy);
+    if (charge(copy) == WEFT_NO_MEMORY)
+        return WEFT_NO_MEMORY;
     bool created = box->incomplete;
     box->incomplete = translate_values(copy);
     if (created)
@@ -243,7 +290,8 @@ static enum weft_status write_subject(struct copy *copy, uint64_t subject)
 {
     if (load_values(copy, subject) != WEFT_OK)
         return WEFT_NO_MEMORY;
-    charge(copy);
+    if (charge(copy) == WEFT_NO_MEMORY)
+        return WEFT_NO_MEMORY;
     translate_values(copy);
     return rich_writer_set_all(copy->writer, copy_of(copy, rich_index_id(copy->index, subject)),
                                rich_values_of(&copy->values));
@@ -258,7 +306,8 @@ static enum weft_status write_stretch(void *context, const struct rich_stretch *
         if (weft_buffer_append(&copy->values, &mark, sizeof(mark)) != WEFT_OK)
             return WEFT_NO_MEMORY;
     }
-    charge(copy);
+    if (charge(copy) == WEFT_NO_MEMORY)
+        return WEFT_NO_MEMORY;
     translate_values(copy);
     return rich_paint_range(&copy->paint, stretch->start, stretch->end,
                             (struct weft_rich_values){NULL, 0}, rich_values_of(&copy->values));
@@ -345,8 +394,10 @@ static enum weft_status write_comment(struct copy *copy, const struct weft_rich_
     if (weft_buffer_append(&copy->values, comment->values.all,
                            comment->values.count * sizeof(*comment->values.all)) != WEFT_OK)
         return WEFT_NO_MEMORY;
-    if ((reply && names_equal(copy->thread, NAMES_NOTHING)) || !charge(copy))
-        return WEFT_LIMIT;
+    enum weft_status status =
+        reply && names_equal(copy->thread, NAMES_NOTHING) ? WEFT_LIMIT : charge(copy);
+    if (status != WEFT_OK)
+        return status;
     translate_values(copy);
     if (put_author(copy, comment->id) != WEFT_OK)
         return WEFT_NO_MEMORY;
@@ -354,7 +405,7 @@ static enum weft_status write_comment(struct copy *copy, const struct weft_rich_
               : put_anchor(copy, NOTES_FROM, comment->index) != WEFT_OK ||
                     put_anchor(copy, NOTES_TO, comment->index + comment->length - 1) != WEFT_OK)
         return WEFT_NO_MEMORY;
-    enum weft_status status = rich_writer_new_all(&id, copy->writer, rich_values_of(&copy->values));
+    status = rich_writer_new_all(&id, copy->writer, rich_values_of(&copy->values));
     if (status == WEFT_OK && !reply)
         copy->thread = id;
     return status;
@@ -414,11 +465,14 @@ static enum weft_status copy_all(uint32_t *kinds_out, struct weft_doc *doc,
                                  const struct weft_doc *from)
 {
     struct copy copy = {.doc = doc, .from = from};
-    struct weft_buffer *buffers[] = {&copy.text,   &copy.subjects, &copy.boxes,  &copy.needed,
-                                     &copy.person, &copy.values,   &copy.scratch};
+    struct weft_buffer *buffers[] = {&copy.text,    &copy.subjects,     &copy.boxes,
+                                     &copy.needed,  &copy.person,       &copy.values,
+                                     &copy.scratch, &copy.signed_values};
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_init(buffers[i], &doc_rga(doc)->allocator);
     enum weft_status status = run(&copy);
+    for (size_t i = 0; i < copy.signed_values.size / sizeof(struct weft_buffer); i++)
+        weft_buffer_finish((struct weft_buffer *)(void *)copy.signed_values.data + i);
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_finish(buffers[i]);
     if (status == WEFT_OK)

@@ -184,6 +184,20 @@ export function comments(state) {
   });
 }
 
+export { formatAuthor, parseAuthor } from "../core/author.js";
+
+/**
+ * Who has made a suggestion, according to the nodes' receipts; nobody if there are none.
+ * @param {EditorState} state
+ * @param {{ kind: string, from: number, to: number, isBreak: boolean }[]} pieces of its text, and its line breaks
+ */
+export function suggesters(state, pieces) {
+  const binding = bindingOf(state);
+  if (!binding?.ready) return [];
+  const indexed = pieces.map((piece) => ({ ...piece, to: 0, ...binding.toIndexes(state.doc, piece.from, piece.to) }));
+  return binding.doc.rich.notes.suggesters(indexed);
+}
+
 /**
  * Returns a function from an index of the document's text to a position in the editor, or to null if it is hidden.
  * @type {(state: EditorState) => (index: number) => number | null}

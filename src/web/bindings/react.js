@@ -31,7 +31,7 @@ import { isCutOff, Patience, savedWord, STEADY_MS } from "../client/saved.js";
 
 const EVENTS = /** @type {const} */ (["change", "access", "presence", "status", "pending"]);
 /** @type {WeftState} */
-const LOADING = { doc: null, text: "", saved: "connecting", others: [], access: "manage" };
+const LOADING = { doc: null, text: "", saved: "connecting", others: [], access: "unknown" };
 
 /**
  * Calls show(state) now and whenever the state changes. Returns a function that stops this.

@@ -3,7 +3,7 @@
 // (docs/reference/delta-format.md, kind 6).
 import { agentBytes } from "./versions.js";
 
-const NAME_BYTES_MAX = 64;
+const NAME_BYTES_MAX = 256;
 const CONTROLS = /[\p{Cc}\u2028\u2029]/gu;
 
 const encoder = new TextEncoder();
@@ -28,5 +28,6 @@ export function authorDelta(agent, name) {
   const id = agentBytes(agent);
   if (text.length === 0) return null;
   // Version, a single row, one agent | an author's operation of length 1, seq 0, Lamport 1 | its payload
-  return Uint8Array.of(0, 1, 1, ...id, 0x26, id.length + text.length, ...id, ...text);
+  const size = id.length + text.length;
+  return Uint8Array.of(0, 1, 1, ...id, 0x26, ...(size < 128 ? [size] : [size | 128, size >> 7]), ...id, ...text);
 }

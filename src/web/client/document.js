@@ -196,7 +196,7 @@ export class WeftDocument extends Emitter {
   }
 
   /**
-   * What the user may do: "manage" until a node says something else.
+   * What the user may do. It is "unknown" until a node has said so; they can write meanwhile.
    * @returns {Access}
    */
   get access() {

@@ -16,6 +16,7 @@ import { FILE_BYTES_MAX, imageType } from "./file_types.js";
 /** @import { Replication } from "./replication.js" */
 /** @import { Pending, Row, Storage, WeftDocument } from "./types.js" */
 
+const WRITERS = ["write", "manage", "unknown"]; // values of doc.access
 const UNSENT = [{ agent: 0n, end: 1n, edits: 1 }];
 const RETRY_MS = 1000; // doubles
 const RETRY_MAX_MS = 30000;
@@ -65,8 +66,7 @@ export class Files {
    * @returns {Promise<string>}
    */
   async add(given) {
-    if (!["write", "manage"].includes(this.#document.access))
-      throw this.#host.error({ reason: "forbidden", detail: "read-only" });
+    if (!WRITERS.includes(this.#document.access)) throw this.#host.error({ reason: "forbidden", detail: "read-only" });
     const bytes = new Uint8Array(await new Blob([given instanceof Uint8Array ? given.slice() : given]).arrayBuffer());
     if (bytes.length > FILE_BYTES_MAX) throw this.#host.error({ reason: "too_large", detail: "the limit is 10 MB" });
     const core = await this.#host.loadFullCore();
@@ -219,7 +219,7 @@ export class Files {
   #update() {
     const document = this.#document;
     if (document.destroyed) return;
-    const mayWrite = ["write", "manage"].includes(document.access);
+    const mayWrite = WRITERS.includes(document.access);
     for (const row of this.#rows.values()) {
       if (document.access === "none" || erases(this.#epoch, row.epoch)) this.#remove(row.hash);
       else if (!mayWrite && row.own.length > 0) this.#save({ ...row, own: [] }); // its edit was refused, too

@@ -170,6 +170,8 @@ export class Notes {
   idAt = (index) => this.core.idAt(index);
   /** @type {RichDocument["indexOf"]} */
   indexOf = (id) => this.core.indexOf(id);
+  /** @type {RichDocument["suggesters"]} */
+  suggesters = (pieces) => this.core.suggesters(pieces);
   /** @type {RichDocument["marks"]} */
   marks = (from, to) => this.core.marks(from, to);
   /** @type {RichDocument["lines"]} */

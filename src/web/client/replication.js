@@ -20,7 +20,7 @@ import { applyBeginning, changesUpon, makeChanges } from "./renewal.js";
 import { Room } from "./room.js";
 import { Tabs } from "./tabs.js";
 import { readVersion, writeVersion } from "./versions.js";
-import { DURABLE, MANAGE, mayWrite, NONE } from "./wire.js";
+import { DURABLE, mayWrite, NONE, UNKNOWN } from "./wire.js";
 
 /** @import { Core } from "../core/core.js" */
 /** @import { ErrorDetails } from "./document.js" */
@@ -196,7 +196,7 @@ export class Replication {
     if (skipped) this.persistence.invalidate(false); // the saved rows are not all that this replica starts with
     for (const { epoch } of over) this.persistence.archive({ epoch, clusters }, { reason: "epoch" });
     hold(() => {
-      if (this.right !== MANAGE) this.#document.emit("access", this.#document.access);
+      if (this.right !== UNKNOWN) this.#document.emit("access", this.#document.access);
       if (error) this.persistence.refused(error);
       if (skipped) this.#on.failed({ reason: "copy_skipped", detail: "another version of weft saved this copy" });
       if (!this.#document.destroyed) this.#startSyncing();
@@ -224,9 +224,9 @@ export class Replication {
     this.changed();
   }
 
-  /** What the user may do; everything, until a node says something else. */
+  /** What the user may do. */
   get right() {
-    return this.room?.right ?? MANAGE;
+    return this.room?.right ?? UNKNOWN;
   }
 
   // --------------------------------------------------------------------------------------------------------- replicas

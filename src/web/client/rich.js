@@ -164,8 +164,8 @@ export class Comments extends Unwrapped {
   list() {
     /** @type {Thread[]} */
     const threads = [];
-    for (const { id, thread, from, to, resolved, body, author, data } of this.#notes.core.comments()) {
-      const comment = { id, ...contentOf(body, data), author };
+    for (const { id, thread, from, to, resolved, body, author, by, time, data } of this.#notes.core.comments()) {
+      const comment = { id, ...contentOf(body, data), author, by, time };
       if (thread === null) threads.push({ ...comment, from, to, resolved, replies: [] });
       else threads.at(-1)?.replies.push(comment);
     }
@@ -173,14 +173,14 @@ export class Comments extends Unwrapped {
   }
 
   /**
-   * Starts a thread about a range of the text. Returns its id. `data` is any small JSON value, such as the time.
+   * Starts a thread about a range of the text. Returns its id. `data` is any small JSON value.
    * @param {{ from: number, to: number, body: string, data?: unknown }} comment
    * @returns {string}
    */
   add({ from, to, body, data }) {
     if (!(from >= 0 && from < to && to <= this.#notes.length))
       throw new RangeError(`weft: ${from} to ${to} is empty or outside the text`);
-    return this.#write((core) => core.addComment(from, to, contentOf(body, data)));
+    return this.#write((core) => core.addComment(from, to, { ...contentOf(body, data), time: Date.now() }));
   }
 
   /**
@@ -191,11 +191,13 @@ export class Comments extends Unwrapped {
    * @returns {string}
    */
   reply(id, body, data) {
-    return this.#write((core) => core.addReply(this.#find(id).thread ?? id, contentOf(body, data)));
+    return this.#write((core) =>
+      core.addReply(this.#find(id).thread ?? id, { ...contentOf(body, data), time: Date.now() }),
+    );
   }
 
   /**
-   * Only a comment's author can edit or remove it.
+   * Only a comment's author can edit it.
    * @param {string} id
    * @param {string} body
    */
@@ -208,9 +210,14 @@ export class Comments extends Unwrapped {
     this.#set(this.#find(id).thread ?? id, { resolved: Boolean(resolved) }, () => true);
   }
 
-  /** @param {string} id */
+  /**
+   * A comment's author can remove it, and so can a manager.
+   * @param {string} id
+   */
   remove(id) {
-    this.#set(id, { removed: true }, (comment) => comment === undefined);
+    this.#set(id, { removed: true }, (comment) => comment === undefined || this.#document.access === "manage");
+    // Nodes would refuse this from somebody who has just lost that right, so authors don't use it.
+    if (this.#lookUp(id)) this.#set(id, { $shown: false }, () => true);
   }
 
   #lookUp(id) {

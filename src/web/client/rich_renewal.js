@@ -26,6 +26,10 @@ function byKey(comments) {
   return found;
 }
 
+// A renewal corrects the authors that suggestions name.
+const withoutAuthors = (rich) => rich.json().replace(/"author":"(\\.|[^"\\])*"/g, "");
+const isAlike = (one, other) => withoutAuthors(one) === withoutAuthors(other);
+
 export class LateNotes {
   #old;
   #begun;
@@ -52,7 +56,7 @@ export class LateNotes {
   isAtRenewal() {
     if (!this.#formatted) return true;
     if (++this.#comparisons > COMPARISONS_MAX) throw new Error("weft: the renewed document has other formatting");
-    return this.#old.json() === this.#begun.json();
+    return isAlike(this.#old, this.#begun);
   }
 
   /** Reads what reapply() needs from the old document, which may then be freed. Returns whether anything is missing. */
@@ -60,7 +64,7 @@ export class LateNotes {
     const old = this.#old;
     const comments = old.comments();
     const renewed = byKey(this.#begun.comments());
-    const json = this.#formatted && old.json() !== this.#begun.json() ? old.json() : null;
+    const json = this.#formatted && !isAlike(old, this.#begun) ? old.json() : null;
     this.#wanted = { json, isRich: old.isRich(), data: old.values(ROOT), comments };
     return (
       json !== null ||
@@ -97,10 +101,10 @@ export class LateNotes {
     const ids = new Map();
     const set = (id, values) => begun.write((writer) => writer.set(id, values), { comments: true });
     for (const [key, comment] of byKey(this.#wanted.comments)) {
-      const { id, thread, from, to, body, data, resolved, bodyNote, resolvedNote } = comment;
+      const { id, thread, from, to, body, data, time, resolved, bodyNote, resolvedNote } = comment;
       let same = renewed.get(key);
       if (this.#isLate(id) && !same && (thread === null ? from < to : ids.has(thread))) {
-        const values = data === undefined ? { body } : { body, data };
+        const values = { body, time, ...(data === undefined ? {} : { data }) };
         const added = thread === null ? begun.addComment(from, to, values) : begun.addReply(ids.get(thread), values);
         same = { id: added, body, resolved: false };
       }

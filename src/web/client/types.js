@@ -11,7 +11,7 @@
 
 /** @typedef {"connecting" | "connected" | "reconnecting" | "disconnected"} Status */
 /** @typedef {"kept" | "received" | "durable" | "replicated"} Level */
-/** @typedef {"none" | "view" | "read" | "comment" | "write" | "manage"} Access */
+/** @typedef {"none" | "view" | "read" | "comment" | "write" | "manage" | "unknown"} Access */
 /** @typedef {string | string[] | (() => string | string[] | Promise<string | string[]>)} Token */
 
 /**
@@ -138,7 +138,17 @@
  * @property {string} [text]
  */
 
-/** @typedef {{ id: string, body: string, author: string | null, data?: unknown }} Reply */
+/** @typedef {import("../core/author.js").Author} Author */
+
+/**
+ * @typedef {object} Reply
+ * @property {string} id
+ * @property {string} body
+ * @property {string | null} author as text, such as "Ada (guest)"
+ * @property {Author} by the same in parts, so that no name can hide or imitate its status
+ * @property {number | null} time when it was written, in ms since 1970 by the writer's clock
+ * @property {unknown} [data]
+ */
 
 /**
  * A thread of comments. Its range is empty while its text is deleted.

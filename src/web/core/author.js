@@ -24,3 +24,18 @@ export function formatAuthor({ name, status, via }) {
   if (status === "on_behalf") return `${name}, through ${via}`;
   return status === "guest" && !NAMELESS.test(name) ? `${name} (guest)` : name;
 }
+
+/**
+ * Reads such a text. The last mark counts, because whoever chose the name may have put others into it.
+ *
+ * @param {string} text
+ * @param {string} [id]
+ * @returns {Author}
+ */
+export function parseAuthor(text, id = "") {
+  const [, name = text, mark, via = ""] = /^(.*)( \(guest\)$|, through |, passed on by )(.*)/s.exec(text) ?? [];
+  if (mark === ", through ") return { id, name, status: "on_behalf", via };
+  if (mark === ", passed on by ") return { id, name, status: "passed_on", via };
+  if (mark || (id && NAMELESS.test(name))) return { id, name, status: "guest", via: "" };
+  return { id, name, status: id ? "verified" : "unverified", via: "" };
+}

@@ -134,6 +134,18 @@ enum weft_status doc_people(const struct weft_doc *doc)
     return give_visit(&visit, weft_doc_visit_authors(doc, put_person, &visit));
 }
 
+/// Answer: the author of one atom.
+enum weft_status CORE_EXPORT(doc_author)(const struct weft_doc *doc, uint64_t agent, uint64_t seq);
+enum weft_status doc_author(const struct weft_doc *doc, uint64_t agent, uint64_t seq)
+{
+    struct visit visit = {core_part(0), WEFT_OK};
+    struct weft_author author;
+    enum weft_status status = weft_doc_find_author(&author, doc, (struct weft_id){agent, seq});
+    if (status == WEFT_OK)
+        put_person(&visit, &author);
+    return give_visit(&visit, status);
+}
+
 // A run in the answer, followed by its text. WebAssembly is little-endian.
 struct run {
     uint64_t agent;

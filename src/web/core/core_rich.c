@@ -226,6 +226,37 @@ static struct weft_id note_of(struct weft_rich_values values, const char *key)
     return value ? value->note : WEFT_ID_ROOT;
 }
 
+static bool put_suggesting_notes(void *context, const struct weft_rich_stretch *stretch)
+{
+    struct output *out = context;
+    put_id(out, note_of(stretch->marks, "insertion"));
+    put_id(out, note_of(stretch->marks, "deletion"));
+    return out->status == WEFT_OK;
+}
+
+/// Answer: for each stretch of a range, the ids of the notes that set `insertion` and `deletion`,
+/// or the root.
+/// @param of_line Whether to look at the values of the "\n" at `index` instead.
+enum weft_status CORE_EXPORT(rich_suggesting_notes)(const struct weft_doc *doc, uint32_t index,
+                                                    uint32_t length, bool of_line);
+enum weft_status rich_suggesting_notes(const struct weft_doc *doc, uint32_t index, uint32_t length,
+                                       bool of_line)
+{
+    struct output out = output_begin(doc);
+    struct weft_buffer *found = core_part(1);
+    struct weft_id id;
+    if (!of_line)
+        return output_end(
+            &out, weft_rich_marks(doc, WEFT_UTF16, index, length, put_suggesting_notes, &out));
+    enum weft_status status = weft_doc_id_at(&id, doc, WEFT_UTF16, index);
+    if (status == WEFT_OK)
+        status = weft_rich_get(found, doc, id);
+    struct weft_rich_stretch line = {
+        .marks = {(const void *)found->data, found->size / sizeof(struct weft_rich_value)}};
+    put_suggesting_notes(&out, &line);
+    return output_end(&out, status);
+}
+
 static bool put_comment(void *context, const struct weft_rich_comment *comment)
 {
     struct output *out = context;

@@ -3,6 +3,7 @@
 import { formatAuthor, STATUSES } from "./author.js";
 import { check } from "./core.js";
 
+/** @import { Author } from "./author.js" */
 /** @import { Document } from "./core.js" */
 
 const DIFF_KINDS = /** @type {const} */ (["kept", "inserted", "deleted"]);
@@ -72,6 +73,18 @@ function readAuthors(doc) {
     };
     return [{ agent: data.getBigUint64(at, true), author }, names.length];
   });
+}
+
+/**
+ * The author of an atom.
+ * @param {Document} doc
+ * @param {bigint} agent
+ * @param {bigint} seq
+ * @returns {Author}
+ */
+export function authorOf(doc, agent, seq) {
+  check(doc.exports.doc_author(doc.handle, agent, seq), "author");
+  return readAuthors(doc)[0].author;
 }
 
 /**

@@ -3,10 +3,12 @@
 //
 // An id is a string, "AGENT.SEQ" with the agent in hex, or ROOT. Values are objects without a prototype. The keys in
 // REFERENCES hold ids, all others hold JSON values, and `undefined` removes a key. Indexes are UTF-16 units.
+import { formatAuthor, parseAuthor } from "./author.js";
 import { check, position } from "./core.js";
-import { people } from "./history.js";
+import { authorOf, authors } from "./history.js";
 import { canonicalJson } from "./json.js";
 
+/** @import { Author } from "./author.js" */
 /** @import { Core, Cursor, Document } from "./core.js" */
 
 /**
@@ -35,7 +37,6 @@ import { canonicalJson } from "./json.js";
 export const ROOT = "root";
 export const REFERENCES = new Set(["$parent", "$column", "$from", "$to"]);
 
-const RESERVED = 1n << 63n; // agents from this id up write only initial content
 const ROOT_SEQ = 0xffffffffffffffffn;
 const [NONE, REF, JSON_VALUE] = [0, 1, 2]; // enum weft_rich_type
 const [BARE, HEADLESS] = [1, 2]; // enum weft_rich_start
@@ -51,6 +52,7 @@ const encoder = new TextEncoder();
 
 let lastAgent = { text: "0", number: 0n }; // neighbouring ids usually have the same agent, and converting it is slow
 
+const textOf = (value) => (typeof value === "string" ? value : "");
 const orNull = (id) => (id === ROOT ? null : id);
 
 // The value of $gone is a flag, or the element that a line was joined to.
@@ -474,8 +476,8 @@ export class RichDocument {
   }
 
   /**
-   * The threads, each followed by its replies: [{ id, thread, from, to, resolved, body, author, bodyNote,
-   * resolvedNote }]. The last two are the ids of the notes that set those values.
+   * The threads, each followed by its replies: [{ id, thread, from, to, resolved, body, author, by, time,
+   * bodyNote, resolvedNote }]. The last two are the ids of the notes that set those values.
    */
   comments() {
     const comments = this.#list((reader) => {
@@ -484,28 +486,55 @@ export class RichDocument {
       const from = reader.number();
       const to = from + reader.number();
       const resolved = reader.number() !== 0;
-      const { body, data, $author } = reader.values();
+      const { body, data, time, $author, $person } = reader.values();
       return {
         id,
         thread,
         from,
         to,
         resolved,
-        body: typeof body === "string" ? body : "",
-        author: typeof $author === "string" ? $author : null,
+        body: textOf(body),
+        by: parseAuthor(textOf($author), textOf($person)), // only a renewal writes these
+        time: typeof time === "number" ? time : null,
         data,
         bodyNote: reader.id(),
         resolvedNote: reader.id(),
       };
     }, "rich_comments");
-    if (comments.length === 0) return comments;
-    const names = new Map(people(this.doc).map(({ agent, name }) => [agent, name]));
-    for (const comment of comments) {
-      // only comments that were carried over a renewal may name their own author
-      const [agent] = parseId(comment.id);
-      comment.author = names.get(agent) ?? (agent >= RESERVED ? comment.author : null);
+    return comments.map((comment) => {
+      const recorded = authorOf(this.doc, ...parseId(comment.id));
+      const by = recorded.status === "unverified" && recorded.name === "" ? comment.by : recorded;
+      return { ...comment, by, author: formatAuthor(by) || null };
+    });
+  }
+
+  /**
+   * Who has suggested inserting or deleting a range, according to the receipts of nodes. Each person appears once.
+   * There is nobody without access control, before a node has the edit, and after a renewal.
+   *
+   * @param {{ kind: string, from: number, to: number, isBreak: boolean }[]} pieces a break is the "\n" before `to`
+   * @returns {Author[]}
+   */
+  suggesters(pieces) {
+    const found = new Map();
+    const readNotes = (reader) => ({ insertion: reader.id(), deletion: reader.id() });
+    for (const { kind, from, to, isBreak } of pieces.filter((piece) => piece.from < piece.to)) {
+      const range = [position(isBreak ? to - 1 : from), position(isBreak ? 1 : to - from)];
+      const notes = this.#list(readNotes, "rich_suggesting_notes", ...range, isBreak).map((each) => each[kind]);
+      const atoms = notes.filter(orNull).map(parseId);
+      // Text that is typed into a suggestion gets its mark, whoever has set that.
+      if (kind === "insertion") {
+        this.#call("doc_blame", ...range);
+        atoms.push(...authors(this.doc).map(({ agent, seq }) => /** @type {[bigint, bigint]} */ ([agent, seq])));
+      }
+      for (const atom of atoms) {
+        const by = authorOf(this.doc, ...atom);
+        /** @type {Author} */
+        const sender = by.status === "initial" ? { ...by, name: by.via, status: by.via ? "verified" : "guest" } : by;
+        if (by.status !== "unverified") found.set(by.id + formatAuthor(sender), sender);
+      }
     }
-    return comments;
+    return [...found.values()];
   }
 
   // --------------------------------------------------------------------------------------------------------- writing

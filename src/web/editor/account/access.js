@@ -6,7 +6,7 @@ import { $, speak } from "../shell/dom.js";
 /** @import { Access } from "../../client/index.js" */
 
 /** @param {Access} access */
-export const mayWrite = (access) => access === "write" || access === "manage";
+export const mayWrite = (access) => ["write", "manage", "unknown"].includes(access);
 
 /**
  * Shows or hides controls.

@@ -6,7 +6,7 @@ import { validateName } from "../shell/words.js";
 
 /** @import { Moment, WeftDocument } from "../../client/index.js" */
 
-const LABEL_BYTES_MAX = 64;
+const LABEL_BYTES_MAX = 256;
 
 // Returns the reason for a failure, or "".
 async function rename(doc, version, name) {

@@ -2,7 +2,7 @@
 // A document's versions, listed by day, latest first. One is selected. Clicking it again expands or collapses its
 // parts, if it was written over some time.
 import { $, element } from "../shell/dom.js";
-import { clock, day, plural } from "../shell/words.js";
+import { clock, day, plural, shortAuthor } from "../shell/words.js";
 
 /** @import { Moment } from "../../client/index.js" */
 
@@ -83,7 +83,7 @@ export class PastList {
     const { time, people, label, parts = [] } = version;
     const many = parts.length > 1;
     const isOpen = this.opened.has(version);
-    const who = element("span", { className: "names" }, people.join(", "));
+    const who = element("span", { className: "names" }, people.map(shortAuthor).join(", "));
     const button = element(
       "button",
       { type: "button", onclick: () => this.press(version), ...(many ? { "aria-expanded": isOpen } : {}) },

@@ -14,7 +14,7 @@ import { mayCreate, newDocument } from "./new_document.js";
 import { notice } from "../shell/notices.js";
 import { disc, personOf } from "../document/people.js";
 import { titleOf } from "../shell/titles.js";
-import { ago, plural } from "../shell/words.js";
+import { ago, plural, shortAuthor } from "../shell/words.js";
 import { unsentNames } from "../shell/unsent.js";
 import { signedIn } from "../account/login.js";
 import { ownName } from "../account/me.js";
@@ -87,7 +87,7 @@ function whenOf({ name, damaged, changed_ms: changed = 0, changed_by: by = "" })
   if (changed === 0) return "";
   const time = ago(changed);
   if (by === "" || by.startsWith("HTTP via ")) return time[0].toUpperCase() + time.slice(1);
-  return `${by.replace(/^Guest \d+$/, "Guest")}, ${time}`;
+  return `${shortAuthor(by).replace(/^Guest \d+$/, "Guest")}, ${time}`;
 }
 
 // Whether somebody else has changed a document since the user last saw it. unseen: the answer if they never did.

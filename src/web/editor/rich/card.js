@@ -127,8 +127,8 @@ export class Card {
     const { review, element: card } = this;
     const { mayComment, mayDecide } = review;
     const hasFocus = this.#content.contains(document.activeElement);
-    const headers = [item, ...item.messages].map(({ author, time }) => [review.personOf(author), time && ago(time)]);
-    const shown = JSON.stringify([{ ...item, from: 0, to: 0 }, mayComment, mayDecide, headers]);
+    const headers = [item, ...item.messages].map(({ by, time }) => [review.personOf(by), time && ago(time)]);
+    const shown = JSON.stringify([{ ...item, from: 0, to: 0 }, mayComment, mayDecide, review.doc.access, headers]);
     this.item = item;
     this.form.hidden = !this.hasDraft && (!mayComment || item.resolved || (this.listed && !item.isOrphan));
     if (shown === this.#shown || this.#editor !== null) return;
@@ -154,13 +154,14 @@ export class Card {
     ];
   }
 
-  #header({ author, time }, ...controls) {
-    const person = this.review.personOf(author);
+  #header({ by, time }, ...controls) {
+    const person = this.review.personOf(by);
     return element(
       "header",
       {},
       disc(person, []),
       element("b", { dir: "auto" }, person.name),
+      ...(person.mark ? [element("span", { className: "mark" }, person.mark.replace(/^,? /, ""))] : []),
       element("small", {}, time ? ago(time) : ""),
       ...controls,
     );
@@ -183,6 +184,7 @@ export class Card {
     const choices = element("div", { className: "choices" }, choice("Accept", true, check), choice("Reject", false, x));
     return [
       this.#header(item, ...this.#menu([this.#linkRow()])),
+      ...item.coauthors.map((by) => this.#header({ by, time: null })),
       element("p", {}, ...describe(item.suggestion)),
       ...(review.mayDecide ? [choices] : []),
     ];
@@ -199,7 +201,9 @@ export class Card {
       { label: "Edit", run: () => this.#edit(message) },
       { label: "Delete", run: () => review.remove(item, message) },
     ];
-    const rows = [...(review.mayComment && review.isMine(message) ? own : []), ...(isFirst ? [this.#linkRow()] : [])];
+    const moderated = review.doc.access === "manage" ? own.slice(1) : [];
+    const allowed = review.isMine(message) ? own : moderated;
+    const rows = [...(review.mayComment ? allowed : []), ...(isFirst ? [this.#linkRow()] : [])];
     const resolve = button(
       item.resolved ? "Reopen" : [icon(check), "Resolve"],
       () => review.resolve(this.item, !item.resolved),

@@ -4,7 +4,7 @@
 import { PluginKey, TextSelection } from "@tiptap/pm/state";
 import { Decoration, DecorationSet } from "@tiptap/pm/view";
 import { mayComment, mayWrite } from "../../bindings/kit.js";
-import { addComment, comments } from "../../bindings/prosemirror.js";
+import { addComment, comments, formatAuthor, parseAuthor, suggesters } from "../../bindings/prosemirror.js";
 import { addressOf } from "../shell/address.js";
 import { colorOf } from "../shell/colors.js";
 import { hide } from "../shell/dialogs.js";
@@ -24,7 +24,16 @@ import { mentionsIn } from "./mentions.js";
 /** @import { Editor } from "./editor.js" */
 /** @import { Suggestion } from "./suggestions.js" */
 
-/** @typedef {{ id: string, body: string, author: string | null, time: number | null, mentioned: string[] }} Message */
+/** @typedef {Thread["by"]} Author */
+/**
+ * @typedef {object} Message
+ * @property {string} id
+ * @property {string} body
+ * @property {string | null} author
+ * @property {Author} by
+ * @property {number | null} time
+ * @property {string[]} mentioned
+ */
 /** @typedef {{ from: number, to: number }} Range */
 
 /**
@@ -33,6 +42,8 @@ import { mentionsIn } from "./mentions.js";
  * @property {number} from
  * @property {number} to
  * @property {string | null} author
+ * @property {Author} by
+ * @property {Author[]} coauthors who else has written a part of a suggestion
  * @property {number | null} time
  * @property {string} label for screen readers
  * @property {string} quote the text that it is about
@@ -66,11 +77,12 @@ const textOf = (value) => (typeof value === "string" ? value : "");
 /** @type {(thread: Thread) => Record<string, unknown>} */
 const dataOf = ({ data }) => (typeof data === "object" ? { ...data } : {});
 const messagesOf = (thread) =>
-  [thread, ...thread.replies].map(({ id, body, author, data }) => ({
+  [thread, ...thread.replies].map(({ id, body, author, by, time, data }) => ({
     id,
     body,
     author,
-    time: timeOf(data?.time),
+    by,
+    time: timeOf(time ?? data?.time),
     mentioned: Object.values(data?.mentions ?? {}).filter(textOf),
   }));
 const quoteOf = (doc, { from, to }) => doc.textBetween(from, Math.min(to, from + QUOTE_MAX), " ", "(image)");
@@ -162,13 +174,22 @@ export class Review {
   isMine = ({ author }) => ownName(author) !== undefined;
 
   /**
-   * An author's name and colour. People who are here have the colour of their cursor.
-   * @param {string | null} author
+   * An author's name and colour, and the mark that says how far the name can be trusted. People who are here have the
+   * colour of their cursor.
+   * @param {Author} by
    */
-  personOf(author) {
-    const { name } = personOf({ name: textOf(author).replace(/^Guest \d+( \(guest\))?$/, "") });
+  personOf(by) {
+    const author = formatAuthor(by);
+    const { name } = personOf({ name: by.name.replace(/^Guest \d+$/, "") });
+    const mark = formatAuthor({ ...by, name }).slice(name.length);
     const here = this.isMine({ author }) ? me : this.doc.presence.others.find((other) => other.name === author);
-    return { name, color: here ? personOf(here).color : colorOf(name) };
+    return { name, mark, color: here ? personOf(here).color : colorOf(name + mark) };
+  }
+
+  /** @param {Author} by */
+  #nameOf(by) {
+    const { name, mark } = this.personOf(by);
+    return name + mark;
   }
 
   // ----------------------------------------------------------------------------------------------------------- showing
@@ -179,13 +200,15 @@ export class Review {
   }
 
   /**
-   * @param {Partial<Item> & Range & Pick<Item, "id" | "author">} fields
+   * @param {Partial<Item> & Range & Pick<Item, "id" | "by">} fields
    * @param {Thread[]} threads
    * @returns {Item}
    */
   #createItem(fields, threads) {
     const kind = fields.suggestion ? "Suggestion" : "Comment";
     return {
+      author: formatAuthor(fields.by),
+      coauthors: [],
       time: null,
       quote: "",
       suggestion: null,
@@ -196,7 +219,7 @@ export class Review {
       ...fields,
       threads: threads.map(({ id }) => id),
       messages: threads.flatMap(messagesOf),
-      label: fields.isDraft ? "New comment" : `${kind} by ${this.personOf(fields.author).name}`,
+      label: fields.isDraft ? "New comment" : `${kind} by ${this.#nameOf(fields.by)}`,
     };
   }
 
@@ -204,23 +227,25 @@ export class Review {
     const { state } = this.editor;
     const { doc } = state;
     const threads = comments(state);
-    const suggestions = listSuggestions(doc).map(({ id, from, to, author, time, ...suggestion }) => {
+    const suggestions = listSuggestions(doc).map(({ id, from, to, author, time, pieces, ...suggestion }) => {
+      // Any writer can put any name into a suggestion, so that counts only without receipts.
+      const [by = parseAuthor(textOf(author)), ...coauthors] = suggesters(state, pieces);
       const own = threads.filter((thread) => dataOf(thread).suggestion === id && !thread.resolved);
-      return this.#createItem({ id, from, to, author, time: timeOf(time), suggestion }, own);
+      return this.#createItem({ id, from, to, by, coauthors, time: timeOf(time), suggestion }, own);
     });
     const taken = new Set(suggestions.flatMap((item) => item.threads));
     const others = threads
       .filter(({ id }) => !taken.has(id))
       .map((thread) => {
-        const { id, from, to, author, resolved } = thread;
+        const { id, from, to, by, resolved } = thread;
         const data = dataOf(thread);
         const isOrphan = from === to;
         const quote = isOrphan ? textOf(data.quote) : quoteOf(doc, thread);
-        return this.#createItem({ id, from, to, author, resolved, isOrphan, data, quote }, [thread]);
+        return this.#createItem({ id, from, to, by, resolved, isOrphan, data, quote }, [thread]);
       });
     const draft = this.#draft ? [{ ...this.#draft, id: DRAFT }] : [];
     const drafts = [...draft, ...this.#stranded([...suggestions, ...others])].map((range) =>
-      this.#createItem({ ...range, author: me.author, isDraft: true }, []),
+      this.#createItem({ ...range, by: parseAuthor(me.author), isDraft: true }, []),
     );
     return [...suggestions, ...others, ...drafts].sort((a, b) => a.from - b.from);
   }
@@ -309,7 +334,7 @@ export class Review {
       this.items
         .flatMap((item) => (item.resolved ? [] : item.messages))
         .find((message) => !known.has(message.id) && !this.isMine(message));
-    if (news) speak(`${this.personOf(news.author).name} commented`);
+    if (news) speak(`${this.#nameOf(news.by)} commented`);
   }
 
   // Opens the comment that the address names, as soon as it is here, or known to be gone.
@@ -451,7 +476,7 @@ export class Review {
    */
   attempt(change, author = me.author) {
     try {
-      this.doc.author = ownName(author) ?? null;
+      this.doc.author = ownName(author) ?? me.author;
       change(this.doc.comments);
     } catch (error) {
       notice("review", `That didn't work. (${error.message.replace(/^weft: /, "")})`);
@@ -469,12 +494,11 @@ export class Review {
    * @param {string} body
    */
   send({ id, threads: [thread], suggestion, isDraft }, body) {
-    const time = Date.now();
     const mentions = mentionsIn(body);
-    if (thread) return this.attempt((all) => all.reply(thread, body, { time, mentions }));
+    if (thread) return this.attempt((all) => all.reply(thread, body, { mentions }));
     const { state } = this.editor;
     const range = required(this.items.find((item) => item.id === id));
-    const data = { time, mentions, quote: quoteOf(state.doc, range), ...(suggestion ? { suggestion: id } : {}) };
+    const data = { mentions, quote: quoteOf(state.doc, range), ...(suggestion ? { suggestion: id } : {}) };
     const selected = selecting(state, range);
     if (!addComment(body)(selected)) {
       notice("review", "That text was deleted. Select some other text to comment on.");

@@ -18,6 +18,7 @@ import { Selection, TextSelection } from "@tiptap/pm/state";
  * @property {string} insertion the text that it adds
  * @property {string} deletion and the text that it deletes
  * @property {{ pos: number, kind: string }[]} breaks
+ * @property {{ kind: string, from: number, to: number, isBreak: boolean }[]} pieces
  */
 
 /** @typedef {Origin & Changes} Suggestion */
@@ -204,9 +205,11 @@ export function listSuggestions(doc) {
     for (const kind of KINDS.filter((each) => piece[each])) {
       const { author, time } = piece[kind];
       const id = String(piece[kind].id);
-      if (!found.has(id)) found.set(id, { id, author, time, from, insertion: "", deletion: "", breaks: [] });
+      if (!found.has(id))
+        found.set(id, { id, author, time, from, insertion: "", deletion: "", breaks: [], pieces: [] });
       const suggestion = Object.assign(found.get(id), { to });
       suggestion[kind] += node.text ?? (node.type.name === "image" ? "(image)" : "¶");
+      suggestion.pieces.push({ kind, from, to, isBreak: node.isTextblock });
       if (node.isTextblock) suggestion.breaks.push({ pos: from, kind });
     }
   }

@@ -298,3 +298,10 @@ export function mergedWords({ ranges, deleted }) {
   const took = deleted > 0 ? `deleted ${plural(deleted, "character")}` : "";
   return `While you were away, others ${[wrote, took].filter(Boolean).join(" and ")}.`;
 }
+
+/**
+ * Shortens the name in an author's text, so that a line that is cut off still shows the mark after it.
+ * @param {string} author
+ */
+export const shortAuthor = (author) =>
+  author.replace(/^(.{20}).+(?= \(guest\)$|, (through|passed on by) )/su, (_, start) => `${start.trim()}…`);
