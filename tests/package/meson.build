@@ -21,6 +21,8 @@ if web_found and chromium.found()
     depends: [weft_binary, web_package], suite: 'release', timeout: 60, protocol: 'tap')
   test('release_examples', web_node, args: files('examples.mjs'), env: browser_env,
     depends: [weft_binary, web_package], suite: 'release', timeout: 600, protocol: 'tap')
+  test('release_glewlwyd', web_node, args: files('glewlwyd.mjs'), env: browser_env,
+    depends: weft_binary, suite: 'release', timeout: 120, protocol: 'tap')
 endif
 test('release_prometheus', import('python').find_installation('python3'), args: files('prometheus.py'),
   env: scenario_env + {'PYTHONPATH': meson.project_source_root() / 'tests/integration'},
