@@ -15,6 +15,12 @@ foreach name : fuzz_targets
     suite: ['property'] + (name == 'markdown' ? ['full'] : []), args: [name, fuzz_seeds], timeout: 300)
 endforeach
 
+# Searches for the most work for each byte, in the simulator's copy of the node, which counts steps.
+if is_variable('sim_counts')
+  test('cost', executable('cost', 'cost.c', '../support/deltas.c', dependencies: sim_node),
+    suite: ['property', 'full'], args: ['3000'], timeout: 300)
+endif
+
 # libFuzzer targets, with -Dfuzz=true and clang; ./dev fuzz runs them. libweft is compiled into each
 # once more, instrumented.
 if get_option('fuzz')

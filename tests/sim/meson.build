@@ -40,6 +40,7 @@ sim_node = node_dep
 sim_args = []
 if get_option('b_sanitize') == 'none' and cc.has_argument('-fsanitize-coverage=trace-pc')
   sim_args = '-DWEFT_SIM_COUNTS'
+  sim_counts = true
   sim_node = declare_dependency(
     link_with: static_library('sim_counted',
       base_sources, crdt_sources, codec_sources, message_sources, doc_sources, node_sources,
