@@ -310,7 +310,7 @@ export class Review {
     const { doc } = this.editor.state;
     const ranges = this.drafts.locate(doc);
     const own = ranges.find(({ id }) => id === DRAFT);
-    this.items = ranges.map((range) => this.#createItem({ ...range, author: me.author }, []));
+    this.items = ranges.map((range) => this.#createItem({ ...range, by: parseAuthor(me.author) }, []));
     if (own) this.#draft ??= own.from < own.to ? own : textNear(doc, own.from);
     this.openId ??= (own ?? ranges[0])?.id ?? null;
   }
