@@ -236,6 +236,8 @@ async function aYjsDocumentMovesToWeft() {
   const ydoc = prosemirrorJSONToYDoc(source.editor.schema, source.editor.getJSON(), "default");
   const people = [await Person.open(node, "moved"), await Person.open(node, "moved")];
   everybody.push(...people);
+  await assert.rejects(moveFromYjs(ydoc, people[0].doc, CURRENT, "other"), /fields: default/);
+  await assert.rejects(moveFromYjs(ydoc, people[0].doc, [StarterKit]), /do not define/);
   await moveFromYjs(ydoc, people[0].doc, CURRENT);
   await allShow(people, source.html);
   await assert.rejects(moveFromYjs(ydoc, people[1].doc, CURRENT), /not empty/);
@@ -252,7 +254,7 @@ async function aYjsLogIsReadWithoutWhatWasDeleted() {
   // Deleting moves a text to a recovery copy. An epoch ends in random bytes now, so that copy is of another log.
   await node.put("a b.yjs", lineOf("deleted"));
   assert.ok((await fetch(`${node.origin}/v1/docs/a%20b.yjs`, { method: "DELETE" })).ok);
-  await node.put("a b.yjs", `${lineOf("first")}(unfinished${lineOf("second", Y.encodeStateAsUpdateV2, "[]")}`);
+  await node.put("a b.yjs", `${lineOf("first")}(AQID)(unfinished${lineOf("second", Y.encodeStateAsUpdateV2, "[]")}`);
   const keys = async () => [...(await readYjsLog(node.origin, "a b.yjs")).getMap("keys").keys()].sort();
   assert.deepEqual(await keys(), ["first", "second"]);
   await assert.rejects(readYjsLog(node.origin, "missing.yjs"), /404/);
