@@ -103,6 +103,8 @@ json_t *notes_summary(const json_t *rows)
         written &= append(&line, i > 0 ? "; " : "", json_object_get(row, "form"));
         json_object_foreach(json_object_get(row, "values"), key, value)
         {
+            if (strcmp(key, "$last") == 0 || strcmp(key, "$exact") == 0) // only about its range
+                continue;
             json_t *text = describe_value(span_of_text(key), value);
             written &= append(&line, " ", text);
             json_decref(text);
