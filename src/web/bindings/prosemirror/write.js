@@ -31,11 +31,7 @@ const CHARACTERS = new Map([
   [END, EMBED],
 ]);
 
-/**
- * Writes a step that only edits the text of one stored line, such as a key. Returns false for any other step.
- * If the step only inserts text, and that needed no marks of its own, it returns { line, offset, text, marks }, with
- * the stored marks. Otherwise it returns true.
- */
+/** Writes a step that only edits the text of one stored line, such as a key. Returns false for any other step. */
 export function writeText(notes, shadow, step) {
   const { slice } = step;
   const doc = shadow.node;
@@ -53,13 +49,10 @@ export function writeText(notes, shadow, step) {
   if (index === null || end === null) return false;
   if (end > index) notes.delete(index, end - index);
   if (!node) return true;
-  const text = wellFormed(node.text);
-  notes.insert(index, text);
+  notes.insert(index, wellFormed(node.text));
   const isKey = node.text.length <= 2 && [...node.text].length === 1;
-  const span = { from: index, to: index + node.nodeSize, marks: node.marks };
-  const stretches = writeMarks(notes, doc.type.schema, [span], isKey);
-  if (end > index || stretches?.length !== 1 || text !== node.text) return true;
-  return { line, offset: $from.parentOffset, text, marks: stretches[0].marks };
+  writeMarks(notes, doc.type.schema, [{ from: index, to: index + node.nodeSize, marks: node.marks }], isKey);
+  return true;
 }
 
 /**
@@ -77,7 +70,6 @@ export function write(notes, shadow, doc, mapping) {
   for (const { index, size } of rangesOf(olds.filter(({ partner }) => !partner)).reverse()) notes.delete(index, size);
   if (root.tokens) writer.writeField(root);
   else writer.writeChildren(root, []);
-  writer.flush();
   for (const {
     shadow: { source },
   } of boxes)
@@ -140,9 +132,8 @@ function edgeOf({ source, children }, direction, tables = false) {
 class Writer {
   notes;
   used = new Set(); // the boxes that have been given to a node
-  inserted = 0; // the number of new characters
+  inserted = 0; // the number of new tokens
   #shadow;
-  #added = []; // whole new lines that wait to be inserted at once: { item, values }
   #lines = []; // the items of the lines that were written
   #at = 0; // where the next line goes, unless it has a place of its own
   #passed = []; // the closed items and the written tables since #at was set
@@ -190,7 +181,6 @@ class Writer {
   /** Opens an item if it is closed. */
   open(item) {
     if (!item.closed) return;
-    this.flush();
     open(this.notes, item);
     if (item.tokens) this.#anchor(item);
   }
@@ -299,7 +289,6 @@ class Writer {
   }
 
   #startOfKept(item) {
-    if (item.closed || item.anchor) this.flush();
     if (item.closed) {
       const line = edgeOf(item.partner.shadow, 1);
       return line && startOf(this.notes, line) - (line.lead ?? (line.id === null ? 0 : 1));
@@ -332,7 +321,6 @@ class Writer {
   // Where a new line goes: after the last stored line, or after the first unbroken run of a table's lines.
   #nextIndex() {
     const { notes } = this;
-    if (this.#passed.length > 0) this.flush();
     for (let passed; (passed = this.#passed.pop()) !== undefined;) {
       const last = passed.closed ? edgeOf(passed.partner.shadow, -1, true) : passed;
       if (last === null) continue;
@@ -343,36 +331,15 @@ class Writer {
     return this.#at;
   }
 
-  /** Writes the new lines that have been collected. */
-  flush() {
-    const { notes } = this;
-    const added = this.#added.splice(0);
-    if (added.length === 0) return;
-    const tokens = added.flatMap(({ item }) => item.tokens);
-    this.#writeTokens(tokens);
-    for (const { item, values } of added) {
-      const id = notes.idAt(item.tokens[0].index);
-      const size = item.tokens.reduce((sum, token) => sum + token.size, 0);
-      notes.set(id, values);
-      this.#noteLine(item, id, size - 1);
-    }
-  }
-
-  #noteLine(item, id, length) {
-    item.written = { id, length };
-    this.#lines.push({ tokens: item.tokens, type: item.node.type, start: () => this.notes.indexOf(id) });
-  }
-
   // Inserts the new tokens at #at, and sets the values of embeds.
   #writeTokens(tokens) {
     const { notes } = this;
     tokens.forEach((token, i) => {
       if (!token.partner && (i === 0 || tokens[i - 1].partner)) {
         let text = "";
-        for (let end = i; end < tokens.length && !tokens[end].partner; end++)
+        for (let end = i; end < tokens.length && !tokens[end].partner; end++, this.inserted++)
           text += CHARACTERS.get(tokens[end].text) ?? wellFormed(tokens[end].text);
         notes.insert(this.#at, text);
-        this.inserted += text.length > 2 ? text.length : [...text].length;
       }
       token.index = this.#at;
       this.#at += token.size;
@@ -390,10 +357,6 @@ class Writer {
   #writeLine(item, $parent) {
     const { notes } = this;
     const { node, tokens } = item;
-    const isPre = node.type.whitespace === "pre" || node.textContent.includes("\n");
-    const textShape = isPre ? "pre" : undefined;
-    const reserved = { $shape: node.isTextblock ? textShape : "leaf", $parent };
-    if (item.anchor) this.flush();
     this.#moveTo(item.anchor ? notes.indexOf(item.anchor) : this.#nextIndex());
     const lead = tokens[0].partner?.item.shadow.source.lead;
     if (lead) {
@@ -401,15 +364,19 @@ class Writer {
       notes.delete(this.#at, lead);
       tokens[0].partner = null;
     }
-    if (lead || !item.anchor) {
-      this.#added.push({ item, values: changes(NO_VALUES, node, null, { ...reserved, $gone: false }) });
-      return;
-    }
     this.#writeTokens(tokens);
     const id = notes.idAt(tokens[0].index);
+    const isPre = node.type.whitespace === "pre" || node.textContent.includes("\n");
+    const textShape = isPre ? "pre" : undefined;
+    const $shape = node.isTextblock ? textShape : "leaf";
     const stored = tokens[0].partner ? notes.values(id) : NO_VALUES;
-    notes.set(id, changes(stored, node, tokens[0].partner?.item.node, reserved));
-    this.#noteLine(item, id, this.#at - tokens[0].index - 1);
+    const isAdded = tokens.every(({ partner }) => !partner); // and not split off another line
+    notes.set(
+      id,
+      changes(stored, node, tokens[0].partner?.item.node, { $shape, $parent, ...(isAdded && { $gone: false }) }),
+    );
+    item.written = { id, length: this.#at - tokens[0].index - 1 };
+    this.#lines.push({ tokens, type: node.type, start: () => notes.indexOf(id) });
   }
 
   /** Writes a top node that holds text. Its line has no "\n", so people who start it at once don't get two. */
