@@ -80,7 +80,7 @@ function fresh() {
  * Gets an ID token, and the cookie that lets the node include the text in its first response.
  * @param {Provider} provider
  * @param {Record<string, string>} fields
- * @param {string} [expected] the nonce that the token must have
+ * @param {string} [expected] the nonce of the request
  * @returns {Promise<string | null>} null if the provider gave no ID token, as some don't for a refresh
  */
 async function requestToken({ endpoint, client, end }, fields, expected) {
@@ -90,7 +90,8 @@ async function requestToken({ endpoint, client, end }, fields, expected) {
   );
   if (!id) return null;
   const { iat, exp, nonce } = JSON.parse(atob(id.split(".")[1].replaceAll("-", "+").replaceAll("_", "/")));
-  if (expected && nonce !== expected) throw new Error("the ID token is for another request");
+  // Some logins ignore the nonce. PKCE already ties the token to this request.
+  if (expected && nonce !== undefined && nonce !== expected) throw new Error("the ID token is for another request");
   const { pass, person, name, groups = [] } = await fetchPass(id);
   const until = Date.now() + 1000 * (exp - iat);
   remember("login", { id, pass, refresh, endpoint, client, end, person, name, groups, until });
