@@ -100,6 +100,7 @@ struct search_feed {
     uint64_t stamps_ms;      // when this period began
     uint64_t round_ms;       // when the last round began
     uint64_t eager_until_ms; // until then, all rounds use SEARCH_REFRESH_MS
+    uint64_t early_ms;       // the allowance for indexing early is used up until then
 };
 
 /// A version that a request has named, and that this node did not have.

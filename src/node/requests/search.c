@@ -66,8 +66,8 @@ struct round {
     uint32_t put_count;
     uint32_t late_count; // documents that are due, but were not indexed
     enum search_lag lag;
-    const struct principal *who; // whose query follows this round; NULL may view everything
-    bool is_stale;               // a large document that they may view has to wait
+    const struct request_params *query; // that follows this round; NULL: none
+    bool is_stale;                      // a long document that its sender may view has to wait
 };
 
 // ------------------------------------------------------------------------------------------ stamps
@@ -103,22 +103,49 @@ static void forget_older_stamps(struct node *node)
     feed->stamps_ms = node->now_ms;
 }
 
-/// Returns whether a loaded document should be indexed again. Indexing costs far more than an edit,
-/// so a document in which people type has to wait, unless its heading or epoch has changed.
-static bool is_due(const struct node *node, struct round *round, struct span name,
-                   const struct weft_doc *doc, uint32_t stamp)
+/// Returns how long indexing a document must last, at a rate in characters per millisecond.
+static uint64_t share_ms(const struct weft_doc *doc, uint32_t rate)
+{
+    uint64_t ms = weft_doc_length(doc, WEFT_SCALARS) / rate;
+    return ms < SEARCH_REFRESH_MS_MAX ? ms : SEARCH_REFRESH_MS_MAX;
+}
+
+static void use_allowance(struct node *node, const struct weft_doc *doc)
+{
+    struct search_feed *feed = &node->requests.search;
+    if (feed->early_ms + SEARCH_EARLY_SAVED_MS < node->now_ms)
+        feed->early_ms = node->now_ms - SEARCH_EARLY_SAVED_MS;
+    feed->early_ms += share_ms(doc, SEARCH_EARLY_CHARACTERS_PER_MS);
+}
+
+/// When a changed document is indexed again.
+enum turn {
+    TURN_LATER,
+    TURN_EARLY, // now, from the shared allowance
+    TURN_DUE,
+};
+
+/// Indexing costs far more than an edit, so a document in which people type has to wait, unless its
+/// heading or epoch has changed.
+static enum turn find_turn(const struct node *node, struct round *round, const struct room *room,
+                           uint32_t stamp)
 {
     struct summary_heading heading;
-    uint64_t large_ms = weft_doc_length(doc, WEFT_SCALARS) / SEARCH_CHARACTERS_PER_MS;
-    summary_read_heading(&heading, doc);
-    uint32_t now = make_stamp(node, doc, &heading);
+    summary_read_heading(&heading, room->doc);
+    uint32_t now = make_stamp(node, room->doc, &heading);
     uint64_t age_ms = (uint64_t)(uint16_t)(now - stamp) * STAMP_UNIT_MS;
-    if (now >> 16 != stamp >> 16 || age_ms >= SEARCH_REFRESH_MS_MAX ||
-        (age_ms >= round->refresh_ms && age_ms >= large_ms))
-        return true;
-    if (large_ms > SEARCH_REFRESH_MS)
-        round->is_stale |= principal_right(node, round->who, name) >= RIGHT_VIEW;
-    return false;
+    uint64_t wait_ms = share_ms(room->doc, SEARCH_CHARACTERS_PER_MS);
+    if (now >> 16 != stamp >> 16 || (age_ms >= round->refresh_ms && age_ms >= wait_ms))
+        return TURN_DUE;
+    if (wait_ms <= SEARCH_REFRESH_MS)
+        return TURN_LATER; // no query gets an older text than that
+    bool is_searched = round->query && principal_right(node, round->query->principal,
+                                                       document_name(room->document)) >= RIGHT_VIEW;
+    bool is_quiet = node->now_ms - room->changed_ms >= SEARCH_QUIET_MS;
+    if ((is_quiet || is_searched) && node->requests.search.early_ms <= node->now_ms)
+        return TURN_EARLY;
+    round->is_stale |= is_searched;
+    return TURN_LATER;
 }
 
 // ---------------------------------------------------------------------------------------- indexing
@@ -196,12 +223,15 @@ static bool update_document(struct node *node, struct round *round, struct span 
     const struct room *room =
         document && document->room && document->room->doc ? document->room : NULL;
     uint32_t stamp = find_stamp(node, name);
-    if (room && stamp && !is_due(node, round, name, room->doc, stamp))
+    enum turn turn = room && stamp ? find_turn(node, round, room, stamp) : TURN_DUE;
+    if (turn == TURN_LATER)
         return false;
     bool is_clean = !room || room_is_saved(room); // nobody may find what is not on a disk yet
     if (is_clean && round->lag != SEARCH_LACKS_NAMES && has_capacity(node, round)) {
         uint64_t changed_ms = !room ? 0 : room->edited_ms ? room->edited_ms : room->head.wall_ms;
         round->put_count++;
+        if (turn == TURN_EARLY)
+            use_allowance(node, room->doc);
         if ((room ? put_document(node, name, room->doc, changed_ms)
                   : put_stored(node, name, document)) == WEFT_OK)
             return true;
@@ -257,13 +287,14 @@ bool search_is_busy(const struct node *node)
            (feed->state != SEARCH_READY || feed->index->is_busy(feed->index));
 }
 
-static struct round run_round(struct node *node, uint64_t refresh_ms, const struct principal *who)
+static struct round run_round(struct node *node, uint64_t refresh_ms,
+                              const struct request_params *query)
 {
     struct search_feed *feed = &node->requests.search;
     struct search_status status = feed->index->status(feed->index);
     struct round round = {.end_ms = node->clock->now_ms(node->clock) + SEARCH_ROUND_MS,
                           .refresh_ms = refresh_ms,
-                          .who = who};
+                          .query = query};
     feed->state = status.state;
     if (status.state != SEARCH_READY)
         return round;
@@ -372,7 +403,7 @@ bool search_submit(struct node *node, struct request_id id, const struct request
     // The index handles these documents before the query. If so many are being edited that this
     // would delay queries, the next rounds keep them up to date.
     struct round round = run_round(node, needs_texts ? SEARCH_REFRESH_MS : SEARCH_REFRESH_IDLE_MS,
-                                   params->principal);
+                                   needs_texts ? params : NULL);
     if (needs_texts && round.put_count + feed->log.count > SEARCH_EAGER_DOCUMENTS)
         feed->eager_until_ms = node->now_ms + SEARCH_EAGER_MS;
     if (feed->state != SEARCH_READY || (feed->lag == SEARCH_LACKS_NAMES && after == 0))

@@ -206,6 +206,7 @@ static void create(struct rig *rig, const struct node_limits *limits)
         .audit = note_audit,
         .audit_context = rig,
         .guard = rig->guarded ? &test_guard : NULL,
+        .search = rig->search,
         .insecure = rig->insecure,
     };
     if (limits)

@@ -50,6 +50,7 @@ struct rig {
     struct sim_store *store;
     struct node *node;
     struct node_limits limits;
+    struct search_index *search; // for its next life; NULL: none
     uint64_t now_ms;
     char name[16];
     char gossip[32];
