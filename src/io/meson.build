@@ -87,6 +87,7 @@ io_sources = files(
   'tls/keys.c',
   'tls/conn.c',
   'tls/tls.c',
+  'worker.c',
 )
 io_lib = static_library('weft_io', io_sources,
   include_directories: root_inc,

@@ -27,6 +27,7 @@
 #include "node/rooms/catalog.h"
 #include "node/rooms/room.h"
 #include "node/rooms/stage.h"
+#include "node/rooms/task.h"
 #include "node/shards/handover.h"
 #include "node/state.h"
 #include "node/storage/documents.h"
@@ -152,6 +153,8 @@ static void init(struct node *node, const struct node_config *config)
     node->entropy = config->entropy;
     node->store = config->store;
     node->transport = config->transport;
+    node->worker = config->worker;
+    node->task_bytes_min = config->task_bytes_min ? config->task_bytes_min : TASK_BYTES_MIN;
     node->log = config->log;
     node->log_context = config->log_context;
     node->guard = config->guard;
@@ -267,6 +270,7 @@ void node_destroy(struct node *node)
     client_finish_all(node);
     request_finish_all(node);
     search_finish(node);
+    task_destroy(node, task_take(node));
     fetch_finish_all(node);
     handover_finish(node);
     stage_end_both(node);
@@ -317,8 +321,9 @@ bool node_drained(const struct node *node)
     if (node->store->health(node->store) == STORE_BROKEN)
         return node->draining; // nothing more can reach the disk
     return node->draining && !node->storage.inflight && node->storage.gather.count == 0 &&
-           node->storage.deferred.count == 0 && commit_is_idle(node) && journal_is_empty(node) &&
-           node->cluster.own_entries.size == 0;
+           node->storage.deferred.count == 0 && !node->rooms.task &&
+           list_is_empty(&node->requests.exports) && commit_is_idle(node) &&
+           journal_is_empty(node) && node->cluster.own_entries.size == 0;
 }
 
 uint32_t node_turn_delay_ms(const struct node *node)

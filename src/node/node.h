@@ -65,6 +65,7 @@ struct node_config {
     struct entropy *entropy;
     struct store *store;
     struct transport *transport;
+    struct worker *worker;       // NULL: the node does all work on large documents itself
     struct guard *guard;         // NULL: everybody may do everything
     struct search_index *search; // NULL: only names, titles and first lines are searched
     bool insecure;               // no guard on purpose; the node shuts down if a member has one
@@ -86,6 +87,7 @@ struct node_config {
     uint32_t heartbeat_ms; // between peers; default 1,000
     // Under load, small commits are this far apart; 0: no pacing. See node_turn_delay_ms().
     uint32_t commit_interval_ms;
+    uint32_t task_bytes_min; // the worker gets documents from this size on; 0: TASK_BYTES_MIN
     /// Logs a notable event: level, stable event name, `key=value` details. May be NULL.
     void (*log)(void *context, int level, const char *event, const char *details);
     void *log_context;
@@ -117,6 +119,7 @@ enum node_event_kind {
     NODE_PULL_RESPONSE,    // ticket, status, bytes
     NODE_COMMITTED,        // batch, status
     NODE_SEARCHED, // request, status, bytes: names and excerpts for span_next(); ticket: `after`
+    NODE_WORKED,   // the worker has run its task
     NODE_TURN,     // every event that was ready has been handled
     NODE_TICK,     // about every 100 ms; late_ms
 };
@@ -207,13 +210,14 @@ struct request_params {
     enum request_filter for_me;  // the same; FILTER_WITHOUT is refused
     const char *listed_tag;      // set by the node: the kind of tags to list, not documents
     enum doc_format format;      // of the body of the request or of the response
-    bool rich;          // Markdown in the body creates a rich document, or converts a plain one
-    bool force;         // renews a document even if that drops operations of a later version
-    bool importing;     // a file may come before its document
-    bool without_index; // set by the node: the search index could not answer
-    bool head;          // only the size of the body is needed
-    bool trusted;       // from the control socket: may do everything
-    bool json;          // the body is a msgpack array that io made from JSON; see codec/wire.h
+    bool rich;           // Markdown in the body creates a rich document, or converts a plain one
+    bool force;          // renews a document even if that drops operations of a later version
+    bool importing;      // a file may come before its document
+    bool without_index;  // set by the node: the search index could not answer
+    bool without_worker; // set by the node: the worker could not read the document
+    bool head;           // only the size of the body is needed
+    bool trusted;        // from the control socket: may do everything
+    bool json;           // the body is a msgpack array that io made from JSON; see codec/wire.h
 };
 
 struct node_event {
@@ -237,7 +241,8 @@ struct node_event {
 /// WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status node_create(struct node **node_out,
                                            const struct node_config *config);
-/// Frees a node without sending anything, so drain it first. NULL is allowed.
+/// Frees a node without sending anything, so drain it first. Its worker must have stopped. NULL is
+/// allowed.
 void node_destroy(struct node *node);
 
 /// Handles one event. Cannot fail: errors are reported to the client, request or peer that they

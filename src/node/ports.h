@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The ports through which a node reaches the outside world: clock, entropy, store, transport,
-// guard and search index. The last two are optional.
+// worker, guard and search index. The last three are optional.
 //
 // Each port is a table of functions whose first argument is the port itself. Each has a real
 // implementation in io/ and a simulated one in tests/sim; tests/contract runs the same tests on
@@ -91,6 +91,10 @@ struct store {
     /// report that.
     enum weft_status (*put)(struct store *self, enum store_table table, struct span key,
                             struct span value);
+    /// Like put(), but may take the buffer's memory instead of copying it, and free it on another
+    /// thread. The caller still finishes the buffer.
+    enum weft_status (*put_buffer)(struct store *self, enum store_table table, struct span key,
+                                   struct weft_buffer *value);
     /// Stages a removal. Removing a missing key is no error.
     enum weft_status (*remove)(struct store *self, enum store_table table, struct span key);
     /// Gives up the pending batch: commit() will report it as WEFT_NO_MEMORY.
@@ -132,6 +136,23 @@ struct store {
 };
 
 #define STORE_BATCHES_MAX 2
+
+// ------------------------------------------------------------------------------------------ worker
+
+/// Work that would keep others waiting if the node did it itself.
+struct worker_task {
+    /// May run on another thread. It uses nothing of the node but its allocator, which must allow
+    /// that.
+    /// @param store Only get() and release() may be called. Its view is taken at the first get(),
+    /// and has at least what was committed before start(). The task must release it.
+    void (*run)(struct worker_task *self, struct store *store);
+};
+
+/// Runs one task at a time.
+struct worker {
+    /// Starts a task. NODE_WORKED follows once it has run; until then it belongs to the worker.
+    void (*start)(struct worker *self, struct worker_task *task);
+};
 
 // ------------------------------------------------------------------------------------------- links
 

@@ -42,6 +42,7 @@ struct node {
     struct entropy *entropy;
     struct store *store;
     struct transport *transport;
+    struct worker *worker; // NULL: none
     void (*log)(void *context, int level, const char *event, const char *details);
     void *log_context;
     struct guard *guard; // NULL: everybody may do everything
@@ -52,6 +53,7 @@ struct node {
     struct node_limits limits;
     uint32_t heartbeat_ms;
     uint32_t commit_interval_ms;
+    uint32_t task_bytes_min;
     char name[PEER_NAME_BYTES_MAX + 1];
     char gossip_address[PEER_NAME_BYTES_MAX + 1];
     char pull_address[PEER_NAME_BYTES_MAX + 1];

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Compacting the LMDB store while it is written to and read.
 #include <criterion/criterion.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -305,4 +306,53 @@ Test(store_compact, without_room_for_the_copy_the_store_keeps_working_and_rememb
     store_lmdb_close(store);
     cr_assert_eq(umount2(path, MNT_DETACH), 0);
     open_store();
+}
+
+Test(store_compact, the_readers_view_outlasts_batches_and_delays_a_compaction_but_not_the_loop)
+{
+    struct store *reader = store_lmdb_reader_port(store);
+    struct store_lmdb_compacted result;
+    struct span value;
+    store_put(port, STORE_TEXTS, "plan", "old");
+    cr_assert_eq(commit(store), WEFT_OK);
+    cr_assert_eq(reader->get(reader, &value, STORE_TEXTS, text_span("plan")), WEFT_OK);
+    store_put(port, STORE_TEXTS, "plan", "new");
+    cr_assert_eq(commit(store), WEFT_OK);
+    ino_t inode = stat_of("data.mdb").st_ino;
+    store_lmdb_compact(store);
+    for (int waited_ms = 0; stat_of("data.mdb").st_ino == inode; waited_ms++) {
+        cr_assert_lt(waited_ms, WAIT_MS);
+        usleep(1000);
+    }
+    for (int i = 0; i < 1000; i++) { // the store thread is about to switch to the new file
+        cr_assert(store_has(port, STORE_TEXTS, "plan", "new"));
+        port->release(port);
+        sched_yield();
+    }
+    cr_assert_not(store_lmdb_next_compacted(store, &result));
+    cr_assert(store_has(reader, STORE_TEXTS, "plan", "old"));
+    reader->release(reader);
+    wait_for_compaction();
+    cr_assert(store_has(reader, STORE_TEXTS, "plan", "new"));
+    reader->release(reader);
+}
+
+Test(store_compact, a_large_buffer_is_written_without_a_copy_and_survives_a_compaction)
+{
+    enum { SIZE = 8 << 20 };
+    struct weft_buffer buffer;
+    struct span value;
+    weft_buffer_init(&buffer, NULL);
+    cr_assert_eq(weft_buffer_reserve(&buffer, SIZE), WEFT_OK);
+    memset(buffer.data, 'x', buffer.size = SIZE);
+    store_put(port, STORE_TEXTS, "before", "small");
+    cr_assert_eq(port->put_buffer(port, STORE_TEXTS, text_span("log"), &buffer), WEFT_OK);
+    store_put(port, STORE_TEXTS, "after", "small");
+    cr_assert(!buffer.data && port->staged(port) > SIZE);
+    store_lmdb_compact(store);
+    cr_assert_eq(commit(store), WEFT_OK);
+    wait_for_compaction();
+    cr_assert_eq(port->get(port, &value, STORE_TEXTS, text_span("log")), WEFT_OK);
+    cr_assert(value.size == SIZE && value.data[SIZE - 1] == 'x');
+    cr_assert(store_has(port, STORE_TEXTS, "after", "small"));
 }

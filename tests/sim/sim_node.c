@@ -18,7 +18,9 @@
 #define COMMIT_INTERVAL_MS 50 // far longer than usual, so that a few clients cause pacing
 #define TICK_US 100000
 #define TICK_JITTER_US 5000
-#define TURN_US_MAX 400 // how long a turn gathers events
+#define TURN_US_MAX 400   // how long a turn gathers events
+#define TASK_US_MAX 30000 // until a task reads the store, and again until the node gets its result
+#define TASK_BYTES_FEW 4096 // in every other seed, the worker gets most documents
 #define DRAIN_US_MAX 10000000
 #define RETRY_START_US 1000000
 
@@ -112,6 +114,33 @@ static const struct transport links_port = {
     .respond_to_pull = links_answer,
 };
 
+/// @param has_run 0: the task runs now, and is delivered later.
+static void continue_task(void *context, uint64_t boot, uint64_t has_run, void *owned)
+{
+    struct sim_node *node = context;
+    struct world *world = &node->cluster->world;
+    (void)owned;
+    if (!sim_node_lives(node, boot) ||
+        sim_node_defer(node, continue_task, context, boot, has_run, NULL))
+        return;
+    if (has_run) {
+        sim_node_step(node, &(struct node_event){.kind = NODE_WORKED});
+        return;
+    }
+    struct store *store = sim_disk_port(node->disk);
+    store->release(store); // the node borrows nothing between its steps
+    node->worker.task->run(node->worker.task, store);
+    world_after(world, world_random(world, TASK_US_MAX), continue_task, node, boot, 1, NULL);
+}
+
+static void start_task(struct worker *self, struct worker_task *task)
+{
+    struct sim_node *node = ((struct sim_worker *)self)->node;
+    struct world *world = &node->cluster->world;
+    node->worker.task = task;
+    world_after(world, world_random(world, TASK_US_MAX), continue_task, node, node->boot, 0, NULL);
+}
+
 /// Counts what the process holds; the size stands before each piece, so that wrong sizes show.
 static void *count_resize(void *context, void *old, size_t old_size, size_t new_size)
 {
@@ -145,6 +174,7 @@ struct sim_node *sim_node_create(struct cluster *cluster, uint32_t slot)
     snprintf(node->gossip, sizeof(node->gossip), "tcp://n%u:9339", slot);
     snprintf(node->pull, sizeof(node->pull), "tcp://n%u:9341", slot);
     node->transport = (struct sim_links){links_port, node};
+    node->worker = (struct sim_worker){{start_task}, node, NULL};
     sim_clock_init(&node->clock, &cluster->world, cluster->plan.skewed_clocks);
     node->disk = sim_disk_create(node);
     return node;
@@ -212,6 +242,8 @@ static enum weft_status create(struct sim_node *node)
         .entropy = &node->entropy.port,
         .store = sim_disk_port(node->disk),
         .transport = &node->transport.port,
+        .worker = &node->worker.port,
+        .task_bytes_min = cluster->world.seed % 2 ? TASK_BYTES_FEW : 0,
         .guard = cluster->plan.guarded ? &test_guard : NULL,
         .name = node->forget_name ? (struct span){0} : span_of(node->name),
         .gossip_address = span_of(node->gossip),

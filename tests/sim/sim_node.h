@@ -35,6 +35,12 @@ struct sim_links {
     struct sim_node *node;
 };
 
+struct sim_worker {
+    struct worker port;
+    struct sim_node *node;
+    struct worker_task *task;
+};
+
 struct sim_node {
     struct cluster *cluster;
     uint32_t slot;
@@ -47,6 +53,7 @@ struct sim_node {
     struct sim_clock clock;
     struct sim_entropy entropy;
     struct sim_links transport;
+    struct sim_worker worker;
     struct sim_disk *disk;   // the directory
     struct sim_disk *backup; // an older copy of it; NULL while there is none
     uint64_t backup_us;

@@ -289,6 +289,14 @@ static enum weft_status port_put(struct store *port, enum store_table table, str
     return stage(self_of(port), table, false, key, value);
 }
 
+static enum weft_status port_put_buffer(struct store *port, enum store_table table, struct span key,
+                                        struct weft_buffer *value)
+{
+    enum weft_status status = port_put(port, table, key, span_of_buffer(value));
+    value->size = 0; // as if it had been taken
+    return status;
+}
+
 static enum weft_status port_remove(struct store *port, enum store_table table, struct span key)
 {
     return stage(self_of(port), table, true, key, (struct span){NULL, 0});
@@ -561,6 +569,7 @@ enum weft_status sim_store_create(struct sim_store **store_out,
         .port =
             {
                 .put = port_put,
+                .put_buffer = port_put_buffer,
                 .remove = port_remove,
                 .doom = port_doom,
                 .frees = port_frees,

@@ -12,7 +12,8 @@ struct edit_header {
     uint16_t key_size;
     uint8_t table;
     uint8_t removes;
-    uint8_t padding[4];
+    uint8_t is_taken; // the value is a struct weft_buffer
+    uint8_t padding[3];
 };
 
 static_assert(sizeof(struct edit_header) == 16, "edits stay aligned to 8 bytes");
@@ -21,7 +22,7 @@ static const size_t arena_bytes_first = (size_t)64 << 10;
 
 static size_t edit_size(size_t key_size, size_t value_size)
 {
-    size_t size = sizeof(struct edit_header) + key_size + STORE_LMDB_CHECKSUM_BYTES + value_size;
+    size_t size = sizeof(struct edit_header) + key_size + value_size;
     return (size + 7) & ~(size_t)7;
 }
 
@@ -38,14 +39,31 @@ static void arena_free(struct store_lmdb_batch *batch)
     batch->capacity = 0;
 }
 
+/// Frees the buffers that the batch has taken.
+static void free_taken(struct store_lmdb_batch *batch)
+{
+    struct edit_header header;
+    struct weft_buffer buffer;
+    for (size_t at = 0; batch->taken > 0; at += edit_size(header.key_size, header.value_size)) {
+        memcpy(&header, batch->bytes + at, sizeof(header));
+        if (header.is_taken) {
+            memcpy(&buffer, batch->bytes + at + sizeof(header) + header.key_size, sizeof(buffer));
+            batch->taken -= buffer.size;
+            weft_buffer_finish(&buffer);
+        }
+    }
+}
+
 void store_lmdb_batch_finish(struct store_lmdb_batch *batch)
 {
+    free_taken(batch);
     arena_free(batch);
     *batch = (struct store_lmdb_batch){.allocator = batch->allocator};
 }
 
 void store_lmdb_batch_reset(struct store_lmdb_batch *batch)
 {
+    free_taken(batch);
     batch->number = 0;
     batch->frees = false;
     batch->erases = false;
@@ -76,32 +94,57 @@ static enum weft_status arena_reserve(struct store_lmdb_batch *batch, size_t ext
     return WEFT_OK;
 }
 
-enum weft_status store_lmdb_batch_add(struct store_lmdb_batch *batch, enum store_table table,
-                                      bool removes, struct span key, struct span value)
+/// Appends an edit.
+/// @param stored What follows its key.
+/// @param value_size The size of its real value.
+static enum weft_status append(struct store_lmdb_batch *batch, struct edit_header header,
+                               struct span key, struct span stored, size_t value_size)
 {
-    assert(table < STORE_TABLE_COUNT);
+    assert(header.table < STORE_TABLE_COUNT);
     assert(key.size > 0 && key.size <= STORE_LMDB_KEY_BYTES_MAX);
-    if (removes)
-        value = (struct span){NULL, 0};
-    if (value.size > STORE_LMDB_BATCH_BYTES_MAX)
+    if (value_size > STORE_LMDB_BATCH_BYTES_MAX - batch->taken)
         return WEFT_NO_MEMORY;
-    size_t size = edit_size(key.size, value.size);
+    size_t size = edit_size(key.size, stored.size);
     enum weft_status status = arena_reserve(batch, size);
     if (status != WEFT_OK)
         return status;
 
     uint8_t *at = batch->bytes + batch->size;
-    struct edit_header header = {value.size, (uint16_t)key.size, (uint8_t)table, removes, {0}};
+    header.key_size = (uint16_t)key.size;
+    header.value_size = stored.size;
     memcpy(at, &header, sizeof(header));
     at += sizeof(header);
     memcpy(at, key.data, key.size);
-    at += key.size + STORE_LMDB_CHECKSUM_BYTES;
-    if (value.size > 0)
-        memcpy(at, value.data, value.size);
+    if (stored.size > 0)
+        memcpy(at + key.size, stored.data, stored.size);
     batch->size += size;
-    batch->payload += key.size + value.size;
-    if (value.size > batch->value_greatest)
-        batch->value_greatest = value.size;
+    batch->payload += key.size + value_size;
+    if (value_size > batch->value_greatest)
+        batch->value_greatest = value_size;
+    return WEFT_OK;
+}
+
+enum weft_status store_lmdb_batch_add(struct store_lmdb_batch *batch, enum store_table table,
+                                      bool removes, struct span key, struct span value)
+{
+    if (removes)
+        value = (struct span){NULL, 0};
+    struct edit_header header = {.table = (uint8_t)table, .removes = removes};
+    return append(batch, header, key, value, value.size);
+}
+
+enum weft_status store_lmdb_batch_take(struct store_lmdb_batch *batch, enum store_table table,
+                                       struct span key, struct weft_buffer *value)
+{
+    assert(value->size > 0);
+    struct edit_header header = {.table = (uint8_t)table, .is_taken = true};
+    struct weft_buffer taken = *value;
+    struct span stored = {(const uint8_t *)&taken, sizeof(taken)};
+    enum weft_status status = append(batch, header, key, stored, taken.size);
+    if (status != WEFT_OK)
+        return status;
+    batch->taken += taken.size;
+    weft_buffer_init(value, &taken.allocator);
     return WEFT_OK;
 }
 
@@ -115,14 +158,17 @@ bool store_lmdb_batch_next(struct store_lmdb_batch *batch, size_t *cursor,
     struct edit_header header;
     memcpy(&header, at, sizeof(header));
     uint8_t *key = at + sizeof(header);
-    uint8_t *frame = key + header.key_size;
     *edit_out = (struct store_lmdb_edit){
         .table = (enum store_table)header.table,
         .removes = header.removes != 0,
         .key = {key, header.key_size},
-        .frame = frame,
-        .value = {frame + STORE_LMDB_CHECKSUM_BYTES, header.value_size},
+        .value = {key + header.key_size, header.value_size},
     };
+    if (header.is_taken) {
+        struct weft_buffer buffer;
+        memcpy(&buffer, edit_out->value.data, sizeof(buffer));
+        edit_out->value = span_of_buffer(&buffer);
+    }
     *cursor += edit_size(header.key_size, header.value_size);
     return true;
 }

@@ -5,9 +5,9 @@
 // batch that it is writing, and its own read transaction. Fields under `mutex` belong to both.
 //
 // To enlarge the map, no transaction of this process may be open. Between two of its own
-// transactions, the store thread waits for a backup to end, sets `growing`, which blocks new views,
-// and waits for the open ones. The loop waits for it only as long as an munmap and an mmap take. A
-// compaction replaces the environment in the same way.
+// transactions, the store thread waits for a backup and the reader, sets `growing`, which blocks
+// new views, and waits for the open ones. The loop waits for it only as long as an munmap and an
+// mmap take. A compaction replaces the environment in the same way.
 #ifndef WEFT_IO_STORE_IMPL_H
 #define WEFT_IO_STORE_IMPL_H
 
@@ -112,6 +112,10 @@ struct store_lmdb {
     uint64_t batch_reported; // number of the last batch whose completion was taken
     struct store_lmdb_backup backup;
 
+    // Used by the thread that has store_lmdb_reader_port().
+    struct store reader;
+    MDB_txn *reader_view; // NULL: none is open
+
     // Used by the store thread.
     MDB_txn *probe;         // its own read transaction, reset between uses
     uint64_t stats_at_ms;   // when free pages were last counted
@@ -139,6 +143,7 @@ struct store_lmdb {
     uint64_t fail_through;    // batches up to this number fail, because an earlier one failed
     enum weft_status fail_status;
     unsigned views; // read transactions of the loop thread and of a backup
+    bool reading;   // the reader has a view
     bool growing;
     bool stopping;
     bool stopped; // the store thread has ended
@@ -154,7 +159,8 @@ void store_lmdb_port_init(struct store_lmdb *store);
 /// Enters a view, which prevents the map from growing. Waits while the map grows.
 void store_lmdb_view_enter(struct store_lmdb *store);
 void store_lmdb_view_leave(struct store_lmdb *store);
-/// Waits for a backup and for the open views, and blocks new ones until store_lmdb_views_allow().
+/// Waits for a backup, the reader and the open views, and blocks new ones until
+/// store_lmdb_views_allow().
 void store_lmdb_views_block(struct store_lmdb *store);
 void store_lmdb_views_allow(struct store_lmdb *store);
 

@@ -45,6 +45,15 @@ static enum weft_status port_put(struct store *port, enum store_table table, str
     return stage(self_of(port), table, false, key, value);
 }
 
+static enum weft_status port_put_buffer(struct store *port, enum store_table table, struct span key,
+                                        struct weft_buffer *value)
+{
+    struct store_lmdb_batch *batch = self_of(port)->pending;
+    bool is_taken = value->size >= STORE_LMDB_TAKEN_BYTES_MIN && batch->doomed == WEFT_OK &&
+                    store_lmdb_batch_take(batch, table, key, value) == WEFT_OK;
+    return is_taken ? WEFT_OK : port_put(port, table, key, span_of_buffer(value));
+}
+
 static enum weft_status port_remove(struct store *port, enum store_table table, struct span key)
 {
     return stage(self_of(port), table, true, key, (struct span){NULL, 0});
@@ -172,7 +181,8 @@ void store_lmdb_view_leave(struct store_lmdb *store)
 void store_lmdb_views_block(struct store_lmdb *store)
 {
     pthread_mutex_lock(&store->mutex);
-    while (store->backup.running && !store->compaction.replacing)
+    // These take long, so the loop may open views meanwhile.
+    while ((store->backup.running && !store->compaction.replacing) || store->reading)
         pthread_cond_wait(&store->turned, &store->mutex);
     store->growing = true;
     while (store->views > 0)
@@ -222,19 +232,16 @@ static struct span span_of(MDB_val val)
     return (struct span){val.mv_data, val.mv_size};
 }
 
-static enum weft_status port_get(struct store *port, struct span *value_out, enum store_table table,
-                                 struct span key)
+static enum weft_status get(struct span *value_out, const struct store_lmdb *store, MDB_txn *view,
+                            enum store_table table, struct span key)
 {
-    struct store_lmdb *store = self_of(port);
     assert(table < STORE_TABLE_COUNT);
     assert(key.size > 0 && key.size <= STORE_LMDB_KEY_BYTES_MAX);
-    if (!view_open(store))
-        return WEFT_STORAGE;
     if (!store->table_there[table])
         return WEFT_NOT_FOUND;
     MDB_val key_val = val_of(key);
     MDB_val value_val;
-    int code = mdb_get(store->view, store->tables[table], &key_val, &value_val);
+    int code = mdb_get(view, store->tables[table], &key_val, &value_val);
     if (code == MDB_NOTFOUND)
         return WEFT_NOT_FOUND;
     if (code != 0)
@@ -242,6 +249,13 @@ static enum weft_status port_get(struct store *port, struct span *value_out, enu
     uint32_t number = store_lmdb_tables[table].number;
     return store_lmdb_unframe(value_out, number, key, span_of(value_val)) ? WEFT_OK
                                                                           : WEFT_MALFORMED;
+}
+
+static enum weft_status port_get(struct store *port, struct span *value_out, enum store_table table,
+                                 struct span key)
+{
+    struct store_lmdb *store = self_of(port);
+    return view_open(store) ? get(value_out, store, store->view, table, key) : WEFT_STORAGE;
 }
 
 static enum weft_status port_scan(struct store *port, enum store_table table, struct span from,
@@ -308,6 +322,53 @@ static uint64_t port_taken(struct store *port, enum store_table table)
     return pages * stat.ms_psize;
 }
 
+// -------------------------------------------------------------------------------------- the reader
+
+static struct store_lmdb *store_of_reader(struct store *port)
+{
+    return (struct store_lmdb *)(void *)((char *)port - offsetof(struct store_lmdb, reader));
+}
+
+struct store *store_lmdb_reader_port(struct store_lmdb *store)
+{
+    assert(!store->read_only); // another process could outgrow the map
+    return &store->reader;
+}
+
+static void set_reading(struct store_lmdb *store, bool reading)
+{
+    pthread_mutex_lock(&store->mutex);
+    while (store->growing)
+        pthread_cond_wait(&store->turned, &store->mutex);
+    store->reading = reading;
+    pthread_cond_broadcast(&store->turned);
+    pthread_mutex_unlock(&store->mutex);
+}
+
+static enum weft_status reader_get(struct store *port, struct span *value_out,
+                                   enum store_table table, struct span key)
+{
+    struct store_lmdb *store = store_of_reader(port);
+    if (!store->reader_view) {
+        set_reading(store, true);
+        if (mdb_txn_begin(store->env, NULL, MDB_RDONLY, &store->reader_view) != 0) {
+            set_reading(store, false);
+            return WEFT_STORAGE;
+        }
+    }
+    return get(value_out, store, store->reader_view, table, key);
+}
+
+static void reader_release(struct store *port)
+{
+    struct store_lmdb *store = store_of_reader(port);
+    if (!store->reader_view)
+        return;
+    mdb_txn_abort(store->reader_view);
+    store->reader_view = NULL;
+    set_reading(store, false);
+}
+
 // ------------------------------------------------------------------------------------------- state
 
 static enum store_health port_health(struct store *port)
@@ -347,8 +408,10 @@ void store_lmdb_stats(struct store_lmdb *store, struct store_lmdb_stats *stats_o
 
 void store_lmdb_port_init(struct store_lmdb *store)
 {
+    store->reader = (struct store){.get = reader_get, .release = reader_release};
     store->port = (struct store){
         .put = port_put,
+        .put_buffer = port_put_buffer,
         .remove = port_remove,
         .doom = port_doom,
         .frees = port_frees,

@@ -73,6 +73,10 @@ void store_lmdb_close(struct store_lmdb *store);
 
 /// Returns the port. Borrowed; valid as long as the store.
 struct store *store_lmdb_port(struct store_lmdb *store);
+/// Returns a second port, for one other thread at a time. It has only get() and release(), with a
+/// view of its own. While that is open, a batch that needs a larger map waits, and so does the end
+/// of a compaction. Borrowed; release it before the store is closed.
+struct store *store_lmdb_reader_port(struct store_lmdb *store);
 
 /// Takes the oldest completion; loop thread. If it is a failure, the node is told at this moment:
 /// all batches committed before fail, and what is staged now fails with its batch.

@@ -50,13 +50,20 @@ int store_lmdb_edit_write(MDB_txn *txn, MDB_dbi dbi, struct store_lmdb_edit *edi
         int code = mdb_del(txn, dbi, &key, NULL);
         return code == MDB_NOTFOUND ? 0 : code;
     }
-    store_lmdb_frame(edit->frame, table->number, edit->key, edit->value);
-    MDB_val value = {STORE_LMDB_CHECKSUM_BYTES + edit->value.size, edit->frame};
-    int code = mdb_put(txn, dbi, &key, &value, table->grows ? MDB_APPEND : 0);
+    size_t size = STORE_LMDB_CHECKSUM_BYTES + edit->value.size;
+    MDB_val frame = {size, NULL};
+    int code = mdb_put(txn, dbi, &key, &frame, MDB_RESERVE | (table->grows ? MDB_APPEND : 0));
     // The key is not greater than the last one. Nothing has changed yet.
-    if (code == MDB_KEYEXIST)
-        code = mdb_put(txn, dbi, &key, &value, 0);
-    return code;
+    if (code == MDB_KEYEXIST) {
+        frame = (MDB_val){size, NULL};
+        code = mdb_put(txn, dbi, &key, &frame, MDB_RESERVE);
+    }
+    if (code != 0)
+        return code;
+    store_lmdb_frame(frame.mv_data, table->number, edit->key, edit->value);
+    memcpy((uint8_t *)frame.mv_data + STORE_LMDB_CHECKSUM_BYTES, edit->value.data,
+           edit->value.size);
+    return 0;
 }
 
 /// Raises the format of the store if an edit raises that of the records.
@@ -168,11 +175,11 @@ static enum weft_status write_failed(struct store_lmdb *store, int code, uint64_
 static enum weft_status batch_failed(struct store_lmdb *store, const struct store_lmdb_batch *batch,
                                      int code)
 {
-    store->space_needed = batch->size;
+    store->space_needed = store_lmdb_batch_bytes(batch);
     store->space_piece = batch->value_greatest;
     store->probed_at_ms = clock_monotonic_ms();
     // Each edit changes the pages from its leaf to the root. Edits of a batch share most of them.
-    return write_failed(store, code, 2 * (uint64_t)batch->size + ((uint64_t)1 << 20));
+    return write_failed(store, code, 2 * (uint64_t)store->space_needed + ((uint64_t)1 << 20));
 }
 
 static enum weft_status batch_commit(struct store_lmdb *store, struct store_lmdb_batch *batch)
@@ -187,7 +194,8 @@ static enum weft_status batch_commit(struct store_lmdb *store, struct store_lmdb
         store_lmdb_space_release(store);
     uint64_t bound = batch->frees ? store->map_bytes_max : store->map_bytes_edits;
     int code = batch_write(store, batch);
-    while (code == MDB_MAP_FULL && store_lmdb_space_grow(store, batch->size, bound))
+    while (code == MDB_MAP_FULL &&
+           store_lmdb_space_grow(store, store_lmdb_batch_bytes(batch), bound))
         code = batch_write(store, batch);
     if (batch->frees)
         store_lmdb_space_shrink(store);

@@ -3,6 +3,7 @@
 //
 //   gather     edits that must wait for the batch being written; they become the next batch
 //   deferred   reads of documents with edits that may not be shown yet
+//              or that the worker must load
 //
 // Items and their bytes are stored one after the other in one buffer. It is reused, so waiting
 // usually allocates nothing. May include: base/, weft/, node/ports.h.

@@ -10,4 +10,4 @@ format_sources = files(
   'verbatim.c',
   'vocabulary.c',
 )
-node_sources += format_sources
+node_sources += format_sources + files('export.c')

@@ -104,6 +104,17 @@ bool request_authorize(struct node *node, struct request_id id, const struct req
     return true;
 }
 
+bool request_reauthorize(struct node *node, struct request_id id,
+                         const struct request_params *params)
+{
+    // An edit of the access list no longer has the name that its right was checked for.
+    if (!node->guard || request_edits_list(params) || request_is_allowed(node, params))
+        return true;
+    bool is_known = params->principal && !principal_lapsed(node, params->principal);
+    refuse(node, id, params, is_known ? WIRE_FORBIDDEN : WIRE_UNAUTHORIZED, NULL);
+    return false;
+}
+
 bool request_only_views(const struct node *node, const struct request_params *params)
 {
     return principal_right(node, params->principal, params->document) == RIGHT_VIEW;

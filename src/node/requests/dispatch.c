@@ -11,9 +11,11 @@
 #include "node/basics/json.h"
 #include "node/requests/changes.h"
 #include "node/requests/download.h"
+#include "node/requests/export.h"
 #include "node/requests/request.h"
 #include "node/requests/watch.h"
 #include "node/rooms/room.h"
+#include "node/rooms/task.h"
 #include "node/storage/journal.h"
 #include "node/sync/catch_up.h"
 
@@ -35,7 +37,7 @@ static bool names_document(const struct request_params *params)
 }
 
 /// Calls the handler of a request that does not write.
-/// @return false if some edits of its document are not on disk: try again after the commit.
+/// @return false if it must wait for a commit, or for the worker to load its document.
 static bool run_read(struct node *node, struct request_id id, const struct request_params *params)
 {
     const struct endpoint *endpoint = params->endpoint;
@@ -52,6 +54,8 @@ static bool run_read(struct node *node, struct request_id id, const struct reque
     assert(endpoint->kind == ENDPOINT_READ);
     if (endpoint->shortcut && endpoint->shortcut(node, id, params))
         return true;
+    if (task_must_load(node, params->document))
+        return false;
     struct room *room = request_open_document(node, id, params->document);
     if (!room)
         return true;
@@ -82,6 +86,11 @@ static void run_write(struct node *node, struct request *request)
     }
     if (!journal_accepts(node)) {
         request_enqueue(node, request, true);
+        return;
+    }
+    if (task_must_load(node, request->params.document)) {
+        if (request->text || request_save_body(node, request, request->params.body))
+            request_enqueue(node, request, false);
         return;
     }
     if (frees_space)
@@ -194,12 +203,13 @@ void request_received(struct node *node, struct request_id id, const struct requ
 void request_deferred(struct node *node, struct request *request)
 {
     const struct request_params *params = &request->params;
-    if (request->gone || request_redirect(node, request->id, params, names_document(params))) {
+    if (request->gone || !request_reauthorize(node, request->id, params) ||
+        request_redirect(node, request->id, params, names_document(params))) {
         request_destroy(node, request);
     } else if (is_write(request->params.endpoint)) {
         run_write(node, request);
     } else if (run_read(node, request->id, &request->params)) {
-        // A watch or a download has created a request of its own with the same id.
+        // A watch, a download or an export has created a request of its own with the same id.
         if (request_find(node, request->id) == request) {
             request_destroy(node, request);
         } else {
@@ -226,7 +236,7 @@ void request_writable(struct node *node, struct request_id id)
         download_continue(node, request);
 }
 
-/// Ends a request if its response is a stream.
+/// Ends a request if it is a stream or an export.
 /// @return false if it is not.
 static bool end_stream(struct node *node, struct request *request)
 {
@@ -236,6 +246,8 @@ static bool end_stream(struct node *node, struct request *request)
         changes_end(node, request);
     else if (request->state == REQUEST_DOWNLOADING)
         download_end(node, request);
+    else if (request->state == REQUEST_EXPORTING)
+        export_end(node, request);
     else
         return false;
     return true;

@@ -7,6 +7,7 @@ node_sources += files(
   'dispatch.c',
   'download.c',
   'endpoints.c',
+  'export.c',
   'request.c',
   'request_edit.c',
   'request_wait.c',

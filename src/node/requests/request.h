@@ -11,6 +11,7 @@
 //   handlers/       a file for each subject
 //   base.c          version tokens, and editing an earlier version
 //   search.c        the search index
+//   export.c        a whole document in a format, perhaps by the worker
 //   download.c      a large text
 //   watch.c         the changes of one document
 //   changes.c       the names of documents that change
@@ -175,16 +176,11 @@ WEFT_MUST_USE enum weft_status request_was_created_so(struct node *node, struct 
 WEFT_MUST_USE enum weft_status request_check_includes(struct node *node, const struct weft_doc *doc,
                                                       const struct weft_doc *part);
 
-/// Responds with a document in the format that the request asks for.
-void request_respond_format(struct node *node, struct request_id id, const struct weft_doc *doc,
-                            const struct request_params *params, const struct request_head *head,
-                            const char *durability);
-
 /// Responds with the beginning of a rich document as HTML, for the editor page's first frame.
-/// @param length In characters.
 /// @return false, without responding, if the document is plain.
-bool request_respond_beginning(struct node *node, struct request_id id, const struct weft_doc *doc,
-                               uint32_t length, const struct request_head *head);
+bool request_respond_beginning(struct node *node, struct request_id id,
+                               const struct request_params *params, struct room *room,
+                               const struct request_head *head);
 /// Returns whether a request's body is rich text, as opposed to the plain text itself.
 bool request_has_rich_body(const struct request_params *params, const struct weft_doc *doc);
 /// Makes the document equal to such a body.
@@ -226,6 +222,10 @@ bool request_only_views(const struct node *node, const struct request_params *pa
 /// Returns whether a document is in the trash, and the requester may only view it.
 bool request_is_hidden(const struct node *node, const struct request_params *params,
                        const struct weft_doc *doc);
+/// Checks again the right of a request that has waited.
+/// @return false if the request was refused.
+bool request_reauthorize(struct node *node, struct request_id id,
+                         const struct request_params *params);
 /// Writes to the audit log what was done, if it records such events.
 void request_audit(struct node *node, const struct request_params *params, struct request_id id,
                    const struct weft_epoch *epoch, bool created);

@@ -11,6 +11,7 @@
 #include "node/basics/queue.h"
 #include "node/members/replicas.h"
 #include "node/requests/changes.h"
+#include "node/requests/export.h"
 #include "node/requests/request.h"
 #include "node/rooms/epoch.h"
 #include "node/rooms/room.h"
@@ -171,21 +172,22 @@ void request_refeed(struct node *node, uint64_t sequence, uint64_t barrier)
     }
 }
 
-/// Filters what waits for a commit. Refuses reads that have waited as long as their requester
-/// allows.
+/// Filters what waits for a commit or the worker. Refuses reads that have waited as long as their
+/// requester allows.
 static bool is_still_awaited(void *context, const struct queue_item *item)
 {
     struct node *node = context;
     struct request *request = item->request;
     if (item->kind != QUEUE_REQUEST || (!request->gone && node->now_ms < request->deadline_ms))
         return true;
-    request_fail(node, request, WIRE_TOO_MANY, "its edits are not on the disk yet");
+    request_fail(node, request, WIRE_TOO_MANY, NULL);
     return false;
 }
 
 void request_tick(struct node *node)
 {
     changes_tick(node);
+    export_tick(node);
     journal_filter_deferred(node, is_still_awaited);
     if (node->requests.awaiting)
         request_check_replicas(node);

@@ -19,10 +19,12 @@ enum request_state {
     REQUEST_WATCHING,    // an event stream of one document
     REQUEST_FOLLOWING,   // an event stream of all documents
     REQUEST_DOWNLOADING, // a large text is sent in pieces
+    REQUEST_EXPORTING,   // waits for the worker
     REQUEST_SEARCHING,   // waits for the search index
 };
 
 struct follower;
+struct waiting_export;
 struct shared_changes;
 
 /// A request that could not be answered at once. The table owns it until it is answered.
@@ -33,7 +35,7 @@ struct request {
     struct request_params params; // spans point into `bytes`; the body is the requester's or `text`
     uint8_t *text;                // owned: a copy of the body while the request waits
     size_t text_size;
-    struct room *room;        // pinned while committing, watching or downloading
+    struct room *room;        // pinned while committing, watching, downloading or exporting
     struct weft_id comment;   // that it created; agent 0: none
     uint32_t left_out;        // see struct request_outcome
     struct weft_buffer token; // of the version after its edit; may be empty
@@ -53,14 +55,15 @@ struct request {
     uint64_t match_ms; // how long it waits for the version in If-Match or ?base=; 0: not yet
     struct request *await_next;
     // REQUEST_WATCHING, REQUEST_FOLLOWING
-    struct list_node stream; // in room->watchers or a list of requests.changes
+    struct list_node stream; // in room->watchers, requests.exports or a list of requests.changes
     bool blocked;
     bool filtered; // REQUEST_WATCHING: the last text lacked something, so patches would not fit it
     struct follower *follower; // REQUEST_FOLLOWING: what has been sent
     // A stream missed something while blocked, so it gets the whole text. For REQUEST_SEARCHING,
     // the index lacked some edits.
     bool behind;
-    struct room_reader reader; // REQUEST_DOWNLOADING
+    struct room_reader reader;       // REQUEST_DOWNLOADING
+    struct waiting_export *exported; // REQUEST_EXPORTING; owned
     size_t bytes_size;
     uint8_t bytes[];
 };
@@ -116,6 +119,7 @@ struct requests {
     struct request_batch inflight;
     struct idmap table; // by id
     struct request *awaiting;
+    struct list exports;            // the worker serves the first one
     struct shared_changes *changes; // for the followers of all documents; NULL: there are none
     uint64_t reviewed_ms;           // when event streams were last checked for expired rights
     struct base_miss misses[BASE_MISSES_MAX]; // a ring

@@ -12,6 +12,8 @@
 #include "node/basics/erasure.h"
 #include "node/requests/request.h"
 #include "node/requests/search_tags.h"
+#include "node/rooms/room.h"
+#include "node/rooms/task.h"
 #include "node/storage/documents.h"
 #include "node/storage/feeds.h"
 #include "node/storage/journal.h"
@@ -187,8 +189,8 @@ out:
     return status;
 }
 
-/// Indexes a document that is not loaded. It gets no room, so that it pushes no other one out of
-/// memory.
+/// Indexes a small document that is not loaded. It gets no room, so that it pushes no other one out
+/// of memory.
 static enum weft_status put_stored(struct node *node, struct span name,
                                    const struct document *document)
 {
@@ -220,21 +222,24 @@ static bool update_document(struct node *node, struct round *round, struct span 
     if (span_begins(name, span_of_text(ACCESS_SYSTEM)))
         return true;
     const struct document *document = documents_find(node, name);
-    const struct room *room =
-        document && document->room && document->room->doc ? document->room : NULL;
+    struct room *room = document && document->room && document->room->doc ? document->room : NULL;
     uint32_t stamp = find_stamp(node, name);
     enum turn turn = room && stamp ? find_turn(node, round, room, stamp) : TURN_DUE;
     if (turn == TURN_LATER)
         return false;
     bool is_clean = !room || room_is_saved(room); // nobody may find what is not on a disk yet
-    if (is_clean && round->lag != SEARCH_LACKS_NAMES && has_capacity(node, round)) {
+    if (is_clean && round->lag != SEARCH_LACKS_NAMES && has_capacity(node, round) &&
+        !task_must_load(node, name)) {
         uint64_t changed_ms = !room ? 0 : room->edited_ms ? room->edited_ms : room->head.wall_ms;
         round->put_count++;
         if (turn == TURN_EARLY)
             use_allowance(node, room->doc);
         if ((room ? put_document(node, name, room->doc, changed_ms)
-                  : put_stored(node, name, document)) == WEFT_OK)
+                  : put_stored(node, name, document)) == WEFT_OK) {
+            if (room && !room->edited_ms)
+                room_close(node, room); // the worker may have loaded it only for this
             return true;
+        }
     }
     enum search_lag lag = is_clean && !stamp ? SEARCH_LACKS_NAMES : SEARCH_LACKS_EDITS;
     round->lag = lag > round->lag ? lag : round->lag;

@@ -6,6 +6,7 @@
 
 #include "node/basics/basics.h"
 #include "node/rooms/room.h"
+#include "node/rooms/task.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/journal.h"
@@ -132,6 +133,8 @@ void catalog_tick(struct node *node)
         if (document && document->room) {
             document->room->catalog_due = true;
             catalog_update(node, document->room);
+        } else if (search.found && task_must_load(node, name)) {
+            rooms->catalog_grew = true; // the next round finds its room
         } else if (search.found) {
             add(node, document, name);
         }

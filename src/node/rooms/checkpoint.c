@@ -8,29 +8,92 @@
 #include "node/rooms/catalog.h"
 #include "node/rooms/room.h"
 #include "node/rooms/stage.h"
+#include "node/rooms/task.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/feeds.h"
 #include "node/storage/journal.h"
 
-/// Saves a snapshot of everything that the document has in memory, which is all on disk or staged.
-static void save(struct node *node, struct room *room)
+/// Stages a snapshot that includes the journal up to `through`.
+/// @param tail_bytes How much of the room's journal that is.
+static void stage_snapshot(struct node *node, struct room *room,
+                           struct doc_store_snapshot *snapshot, uint64_t through,
+                           uint64_t tail_bytes)
 {
-    assert(room->doc && room_clean(room));
-    assert(room->changed_number > room->head.through);
+    assert(through > room->head.through);
     // A partly staged record would be worse than none, so give up the batch.
-    if (doc_store_save(&node->storage.doc_store, document_name(room->document), room->doc,
-                       &room->head, &room->times, room->changed_number,
-                       catalog_edited_ms(node, room))) {
+    if (doc_store_save_snapshot(&node->storage.doc_store, document_name(room->document), snapshot,
+                                room->doc, &room->head, &room->times, through,
+                                catalog_edited_ms(node, room))) {
         journal_fail(node);
         return;
     }
-    room->document->through = room->head.through;
-    room->tail_bytes = 0;
+    room->document->through = through;
+    room->tail_bytes -= tail_bytes;
     checkpoint_drop_retained(node, room);
     stage_room(node, room);
     node->rooms.checkpoint_bytes += room->head.structure_size + room->head.text_size;
     node->metrics.checkpoints++;
+}
+
+/// Saves a snapshot of everything that the document has in memory, which is all on disk or staged.
+static void save(struct node *node, struct room *room)
+{
+    assert(room->doc && room_clean(room));
+    struct doc_store_snapshot snapshot;
+    doc_store_snapshot_init(&snapshot, &node->allocator);
+    if (doc_store_snapshot_encode(&snapshot, room->doc, &room->times) == WEFT_OK)
+        stage_snapshot(node, room, &snapshot, room->changed_number, room->tail_bytes);
+    doc_store_snapshot_finish(&snapshot);
+}
+
+/// Returns whether the worker keeps up. If not, edits must wait for checkpoints, or the journal
+/// would grow without limit. On a full disk, a snapshot can be staged only when space is freed.
+static bool may_use_worker(const struct node *node)
+{
+    return node->storage.journal_bytes <= node->limits.journal_bytes_max &&
+           node->store->health(node->store) == STORE_WRITABLE;
+}
+
+/// Leaves a checkpoint of a large document to the worker. That can read only what is on disk.
+/// @return false if the node must do it itself.
+static bool delegate(struct node *node, struct room *room, bool now)
+{
+    const struct document *document = room->document;
+    uint64_t through = room->changed_number;
+    if (room->is_file || !task_suits(node, room->memory) || !may_use_worker(node))
+        return false;
+    if (through > journal_synced(node)) {
+        uint32_t count = document_count_through(document, journal_synced(node));
+        through = count > 0 ? document_numbers(document)[count - 1] : 0;
+    }
+    if (through <= room->head.through)
+        return !now; // otherwise its commit brings it here again
+    struct task *task = node->rooms.task
+                            ? NULL
+                            : task_create(node, TASK_CHECKPOINT, document_name(document), through);
+    if (task) {
+        task->room = room;
+        task->loads = room->loads;
+        task->tail_bytes = room->tail_bytes;
+        task_start(node, task);
+    }
+    return true;
+}
+
+void checkpoint_finish(struct node *node, struct task *task)
+{
+    struct room *room = task->room;
+    if (!room->doc || room->loads != task->loads || room->head.through >= task->through ||
+        !journal_writable(node, NULL))
+        return;
+    if (task->status == WEFT_OK) {
+        // The room's epoch may not have been on disk yet.
+        if (weft_epoch_compare(&task->head.epoch, &room->head.epoch) == 0)
+            stage_snapshot(node, room, &task->snapshot, task->through, task->tail_bytes);
+    } else if (room_clean(room)) {
+        save(node, room); // this also replaces records that are damaged
+    }
 }
 
 bool checkpoint_has_time(const struct node *node)
@@ -47,7 +110,8 @@ void checkpoint_room(struct node *node, struct room *room, bool now)
         (!now && (room->is_file || room->tail_bytes <= least || !checkpoint_has_time(node))) ||
         !journal_writable(node, NULL))
         return;
-    save(node, room);
+    if (!delegate(node, room, now))
+        save(node, room);
 }
 
 void checkpoint_drop_retained(struct node *node, struct room *room)
@@ -113,6 +177,8 @@ static enum fate fate_of(struct prune *prune, struct span name, uint64_t number)
     struct room *room;
     if (prune->checkpoints >= prune->checkpoints_max ||
         (prune->checkpoints >= JOURNAL_PRUNE_CHECKPOINTS && !checkpoint_has_time(node)))
+        return ENTRY_WAITS;
+    if (may_use_worker(node) && task_must_load(node, name))
         return ENTRY_WAITS;
     prune->checkpoints++;
     enum weft_status status = room_open(node, name, &room);

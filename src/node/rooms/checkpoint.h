@@ -15,8 +15,10 @@
 #include "node/state.h"
 
 /// Checkpoints a document into its snapshot if that is due, or in any case with `now`. The room
-/// must be clean.
+/// must be clean. A large document is left to the worker, or for later if that is busy.
 void checkpoint_room(struct node *node, struct room *room, bool now);
+/// Stages the snapshot of a TASK_CHECKPOINT, if it still fits.
+void checkpoint_finish(struct node *node, struct task *task);
 /// Returns whether the pending batch has room for another checkpoint. Everybody who edits waits for
 /// all checkpoints of a batch, so those that can wait are left for a later one.
 bool checkpoint_has_time(const struct node *node);

@@ -17,4 +17,5 @@ node_sources += files(
   'room_patches.c',
   'room_reader.c',
   'stage.c',
+  'task.c',
 )

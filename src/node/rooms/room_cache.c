@@ -9,6 +9,7 @@
 #include "node/rooms/epoch.h"
 #include "node/rooms/room.h"
 #include "node/rooms/stage.h"
+#include "node/rooms/task.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/file.h"
@@ -37,6 +38,7 @@ static struct room *create(struct node *node, struct document *document)
         list_append(&node->rooms.files, &room->files);
     document->room = room;
     node->rooms.count++;
+    task_note_change(node, document_name(document)); // a document changes only through its room
     return room;
 }
 
@@ -44,8 +46,7 @@ static struct room *create(struct node *node, struct document *document)
 /// @return NULL if memory runs out.
 static struct room *get(struct node *node, struct span name)
 {
-    if (node->rooms.has_locked_slots && !slot_is_shared(name) &&
-        slot_set_has(&node->rooms.locked_slots, slot_of(name)))
+    if (room_is_locked(node, name))
         return NULL;
     struct document *document = documents_get(node, name);
     if (!document)
@@ -90,6 +91,24 @@ enum weft_status room_open(struct node *node, struct span name, struct room **ro
     }
     room_settle(node, room);
     return status;
+}
+
+void room_finish_loading(struct node *node, struct task *task)
+{
+    struct room *room = task->is_outdated ? NULL : get(node, record_key_span(&task->name));
+    if (!room)
+        return;
+    struct weft_doc *doc = task->status ? NULL : task->doc;
+    if (doc) {
+        struct times empty = room->times;
+        room->times = task->times;
+        room->head = task->head;
+        task->times = empty;
+        task->doc = NULL;
+    }
+    // Those who wait learn of an error when they open the room.
+    (void)!room_loaded(node, room, task->status, doc);
+    room_settle(node, room);
 }
 
 // ---------------------------------------------------------------------------------------- eviction
@@ -144,6 +163,7 @@ void room_lock_slots(struct node *node, struct slot_set slots)
 {
     node->rooms.locked_slots = slots;
     node->rooms.has_locked_slots = !slot_set_is_empty(slots);
+    task_note_change(node, (struct span){0});
 }
 
 /// Saves or erases a file before it is evicted.

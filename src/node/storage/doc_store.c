@@ -500,58 +500,50 @@ static enum weft_status put_change(const struct doc_store *doc_store, struct spa
     return put(doc_store, STORE_CHANGES, record_key_span(&key), (struct span){&nil, 1});
 }
 
-/// The parts of a snapshot and its version.
-struct parts {
+void doc_store_snapshot_init(struct doc_store_snapshot *snapshot,
+                             const struct weft_allocator *allocator)
+{
+    *snapshot = (struct doc_store_snapshot){0};
+    weft_buffer_init(&snapshot->record, allocator);
+    weft_buffer_init(&snapshot->text, allocator);
+}
+
+void doc_store_snapshot_finish(struct doc_store_snapshot *snapshot)
+{
+    weft_buffer_finish(&snapshot->record);
+    weft_buffer_finish(&snapshot->text);
+}
+
+enum weft_status doc_store_snapshot_encode(struct doc_store_snapshot *snapshot,
+                                           struct weft_doc *doc, const struct times *times)
+{
     struct weft_buffer structure;
-    struct weft_buffer text;
     struct weft_buffer tombs;
-    struct weft_buffer times;
-    struct weft_buffer record;
-};
-
-static void parts_init(struct parts *parts, const struct weft_allocator *allocator)
-{
-    weft_buffer_init(&parts->structure, allocator);
-    weft_buffer_init(&parts->text, allocator);
-    weft_buffer_init(&parts->tombs, allocator);
-    weft_buffer_init(&parts->times, allocator);
-    weft_buffer_init(&parts->record, allocator);
-}
-
-static void parts_finish(struct parts *parts)
-{
-    weft_buffer_finish(&parts->structure);
-    weft_buffer_finish(&parts->text);
-    weft_buffer_finish(&parts->tombs);
-    weft_buffer_finish(&parts->times);
-    weft_buffer_finish(&parts->record);
-}
-
-static enum weft_status save_parts(const struct doc_store *doc_store, struct span name,
-                                   struct weft_doc *doc, struct doc_store_head *head,
-                                   struct parts *parts)
-{
-    enum weft_status status =
-        weft_doc_snapshot(&parts->structure, &parts->text, &parts->tombs, doc);
+    struct weft_buffer steps;
+    weft_buffer_init(&structure, &snapshot->text.allocator);
+    weft_buffer_init(&tombs, &snapshot->text.allocator);
+    weft_buffer_init(&steps, &snapshot->text.allocator);
+    enum weft_status status = times_count(times) ? times_encode(&steps, times) : WEFT_OK;
     if (status)
-        return status;
-    status = weft_doc_digest(&head->digest, doc);
+        goto out;
+    status = weft_doc_snapshot(&structure, &snapshot->text, &tombs, doc);
     if (status)
-        return status;
+        goto out;
+    status = weft_doc_digest(&snapshot->digest, doc);
+    if (status)
+        goto out;
     struct weft_doc_stats stats = weft_doc_stats(doc);
-    struct record_snapshot record = {head->epoch, span_of_buffer(&parts->structure),
-                                     span_of_buffer(&parts->tombs), span_of_buffer(&parts->times)};
-    head->atoms = stats.atoms;
-    head->length = stats.length;
-    head->text_size = parts->text.size;
-    head->structure_size = parts->structure.size + parts->tombs.size;
-    status = record_snapshot_encode(&parts->record, &record);
-    if (status)
-        return status;
-    status = put(doc_store, STORE_SNAPSHOTS, name, span_of_buffer(&parts->record));
-    if (status)
-        return status;
-    return put(doc_store, STORE_TEXTS, name, span_of_buffer(&parts->text));
+    struct record_snapshot record = {weft_doc_epoch(doc), span_of_buffer(&structure),
+                                     span_of_buffer(&tombs), span_of_buffer(&steps)};
+    snapshot->atoms = stats.atoms;
+    snapshot->length = stats.length;
+    snapshot->structure_size = structure.size + tombs.size;
+    status = record_snapshot_encode(&snapshot->record, &record);
+out:
+    weft_buffer_finish(&structure);
+    weft_buffer_finish(&tombs);
+    weft_buffer_finish(&steps);
+    return status;
 }
 
 /// Stages the record of a document. `next` describes its snapshot, if it has one.
@@ -574,28 +566,46 @@ static enum weft_status put_summary(const struct doc_store *doc_store, struct sp
     return put_head(doc_store, name, before, next, &summary);
 }
 
+enum weft_status doc_store_save_snapshot(const struct doc_store *doc_store, struct span name,
+                                         struct doc_store_snapshot *snapshot,
+                                         const struct weft_doc *doc, struct doc_store_head *head,
+                                         const struct times *times, uint64_t through,
+                                         uint64_t wall_ms)
+{
+    struct store *store = doc_store->store;
+    struct doc_store_head next = *head;
+    next.through = through;
+    next.digest = snapshot->digest;
+    next.atoms = snapshot->atoms;
+    next.length = snapshot->length;
+    next.text_size = snapshot->text.size;
+    next.structure_size = snapshot->structure_size;
+    enum weft_status status = store->put_buffer(store, STORE_SNAPSHOTS, name, &snapshot->record);
+    if (status)
+        return status;
+    status = store->put_buffer(store, STORE_TEXTS, name, &snapshot->text);
+    if (status)
+        return status;
+    status = put_change(doc_store, name, &next, through);
+    if (status)
+        return status;
+    status = put_summary(doc_store, name, doc, head, &next, times, wall_ms);
+    if (status == WEFT_OK)
+        *head = next;
+    return status;
+}
+
 enum weft_status doc_store_save(const struct doc_store *doc_store, struct span name,
                                 struct weft_doc *doc, struct doc_store_head *head,
                                 const struct times *times, uint64_t through, uint64_t wall_ms)
 {
-    struct doc_store_head next = *head;
-    struct parts parts;
-    next.through = through;
-    parts_init(&parts, &doc_store->allocator);
-    enum weft_status status = times_count(times) ? times_encode(&parts.times, times) : WEFT_OK;
-    if (status)
-        goto out;
-    status = save_parts(doc_store, name, doc, &next, &parts);
-    if (status)
-        goto out;
-    status = put_change(doc_store, name, &next, through);
-    if (status)
-        goto out;
-    status = put_summary(doc_store, name, doc, head, &next, times, wall_ms);
-out:
-    parts_finish(&parts);
+    struct doc_store_snapshot snapshot;
+    doc_store_snapshot_init(&snapshot, &doc_store->allocator);
+    enum weft_status status = doc_store_snapshot_encode(&snapshot, doc, times);
     if (status == WEFT_OK)
-        *head = next;
+        status =
+            doc_store_save_snapshot(doc_store, name, &snapshot, doc, head, times, through, wall_ms);
+    doc_store_snapshot_finish(&snapshot);
     return status;
 }
 

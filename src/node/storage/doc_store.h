@@ -100,6 +100,32 @@ WEFT_MUST_USE enum weft_status doc_store_text(struct span *text_out,
 WEFT_MUST_USE enum weft_status doc_store_times(struct times *times,
                                                const struct doc_store *doc_store, struct span name);
 
+/// A document's snapshot, ready to be staged.
+struct doc_store_snapshot {
+    struct weft_buffer record; // structure, deleted text and times
+    struct weft_buffer text;
+    uint64_t structure_size; // these as in struct doc_store_head
+    uint64_t atoms;
+    uint64_t length;
+    struct weft_digest digest;
+};
+
+void doc_store_snapshot_init(struct doc_store_snapshot *snapshot,
+                             const struct weft_allocator *allocator);
+void doc_store_snapshot_finish(struct doc_store_snapshot *snapshot);
+/// Fills an empty snapshot. This is the part of saving that takes long, and it needs no store.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status doc_store_snapshot_encode(struct doc_store_snapshot *snapshot,
+                                                         struct weft_doc *doc,
+                                                         const struct times *times);
+/// Like doc_store_save(), with a snapshot of the document as it was at `through`. Its buffers may
+/// be empty afterwards.
+WEFT_MUST_USE enum weft_status
+doc_store_save_snapshot(const struct doc_store *doc_store, struct span name,
+                        struct doc_store_snapshot *snapshot, const struct weft_doc *doc,
+                        struct doc_store_head *head, const struct times *times, uint64_t through,
+                        uint64_t wall_ms);
+
 /// Stages a document's snapshot, which includes journal entries up to `through`, and its change
 /// record. Updates `head` as if they were committed.
 /// @param times When operations arrived.

@@ -143,3 +143,17 @@ void document_shift(struct document *document, uint64_t number)
     if (document->tail_count == 0)
         document->tail_first = 0;
 }
+
+uint32_t document_count_through(const struct document *document, uint64_t number)
+{
+    uint32_t low = 0;
+    uint32_t high = document->tail_count;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (document_numbers(document)[middle] <= number)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}

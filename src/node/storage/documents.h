@@ -29,6 +29,8 @@ void document_push(struct document *document, uint64_t number);
 void document_pop(struct document *document, uint64_t number);
 /// Drops numbers < `number`, whose entries left the journal.
 void document_shift(struct document *document, uint64_t number);
+/// Returns how many of the document's journal numbers are <= `number`.
+uint32_t document_count_through(const struct document *document, uint64_t number);
 /// Returns whether the document has entries below a number.
 static inline bool document_begins_below(const struct document *document, uint64_t number)
 {

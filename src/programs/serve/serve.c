@@ -132,6 +132,13 @@ static int open_store(struct serve *serve)
     return refuse(damaged ? SERVE_DAMAGED : SERVE_REFUSED, error, "");
 }
 
+static int open_worker(struct serve *serve)
+{
+    return worker_init(&serve->worker, &serve->loop, store_lmdb_reader_port(serve->store))
+               ? SERVE_DONE
+               : refuse(SERVE_REFUSED, "the system provides no event loop", "");
+}
+
 static int open_search(struct serve *serve)
 {
     const char *directory = serve->options->data_path;
@@ -299,6 +306,7 @@ static int open_node(struct serve *serve)
                                  .entropy = entropy_system(),
                                  .store = store_lmdb_port(serve->store),
                                  .transport = &serve->transport,
+                                 .worker = &serve->worker.port,
                                  .guard = !serve->access ? NULL : access_guard(serve->access),
                                  .search = serve->search ? search_sqlite_port(serve->search) : NULL,
                                  .insecure = options->insecure,
@@ -348,6 +356,7 @@ static int open_all(struct serve *serve)
     code = code ? code : open_peers(serve);
     code = code || is_there ? code : open_store(serve);
     code = code ? code : open_access(serve);
+    code = code ? code : open_worker(serve);
     code = code ? code : open_search(serve);
     return code ? code : open_node(serve);
 }
@@ -428,10 +437,19 @@ static void run(struct serve *serve)
     loop_run(&serve->loop, poll_typing);
 }
 
+static _Noreturn void end_at_once(struct serve *serve, int code)
+{
+    log_write(serve->log, NODE_LOG_WARNING, "ended_before_stored", "why=disk_does_not_answer");
+    log_close(serve->log);
+    _exit(code);
+}
+
 /// Closes everything, even if open_all() stopped halfway. If the disk does not respond, the process
 /// ends here.
 static void close_all(struct serve *serve, int code)
 {
+    if (!worker_finish(&serve->worker, SERVE_WORKER_S))
+        end_at_once(serve, code);
     node_destroy(serve->node);
     admin_close(serve->admin);
     listener_close(serve->control);
@@ -442,11 +460,8 @@ static void close_all(struct serve *serve, int code)
     peers_close(serve->peers);
     bool search_stopped = search_sqlite_destroy(serve->search, SERVE_SEARCH_MS);
     // A running backup still wakes this loop.
-    if (!store_lmdb_stop(serve->store, SERVE_STORE_MS) || !search_stopped) {
-        log_write(serve->log, NODE_LOG_WARNING, "ended_before_stored", "why=disk_does_not_answer");
-        log_close(serve->log);
-        _exit(code);
-    }
+    if (!store_lmdb_stop(serve->store, SERVE_STORE_MS) || !search_stopped)
+        end_at_once(serve, code);
     if (serve->store) // the node may have read from it after its last turn
         store_lmdb_port(serve->store)->release(store_lmdb_port(serve->store));
     store_lmdb_close(serve->store);

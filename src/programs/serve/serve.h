@@ -27,6 +27,7 @@
 #define SERVE_DATA_DEFAULT "./data"
 #define SERVE_DRAIN_MS 8000 // of ten seconds for the whole shutdown
 #define SERVE_STORE_MS 1000 // part of these, for writes that the disk did not finish before
+#define SERVE_WORKER_S 1    // the same for the worker
 #define SERVE_SEARCH_MS 500 // the same for the search index
 
 /// Enough for every error text of this module.

@@ -24,6 +24,7 @@
 #include "io/search/search_sqlite.h"
 #include "io/store/store_lmdb.h"
 #include "io/tls/tls.h"
+#include "io/worker.h"
 #include "node/node.h"
 #include "node/ports.h"
 #include "programs/serve/serve.h"
@@ -48,6 +49,7 @@ struct serve {
     bool audit_fails;    // this was logged
     struct loop loop;
     struct store_lmdb *store;
+    struct worker_thread worker;
     struct search_sqlite *search; // NULL: none
     struct access *access;        // NULL: everybody may do everything
     char url[SERVE_URL_BYTES];    // the address at which people reach this node, for links

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "node/basics/frame.h"
+#include "node/limits.h"
 #include "tests/support/guard.h"
 
 const char *const document = "notes";
@@ -82,8 +83,10 @@ static void respond(struct transport *self, struct request_id request,
     snprintf(rig->response.type, sizeof(rig->response.type), "%s", response->content_type);
     snprintf(rig->response.durability, sizeof(rig->response.durability), "%s",
              response->durability ? response->durability : "");
-    copy_text(rig->response.body, sizeof(rig->response.body),
-              response->body.data ? response->body : (struct span){0});
+    struct span body = response->body.data ? response->body : (struct span){0};
+    if (body.size >= TASK_BYTES_MIN)
+        body.size = sizeof(rig->response.body) - 1; // only the beginning of a large document
+    copy_text(rig->response.body, sizeof(rig->response.body), body);
     copy_text(rig->response.etag, sizeof(rig->response.etag), response->etag);
     copy_text(rig->response.epoch, sizeof(rig->response.epoch), response->epoch);
     snprintf(rig->response.location, sizeof(rig->response.location), "%s",
@@ -175,6 +178,15 @@ static const struct transport links_in_memory = {.send = send_frame,
 
 // -------------------------------------------------------------------------------------------- life
 
+static void start_task(struct worker *self, struct worker_task *task)
+{
+    struct rig *rig = RIG_OF(self, worker);
+    cr_assert_null(rig->task, "one task at a time");
+    rig->task = task;
+    rig->task_has_run = false;
+    rig->task_count++;
+}
+
 static void note_audit(void *context, const struct audit_event *event)
 {
     struct rig *rig = context;
@@ -195,6 +207,7 @@ static void create(struct rig *rig, const struct node_limits *limits)
         .entropy = &rig->entropy.port,
         .store = sim_store_port(rig->store),
         .transport = &rig->transport,
+        .worker = &rig->worker,
         .name = rig_text(rig->name),
         .gossip_address = rig_text(rig->gossip),
         .pull_address = rig_text(rig->pull),
@@ -226,6 +239,7 @@ static struct rig *start(const char *name, const struct node_limits *limits, con
     rigs[rig_count++] = rig;
     rig->clock = (struct clock){now_ms, now_ms};
     rig->transport = links_in_memory;
+    rig->worker = (struct worker){start_task};
     rig->now_ms = 1000000;
     rig->memory = test_allocator_make();
     sim_entropy_init(&rig->entropy, 4711 + rig->index);
@@ -255,6 +269,7 @@ struct rig *rig_start_guarded(const char *name, const char *seed)
 static void end(struct rig *rig)
 {
     node_destroy(rig->node);
+    rig->task = NULL;
     cr_assert_eq(rig->memory.used, 0, "%s keeps %zu bytes", rig->name, rig->memory.used);
 }
 
@@ -316,6 +331,16 @@ bool rig_commit(struct rig *rig)
     return true;
 }
 
+void rig_run_task(struct rig *rig)
+{
+    struct store *store = sim_store_port(rig->store);
+    cr_assert_not_null(rig->task);
+    store->release(store);
+    if (!rig->task_has_run)
+        rig->task->run(rig->task, store);
+    rig->task_has_run = true;
+}
+
 void rig_settle(struct rig *rig)
 {
     struct node_event event = {.kind = NODE_COMMITTED};
@@ -327,6 +352,12 @@ void rig_settle(struct rig *rig)
             continue;
         while (sim_store_next(rig->store, &event.batch, &event.status)) {
             rig_step(rig, &event);
+            more = true;
+        }
+        if (rig->task && !rig->worker_paused) {
+            rig_run_task(rig);
+            rig->task = NULL;
+            rig_step(rig, &(struct node_event){.kind = NODE_WORKED});
             more = true;
         }
     }

@@ -45,6 +45,11 @@ struct rig_list {
 struct rig {
     struct clock clock; // first: the ports lead back here
     struct transport transport;
+    struct worker worker;
+    struct worker_task *task; // that the worker has; NULL: none
+    bool task_has_run;
+    bool worker_paused;  // rig_settle() leaves the task alone
+    uint32_t task_count; // that were started
     struct sim_entropy entropy;
     struct test_allocator memory;
     struct sim_store *store;
@@ -114,7 +119,9 @@ void rig_turn(struct rig *rig);
 /// The oldest batch that is under way reaches the disk, and the node is told. No turn follows.
 /// @return false if there is none.
 bool rig_commit(struct rig *rig);
-/// All batches reach the disk and the node is told, until nothing is under way.
+/// The worker runs its task, unless it has. The node is not told yet.
+void rig_run_task(struct rig *rig);
+/// All batches reach the disk, tasks run, and the node is told, until nothing is under way.
 void rig_settle(struct rig *rig);
 /// Time passes, a tick and a turn.
 void rig_wait(struct rig *rig, uint64_t ms);

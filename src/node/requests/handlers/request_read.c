@@ -9,6 +9,7 @@
 #include "node/basics/json.h"
 #include "node/requests/base.h"
 #include "node/requests/download.h"
+#include "node/requests/export.h"
 #include "node/requests/request.h"
 #include "node/rooms/room.h"
 #include "node/storage/doc_store.h"
@@ -53,7 +54,6 @@ void handle_get_times(struct node *node, struct request_id id, const struct requ
 }
 
 #define TEXT_TYPE "text/plain; charset=utf-8"
-#define DELTA_TYPE "application/octet-stream"
 
 /// Responds with 304 if the requester has this state already.
 /// @return Whether it responded.
@@ -109,7 +109,8 @@ bool request_read_stored_text(struct node *node, struct request_id id,
     }
     if (respond_without_text(node, id, params, head.text_size, &headers, "durable"))
         return true;
-    if (doc_store_text(&text, &node->storage.doc_store, &head, params->document))
+    if (head.text_size > DOWNLOAD_STORED_BYTES_MAX ||
+        doc_store_text(&text, &node->storage.doc_store, &head, params->document))
         return false;
     if (params->limit > 0 && span_begins(text, span_of_text("\n")))
         return false; // it may be rich, and then its beginning needs the formatting
@@ -135,16 +136,18 @@ static void respond_accepted(struct node *node, struct request_id id, const stru
 }
 
 static void respond_format(struct node *node, struct request_id id,
-                           const struct request_params *params, const struct room *room,
+                           const struct request_params *params, struct room *room,
                            struct request_head head, const char *durability)
 {
     const struct format_names *names = &format_names[params->format];
+    struct export_options options = {.format = params->format,
+                                     .hides_suggestions = request_only_views(node, params)};
     bool unchanged = span_equal(params->has, span_of_text(head.etag));
     snprintf(head.etag + ETAG_BYTES - 1, ETAG_SUFFIX_BYTES, "-%s", names->name);
     if (unchanged)
         request_respond(node, id, 304, names->content_type, (struct span){0}, &head, durability);
     else
-        request_respond_format(node, id, room->doc, params, &head, durability);
+        export_respond(node, id, params, room, &options, &head, durability);
 }
 
 void handle_get_text(struct node *node, struct request_id id, const struct request_params *params,
@@ -170,7 +173,7 @@ void handle_get_text(struct node *node, struct request_id id, const struct reque
         respond_format(node, id, params, room, head, durability);
         return;
     }
-    if (params->limit > 0 && request_respond_beginning(node, id, room->doc, params->limit, &head))
+    if (params->limit > 0 && request_respond_beginning(node, id, params, room, &head))
         return;
     uint64_t length = weft_doc_length(room->doc, WEFT_SCALARS);
     bool is_cut = params->limit > 0 && params->limit < length;
@@ -208,7 +211,7 @@ void handle_get_newer_text(struct node *node, struct request_id id,
 void handle_get_delta(struct node *node, struct request_id id, const struct request_params *params,
                       struct room *room)
 {
-    struct weft_buffer body;
+    struct export_options options = {.kind = EXPORT_HISTORY};
     struct weft_digest digest;
     if (weft_doc_digest(&digest, room->doc)) {
         request_refuse(node, id, WIRE_INTERNAL, NULL);
@@ -216,14 +219,8 @@ void handle_get_delta(struct node *node, struct request_id id, const struct requ
     }
     struct request_head head = request_head_of(&room->head.epoch, &digest);
     const char *durability = room_on_disk(room) ? "durable" : NULL;
-    if (respond_unchanged(node, id, params, DELTA_TYPE, &head, durability))
-        return;
-    weft_buffer_init(&body, &node->allocator);
-    if (weft_doc_delta_since(&body, room->doc, NULL, 0))
-        request_refuse(node, id, WIRE_INTERNAL, NULL);
-    else
-        request_respond_large(node, id, DELTA_TYPE, &body, &head, durability);
-    weft_buffer_finish(&body);
+    if (!respond_unchanged(node, id, params, export_content_type(&options), &head, durability))
+        export_respond(node, id, params, room, &options, &head, durability);
 }
 
 void handle_get_digest(struct node *node, struct request_id id, const struct request_params *params,

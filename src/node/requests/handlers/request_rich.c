@@ -17,23 +17,17 @@
 #include "node/access/sender.h"
 #include "node/basics/json.h"
 #include "node/formats/format.h"
+#include "node/requests/export.h"
 #include "node/requests/request.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 
 #define QUOTE_LENGTH_MAX 1000U // characters; many comments may cover the same long text
-
-// A node does nothing else while it converts a document. These limits keep that pause short.
-#define FORMAT_TEXT_BYTES_MAX (8U << 20)
-#define FORMAT_LINES_MAX 200000U            // lines and embeds
-#define RESPONSE_BYTES_MAX (32U << 20)      // a few notes can repeat a long value many times
 #define COMMENT_TEXTS_BYTES_MAX (16U << 20) // beyond this, a list has no bodies and quotes
+
 // Finding the beginning of a rich text takes time for all of it, and the page works without.
 #define BEGINNING_TEXT_BYTES_MAX (1U << 20)
-#define BEGINNING_BYTES_MAX (256U << 10)
 #define TOO_COMPLEX "the content is too complex, or its tables have too many missing cells"
-#define TOO_LARGE_FOR_FORMATS                                                                      \
-    "formats are limited to 8 MiB of text and 200,000 lines; use text/plain"
 
 /// Records why a handler refuses its request.
 static enum weft_status refuse(struct node *node, enum weft_status status, const char *problem)
@@ -50,70 +44,18 @@ static bool is_rich(const struct weft_doc *doc)
 
 // ----------------------------------------------------------------------------------------- formats
 
-static void count_lines(void *context, const uint8_t *text, size_t size)
+bool request_respond_beginning(struct node *node, struct request_id id,
+                               const struct request_params *params, struct room *room,
+                               const struct request_head *head)
 {
-    size_t *count = context;
-    for (size_t i = 0; i < size; i++) {
-        // In Markdown, a carriage return by itself also ends a line of code.
-        bool is_return = text[i] == '\r' && (i + 1 == size || text[i + 1] != '\n');
-        *count += text[i] == '\n' || is_return ||
-                  (text[i] == 0xef && memcmp(text + i, WEFT_RICH_EMBED, 3) == 0);
-    }
-}
-
-/// Returns whether a document is small enough for a node to read or write it in this format.
-static bool fits_format(const struct weft_doc *doc, enum doc_format format)
-{
-    uint64_t size = weft_doc_length(doc, WEFT_UTF8);
-    size_t lines = 0;
-    if (format == DOC_FORMAT_MARKDOWN && !is_rich(doc))
-        return true; // it is the text itself
-    return size <= FORMAT_TEXT_BYTES_MAX &&
-           weft_doc_read(doc, WEFT_UTF8, 0, size, count_lines, &lines) == WEFT_OK &&
-           lines <= FORMAT_LINES_MAX;
-}
-
-void request_respond_format(struct node *node, struct request_id id, const struct weft_doc *doc,
-                            const struct request_params *params, const struct request_head *head,
-                            const char *durability)
-{
-    enum doc_format format = params->format;
-    if (!fits_format(doc, format)) {
-        request_refuse(node, id, WIRE_TOO_LARGE, TOO_LARGE_FOR_FORMATS);
-        return;
-    }
-    struct weft_doc *copy = NULL; // JSON has the suggestions, but viewers do not see them
-    enum weft_status status = WEFT_OK;
-    if (format == DOC_FORMAT_RICH_JSON && request_only_views(node, params))
-        status = format_reject_suggestions(&copy, doc, &node->allocator);
-    struct weft_buffer body;
-    weft_buffer_init(&body, &node->allocator);
-    if (status == WEFT_OK)
-        status = format_write_response(&body, copy ? copy : doc, params->document, format,
-                                       RESPONSE_BYTES_MAX);
-    if (status == WEFT_LIMIT)
-        request_refuse(node, id, WIRE_TOO_LARGE, "the document is too large in this format");
-    else if (status)
-        request_refuse_memory(node, id);
-    else
-        request_respond_large(node, id, format_names[format].content_type, &body, head, durability);
-    weft_buffer_finish(&body);
-    weft_doc_destroy(copy);
-}
-
-bool request_respond_beginning(struct node *node, struct request_id id, const struct weft_doc *doc,
-                               uint32_t length, const struct request_head *head)
-{
-    if (!is_rich(doc))
+    struct export_options options = {.kind = EXPORT_BEGINNING, .length = params->limit};
+    if (!is_rich(room->doc))
         return false;
-    struct weft_buffer body;
-    weft_buffer_init(&body, &node->allocator);
-    if (weft_doc_length(doc, WEFT_UTF8) > BEGINNING_TEXT_BYTES_MAX ||
-        !fits_format(doc, DOC_FORMAT_HTML) ||
-        format_write_beginning(&body, doc, length, BEGINNING_BYTES_MAX))
-        body.size = 0;
-    request_respond_large(node, id, format_names[DOC_FORMAT_HTML].content_type, &body, head, NULL);
-    weft_buffer_finish(&body);
+    if (weft_doc_length(room->doc, WEFT_UTF8) > BEGINNING_TEXT_BYTES_MAX)
+        request_respond(node, id, 200, format_names[DOC_FORMAT_HTML].content_type, span_of_text(""),
+                        head, NULL);
+    else
+        export_respond(node, id, params, room, &options, head, NULL);
     return true;
 }
 
@@ -132,8 +74,8 @@ static enum weft_status read_body(struct format_content *content_out, struct nod
     *content_out = (struct format_content){0};
     if (params->format == DOC_FORMAT_HTML)
         return refuse(node, WEFT_UNSUPPORTED, "HTML cannot be written; send Markdown or JSON");
-    if (!fits_format(doc, params->format))
-        return refuse(node, WEFT_LIMIT, TOO_LARGE_FOR_FORMATS);
+    if (!export_fits(doc, params->format))
+        return refuse(node, WEFT_LIMIT, EXPORT_TOO_LARGE);
     enum weft_status status =
         format_read(content_out, doc, params->format, params->body, &node->allocator);
     if (status == WEFT_OK &&
@@ -270,7 +212,7 @@ static void put_json(struct json *json, struct span value)
 static void respond(struct node *node, struct request_id id, struct json *json, struct room *room)
 {
     struct weft_digest digest;
-    if (json->out->size > RESPONSE_BYTES_MAX) {
+    if (json->out->size > EXPORT_BYTES_MAX) {
         weft_buffer_finish(json->out);
         request_refuse(node, id, WIRE_TOO_LARGE, "the response would be larger than 32 MiB");
         return;
@@ -293,7 +235,7 @@ void handle_get_data(struct node *node, struct request_id id, const struct reque
     struct json json = {&body, weft_rich_get(&values, room->doc, WEFT_ID_ROOT) != WEFT_OK};
     const struct weft_rich_value *all = (const void *)values.data;
     json_raw(&json, "{");
-    for (size_t i = 0; i < values.size / sizeof(*all) && body.size <= RESPONSE_BYTES_MAX; i++) {
+    for (size_t i = 0; i < values.size / sizeof(*all) && body.size <= EXPORT_BYTES_MAX; i++) {
         struct span key = {all[i].key, all[i].key_size};
         if (span_begins(key, span_of_text("$")) || all[i].type != WEFT_RICH_JSON)
             continue;
@@ -437,7 +379,7 @@ static bool put_comment(void *context, const struct weft_rich_comment *comment)
     struct json *json = &list->json;
     bool is_reply = comment->thread.agent != WEFT_ID_ROOT.agent;
     list->incomplete = json->out->size > COMMENT_TEXTS_BYTES_MAX;
-    if (json->out->size > RESPONSE_BYTES_MAX - (1U << 20))
+    if (json->out->size > EXPORT_BYTES_MAX - (1U << 20))
         return false;
     if (!is_reply && list->in_thread)
         json_raw(json, "]}");

@@ -12,6 +12,7 @@
 #include "doc/history/past.h"
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
+#include "node/requests/export.h"
 #include "node/requests/request.h"
 #include "node/rooms/room.h"
 
@@ -142,7 +143,7 @@ static enum weft_status find_version(struct weft_buffer *out, const struct room 
 
 /// Responds with the document at the requested version, unless there is an error.
 static enum weft_status respond_past(struct node *node, struct request_id id,
-                                     const struct request_params *params, const struct room *room)
+                                     const struct request_params *params, struct room *room)
 {
     struct weft_buffer *version = &node->version;
     struct request_head head = {0};
@@ -155,22 +156,9 @@ static enum weft_status respond_past(struct node *node, struct request_id id,
     if (status)
         return status;
     epoch_hex(head.epoch, &room->head.epoch);
-    if (params->format != DOC_FORMAT_TEXT) {
-        struct weft_doc *past = NULL;
-        status = weft_doc_checkout(&past, room->doc, version->data, version->size);
-        if (status == WEFT_OK)
-            request_respond_format(node, id, past, params, &head, "durable");
-        weft_doc_destroy(past);
-        return status;
-    }
-    struct weft_buffer text;
-    weft_buffer_init(&text, &node->allocator);
-    status = weft_doc_text_at(&text, room->doc, version->data, version->size);
-    if (status == WEFT_OK)
-        request_respond_large(node, id, format_names[DOC_FORMAT_TEXT].content_type, &text, &head,
-                              "durable");
-    weft_buffer_finish(&text);
-    return status;
+    struct export_options options = {.format = params->format, .version = span_of_buffer(version)};
+    export_respond(node, id, params, room, &options, &head, "durable");
+    return WEFT_OK;
 }
 
 void handle_get_past_text(struct node *node, struct request_id id,

@@ -77,7 +77,7 @@ struct sender {
 };
 
 /// A thread that does jobs. The strings are copies, which it reads without the lock.
-struct worker {
+struct hook_worker {
     struct sender sender;
     pthread_t thread;
     struct source source; // open unless `node` is empty
@@ -299,7 +299,7 @@ static uint64_t back_off(uint32_t *pause_ms)
 
 /// Posts the events that the target has not accepted yet. The record lists the others, so that a
 /// retry does not repeat them.
-static bool post_events(struct worker *worker, struct hook_look *look, const char *path)
+static bool post_events(struct hook_worker *worker, struct hook_look *look, const char *path)
 {
     json_t *earlier = json_incref(json_object_get(look->record, "accepted"));
     json_t *accepted = json_object();
@@ -318,7 +318,8 @@ static bool post_events(struct worker *worker, struct hook_look *look, const cha
 
 /// Reports what is new in a document, and returns whether the target has accepted all of it.
 /// @param again_out Set if the document has more events.
-static bool report(bool *again_out, struct worker *worker, const char *name, uint64_t noticed_s)
+static bool report(bool *again_out, struct hook_worker *worker, const char *name,
+                   uint64_t noticed_s)
 {
     struct hook *hook = worker->sender.hook;
     char hash[HOOK_ID_BYTES];
@@ -407,7 +408,7 @@ static void wait_for_jobs(struct hook *hook)
 }
 
 /// Points a worker at the node that streams a job's feed. Another one may not have the change yet.
-static int choose_node(struct worker *worker, const struct job *job)
+static int choose_node(struct hook_worker *worker, const struct job *job)
 {
     const struct hook *hook = worker->sender.hook;
     const char *node = json_string_value(json_object_get(hook->nodes, job->shard));
@@ -429,7 +430,7 @@ static int choose_node(struct worker *worker, const struct job *job)
 }
 
 /// Makes one attempt. The caller holds the lock, which is released meanwhile.
-static void do_job(struct worker *worker, struct job *job)
+static void do_job(struct hook_worker *worker, struct job *job)
 {
     struct hook *hook = worker->sender.hook;
     bool again = false;
@@ -455,7 +456,7 @@ static void do_job(struct worker *worker, struct job *job)
 
 static void *run_worker(void *context)
 {
-    struct worker *worker = context;
+    struct hook_worker *worker = context;
     struct hook *hook = worker->sender.hook;
     while (is_running(hook)) {
         pthread_mutex_lock(&hook->lock);
@@ -613,11 +614,11 @@ static int resume(struct hook *hook, bool all)
 /// Follows the feed while the workers do the jobs.
 static int run_workers(struct hook *hook, struct follow *follow, const struct arguments *arguments)
 {
-    struct worker *workers = calloc(WORKERS, sizeof(*workers));
+    struct hook_worker *workers = calloc(WORKERS, sizeof(*workers));
     unsigned count = 0;
     int code = workers ? EXIT_FINE : print_status_error(WEFT_NO_MEMORY);
     while (code == EXIT_FINE && count < WORKERS) {
-        struct worker *worker = &workers[count];
+        struct hook_worker *worker = &workers[count];
         worker->sender.hook = hook;
         code = remote_init_other(&worker->sender.target, hook->target);
         if (code == EXIT_FINE && pthread_create(&worker->thread, NULL, run_worker, worker) != 0)

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: MIT
+// Implements node/requests/export.h.
+#include "node/requests/export.h"
+
+#include <assert.h>
+
+#include "node/access/principal.h"
+#include "node/access/shard_map.h"
+#include "node/basics/basics.h"
+#include "node/rooms/room.h"
+#include "node/rooms/task.h"
+#include "node/storage/journal.h"
+
+/// What a request gets, as of the moment when it came.
+struct waiting_export {
+    struct export_options options; // its version is in `version`
+    struct weft_buffer version;
+    struct request_head head; // its version is in the request's token
+    const char *durability;
+    enum right right;
+    uint32_t loads;    // of the room
+    uint64_t through;  // the document's last journal entry
+    uint64_t snapshot; // the last one in its snapshot
+    struct weft_digest digest;
+};
+
+const char *export_content_type(const struct export_options *options)
+{
+    if (options->kind == EXPORT_HISTORY)
+        return "application/octet-stream";
+    return format_names[options->kind == EXPORT_CONTENT ? options->format : DOC_FORMAT_HTML]
+        .content_type;
+}
+
+/// @param status Of export_write().
+static void respond(struct node *node, struct request_id id, enum weft_status status,
+                    struct weft_buffer *body, const struct waiting_export *exported)
+{
+    if (status == WEFT_RANGE)
+        request_refuse(node, id, WIRE_TOO_LARGE, EXPORT_TOO_LARGE);
+    else if (status == WEFT_LIMIT)
+        request_refuse(node, id, WIRE_TOO_LARGE, "the document is too large in this format");
+    else if (status)
+        request_refuse_memory(node, id);
+    else
+        request_respond_large(node, id, export_content_type(&exported->options), body,
+                              &exported->head, exported->durability);
+}
+
+static void enqueue(struct node *node, struct request *request, struct room *room,
+                    const struct waiting_export *wanted)
+{
+    const struct request_params *params = &request->params;
+    struct waiting_export *exported = node_alloc(node, sizeof(*exported));
+    if (!exported) {
+        request_fail_memory(node, request);
+        return;
+    }
+    *exported = *wanted;
+    exported->right = principal_right(node, params->principal, params->document);
+    exported->loads = room->loads;
+    exported->through = room->changed_number;
+    exported->snapshot = room->head.through;
+    weft_buffer_init(&exported->version, &node->allocator);
+    request->state = REQUEST_EXPORTING;
+    request->exported = exported;
+    request->room = room;
+    room_pin(node, room);
+    list_append(&node->requests.exports, &request->stream);
+    struct span version = wanted->options.version;
+    struct span token = wanted->head.version;
+    if (weft_buffer_append(&exported->version, version.data, version.size) ||
+        weft_buffer_append(&request->token, token.data, token.size) ||
+        weft_doc_digest(&exported->digest, room->doc)) {
+        request_refuse_memory(node, request->id);
+        export_end(node, request);
+        return;
+    }
+    exported->options.version = span_of_buffer(&exported->version);
+    exported->head.version = span_of_buffer(&request->token);
+}
+
+void export_respond(struct node *node, struct request_id id, const struct request_params *params,
+                    struct room *room, const struct export_options *options,
+                    const struct request_head *head, const char *durability)
+{
+    struct waiting_export wanted = {.options = *options, .head = *head, .durability = durability};
+    if (!params->without_worker &&
+        task_suits(node, weft_doc_stats(room->doc).atoms * TASK_WEIGHT)) {
+        struct request *request = request_create(node, id, params);
+        if (request)
+            enqueue(node, request, room, &wanted);
+        return;
+    }
+    struct weft_buffer body;
+    weft_buffer_init(&body, &node->allocator);
+    enum weft_status status = export_write(&body, room->doc, params->document, options);
+    respond(node, id, status, &body, &wanted);
+    weft_buffer_finish(&body);
+}
+
+// -------------------------------------------------------------------------------------- the worker
+
+/// Takes a request out of the queue.
+static void dequeue(struct node *node, struct request *request)
+{
+    assert(request->state == REQUEST_EXPORTING);
+    list_remove(&node->requests.exports, &request->stream);
+    weft_buffer_finish(&request->token);
+    weft_buffer_finish(&request->exported->version);
+    node_free(node, request->exported, sizeof(*request->exported));
+    room_unpin(node, request->room);
+    request->exported = NULL;
+    request->room = NULL;
+    request->state = REQUEST_QUEUED;
+}
+
+void export_end(struct node *node, struct request *request)
+{
+    dequeue(node, request);
+    request_destroy(node, request);
+}
+
+/// Returns whether the room still has the document that a request asked for.
+static bool is_same_document(const struct request *request)
+{
+    return request->room->doc && request->room->loads == request->exported->loads;
+}
+
+void export_start_next(struct node *node)
+{
+    struct request *request = LIST_ITEM(node->requests.exports.first, struct request, stream);
+    if (!request || node->rooms.task)
+        return;
+    const struct waiting_export *exported = request->exported;
+    // The edits of a document that was replaced may never reach the disk. Its task is in vain, but
+    // the request then starts over as usual.
+    if (exported->through > journal_synced(node) && is_same_document(request))
+        return;
+    struct span version = exported->options.version;
+    struct task *task = task_create(node, TASK_EXPORT, request->params.document, exported->through);
+    if (!task || weft_buffer_append(&task->version, version.data, version.size)) {
+        task_destroy(node, task);
+        request_refuse_memory(node, request->id);
+        export_end(node, request);
+        return;
+    }
+    task->request = request->id;
+    task->digest = exported->digest;
+    task->options = exported->options;
+    task->options.version = span_of_buffer(&task->version);
+    task_start(node, task);
+}
+
+struct request *export_finish(struct node *node, struct task *task)
+{
+    struct request *request = request_find(node, task->request);
+    if (!request)
+        return NULL; // its requester has left
+    const struct waiting_export *exported = request->exported;
+    struct request_params *params = &request->params;
+    bool is_valid = is_same_document(request) && !shard_map_redirect(node, params->document) &&
+                    principal_right(node, params->principal, params->document) == exported->right;
+    if (is_valid && task->status == WEFT_OK) {
+        respond(node, request->id, task->export_status, &task->body, exported);
+        export_end(node, request);
+        return NULL;
+    }
+    // Unless a later snapshot was in the way, the document on disk is damaged. This one is intact.
+    params->without_worker = is_valid && request->room->head.through == exported->snapshot;
+    dequeue(node, request);
+    return request;
+}
+
+void export_tick(struct node *node)
+{
+    for (struct list_node *link = node->requests.exports.first, *next; link; link = next) {
+        struct request *request = LIST_ITEM(link, struct request, stream);
+        next = link->next;
+        if (node->now_ms >= request->deadline_ms) {
+            request_refuse(node, request->id, WIRE_TOO_MANY, NULL);
+            export_end(node, request);
+        }
+    }
+}

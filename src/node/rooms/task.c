@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: MIT
+// Implements node/rooms/task.h.
+#include "node/rooms/task.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "base/spans.h"
+#include "node/basics/basics.h"
+#include "node/rooms/room.h"
+#include "node/storage/documents.h"
+#include "node/storage/summary.h"
+
+// --------------------------------------------------------------------------------- in the worker
+
+static enum weft_status use_copy(struct task *task, struct span name)
+{
+    struct weft_digest digest;
+    if (task->kind == TASK_CHECKPOINT)
+        return doc_store_snapshot_encode(&task->snapshot, task->doc, &task->times);
+    // A document keeps its hashes and the indexes of its notes, so the node finds them ready.
+    enum weft_status status = weft_doc_digest(&digest, task->doc);
+    if (status)
+        return status;
+    if (task->kind == TASK_LOAD) {
+        (void)summary_of(name, task->doc, &task->times);
+        return WEFT_OK;
+    }
+    if (memcmp(digest.bytes, task->digest.bytes, sizeof(digest.bytes)) != 0)
+        return WEFT_CONFLICT;
+    task->export_status = export_write(&task->body, task->doc, name, &task->options);
+    return WEFT_OK;
+}
+
+static void run(struct worker_task *port, struct store *store)
+{
+    struct task *task = (struct task *)port;
+    struct span name = record_key_span(&task->name);
+    struct doc_store doc_store = task->doc_store;
+    doc_store.store = store;
+    task->status = doc_store_load(&task->doc, &task->head, &doc_store, name, task->numbers,
+                                  task->number_count, &task->times);
+    store->release(store);
+    if (task->status == WEFT_OK)
+        task->status = use_copy(task, name);
+    if (task->kind != TASK_LOAD) { // freeing it takes time too
+        weft_doc_destroy(task->doc);
+        task->doc = NULL;
+    }
+}
+
+// -------------------------------------------------------------------------------------- life cycle
+
+static size_t size_of_task(uint32_t number_count)
+{
+    return sizeof(struct task) + number_count * sizeof(uint64_t);
+}
+
+bool task_suits(const struct node *node, uint64_t bytes)
+{
+    return node->worker && bytes >= node->task_bytes_min;
+}
+
+struct task *task_create(struct node *node, enum task_kind kind, struct span name, uint64_t through)
+{
+    const struct document *document = documents_find(node, name);
+    uint32_t count = document ? document_count_through(document, through) : 0;
+    struct task *task = node_alloc(node, size_of_task(count));
+    if (!task)
+        return NULL;
+    assert(name.size <= sizeof(task->name.bytes));
+    task->port.run = run;
+    task->kind = kind;
+    task->doc_store = node->storage.doc_store;
+    task->doc_store.store = NULL;
+    memcpy(task->name.bytes, name.data, name.size);
+    task->name.size = name.size;
+    task->through = through;
+    task->number_count = count;
+    if (count > 0)
+        memcpy(task->numbers, document_numbers(document), count * sizeof(uint64_t));
+    weft_buffer_init(&task->version, &node->allocator);
+    weft_buffer_init(&task->body, &node->allocator);
+    times_init(&task->times, &node->allocator);
+    doc_store_snapshot_init(&task->snapshot, &node->allocator);
+    return task;
+}
+
+void task_start(struct node *node, struct task *task)
+{
+    assert(!node->rooms.task);
+    node->rooms.task = task;
+    if (task->room)
+        room_pin(node, task->room);
+    node->worker->start(node->worker, &task->port);
+}
+
+struct task *task_take(struct node *node)
+{
+    struct task *task = node->rooms.task;
+    node->rooms.task = NULL;
+    return task;
+}
+
+void task_destroy(struct node *node, struct task *task)
+{
+    if (!task)
+        return;
+    if (task->room)
+        room_unpin(node, task->room);
+    weft_doc_destroy(task->doc);
+    weft_buffer_finish(&task->version);
+    weft_buffer_finish(&task->body);
+    times_finish(&task->times);
+    doc_store_snapshot_finish(&task->snapshot);
+    node_free(node, task, size_of_task(task->number_count));
+}
+
+// ----------------------------------------------------------------------------------------- loading
+
+/// Estimates what loading a document takes, in bytes of text; 0 if it cannot be read.
+static uint64_t estimate_load(struct node *node, const struct document *document, struct span name)
+{
+    struct doc_store_head head;
+    struct span entry;
+    if (doc_store_head(&head, &node->storage.doc_store, name))
+        return 0;
+    uint64_t bytes = head.text_size + head.structure_size * TASK_WEIGHT;
+    if (document_last(document) <= head.through)
+        return bytes;
+    // Reading all entries would take too long, so the one in the middle stands for them.
+    uint32_t first = document_count_through(document, head.through);
+    uint32_t count = document->tail_count - first;
+    struct record_key key = record_key_u64(document_numbers(document)[first + count / 2]);
+    if (node->store->get(node->store, &entry, STORE_JOURNAL, record_key_span(&key)))
+        return 0;
+    return bytes + (uint64_t)count * entry.size;
+}
+
+bool task_must_load(struct node *node, struct span name)
+{
+    const struct document *document = documents_find(node, name);
+    if ((document && document->room) || !node->worker || record_is_file(name) ||
+        room_is_locked(node, name) || !task_suits(node, estimate_load(node, document, name)))
+        return false;
+    if (node->rooms.task)
+        return true;
+    struct task *task =
+        task_create(node, TASK_LOAD, name, UINT64_MAX); // without a room, all is on disk
+    if (task)
+        task_start(node, task);
+    return task != NULL;
+}
+
+void task_note_change(struct node *node, struct span name)
+{
+    struct task *task = node->rooms.task;
+    if (task && (name.size == 0 || span_equal(name, record_key_span(&task->name))))
+        task->is_outdated = true;
+}

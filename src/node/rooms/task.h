@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: MIT
+// Work on a large document that the worker (node/ports.h) does, so that others need not wait.
+//
+//   task_create(), task_start() --> the worker loads a copy of its own from the store, and uses it
+//   task_take(), task_destroy() <-- NODE_WORKED
+//
+// There is one task at a time, and no queue: whoever finds the worker busy tries again later. The
+// worker never touches a room, so nothing waits for it. Instead, whoever uses a result first checks
+// that it still fits. See docs/decisions/0166-one-worker-for-large-documents.md.
+// Private to node/. May include: node/formats/export.h, node/state.h.
+#ifndef WEFT_NODE_TASK_H
+#define WEFT_NODE_TASK_H
+
+#include "node/formats/export.h"
+#include "node/state.h"
+
+enum task_kind {
+    TASK_LOAD,       // the copy becomes the document of a room
+    TASK_CHECKPOINT, // it becomes a snapshot
+    TASK_EXPORT,     // it becomes a response
+};
+
+struct task {
+    struct worker_task port; // must come first
+    enum task_kind kind;
+
+    // The worker does not use these.
+    bool is_outdated;          // TASK_LOAD: the document may have changed since the task began
+    struct room *room;         // TASK_CHECKPOINT, as the next two; pinned
+    uint32_t loads;            // of the room, when the task began
+    uint64_t tail_bytes;       // the same
+    struct request_id request; // TASK_EXPORT
+
+    // Constant while the worker has the task.
+    struct doc_store doc_store; // without a store
+    struct record_key name;
+    uint64_t through;              // the copy has the journal entries up to this number
+    struct weft_digest digest;     // TASK_EXPORT, as the next two: what the copy must have
+    struct export_options options; // its version is in `version`
+    struct weft_buffer version;
+
+    // The result.
+    enum weft_status status; // as doc_store_load(); WEFT_CONFLICT: the copy has another digest
+    struct doc_store_head head;
+    struct times times;
+    struct weft_doc *doc;               // TASK_LOAD
+    struct doc_store_snapshot snapshot; // TASK_CHECKPOINT
+    enum weft_status export_status;     // TASK_EXPORT: of export_write()
+    struct weft_buffer body;
+
+    uint32_t number_count;
+    uint64_t numbers[]; // of the document's journal entries; constant too
+};
+
+/// Returns whether work on this many bytes of text is left to the worker.
+bool task_suits(const struct node *node, uint64_t bytes);
+
+/// Returns whether the caller should wait for the worker instead of calling room_open(). If so, and
+/// the worker is idle, it starts to load the document.
+bool task_must_load(struct node *node, struct span name);
+/// Notes that the stored records of a document may change.
+/// @param name Empty: of any document.
+void task_note_change(struct node *node, struct span name);
+
+/// Creates a task for a document whose journal entries up to `through` are on disk.
+/// @return Owned by the caller; NULL if memory runs out.
+struct task *task_create(struct node *node, enum task_kind kind, struct span name,
+                         uint64_t through);
+/// Gives a task to the worker, which must be idle; taken.
+void task_start(struct node *node, struct task *task);
+/// Takes the task back from a worker that has finished or stopped.
+/// @return Owned by the caller; NULL if there is none.
+struct task *task_take(struct node *node);
+/// NULL is allowed.
+void task_destroy(struct node *node, struct task *task);
+
+#endif
