@@ -7,6 +7,7 @@ import {
 import { expect } from "./support/tap.mjs";
 
 const DAY_MS = 24 * 60 * 60 * 1000;
+const FIRST_VISIT_BYTES_MAX = 350000;
 const PHONE = { viewport: { width: 390, height: 664 }, isMobile: true, hasTouch: true };
 const TOOLS = "#toolbar", TEXT = "#paper .text[contenteditable=true]";
 
@@ -155,6 +156,28 @@ async function eachDocumentGetsTheEditorForItsKind() {
   await leave(page);
 }
 
+async function aFirstVisitLoadsOnlyTheEditorUntilThatIsReady() {
+  const page = await somebody(FOX, { serviceWorkers: "block" }), sizes = [];
+  let sendCore;
+  const held = new Promise((done) => (sendCore = done));
+  await putRich("slow-line", "Hello");
+  await page.addInitScript(() => (navigator.serviceWorker.register = async () => (window.isCaching = true)));
+  await page.route(/\.wasm/, (route) => held.then(() => route.continue()));
+  page.on("requestfinished", (request) => sizes.push(request.sizes()));
+  await page.clock.install();
+  await page.goto(`${cluster.nodes[0].origin}/?doc=slow-line`, { waitUntil: "commit" });
+  await page.waitForSelector("#people li", { state: "attached" });
+  await page.clock.fastForward(2000);
+  expect(!await page.evaluate(() => window.isCaching), "the service worker competes with the editor");
+  sendCore();
+  await page.waitForSelector(TEXT);
+  const bytes = (await Promise.all(sizes)).reduce((sum, { responseBodySize }) => sum + responseBodySize, 0);
+  console.log(`# a first visit: ${bytes} bytes in ${sizes.length} requests`);
+  expect(bytes > 100000 && bytes <= FIRST_VISIT_BYTES_MAX, `it takes ${bytes} bytes`);
+  await until("the service worker is registered", () => page.evaluate(() => window.isCaching));
+  await leave(page);
+}
+
 const aFirstVisitSucceeds = () => visit("first-visit");
 const aFirstVisitSucceedsOnAPhone = () => visit("first-visit-by-phone", PHONE);
 
@@ -163,6 +186,7 @@ await runWithPeople([
   theMenuCountsTheWords,
   keyboardHelpReturnsFocusToTheText,
   eachDocumentGetsTheEditorForItsKind,
+  aFirstVisitLoadsOnlyTheEditorUntilThatIsReady,
   aFirstVisitSucceeds,
   aFirstVisitSucceedsOnAPhone,
 ]);

@@ -23,12 +23,13 @@ import { validateName } from "./words.js";
 
 const UNSENT_MS = 2000; // wait until the page has loaded its own content
 const LIST_MS = 5000; // after a document has opened, so that the way back works without a node
-const WORKER_MS = 1000; // the service worker caches for the next visit, and must not slow down this one
+const WORKER_MS = 1000; // after the list or the editor is ready; caching for the next visit must not slow down this one
 
 /** @type {Sheet | null} */
 let sheet = null;
 let offline = remembered("offline", false); // the switch applies to all documents and tabs of this browser
 let turn = 0; // the address can change faster than documents open
+let workerTimer = 0;
 
 /** @type {typeof import("../list/list.js") | null} */
 let list = null;
@@ -44,6 +45,7 @@ async function route() {
   const name = nameOf(location);
   const wrong = name === "" ? "" : validateName(name);
   const open = name !== "" && wrong === "";
+  clearTimeout(workerTimer);
   sheet?.close();
   sheet = null;
   removeEarlyUnlessOf(name);
@@ -51,7 +53,9 @@ async function route() {
   $("sheet").hidden = !open;
   if (!open) {
     const { showList } = list ?? (await loadList());
-    if (mine === turn) showList(wrong);
+    if (mine !== turn) return;
+    showList(wrong);
+    workerTimer = setTimeout(registerWorker, WORKER_MS);
     return;
   }
   list?.hideList();
@@ -60,7 +64,9 @@ async function route() {
   const known = await nodes();
   if (mine !== turn) return;
   sheet = new Sheet(name, { ...known, offline });
-  sheet.opened.then(() => setTimeout(() => loadList().catch(() => {}), LIST_MS));
+  await sheet.opened;
+  setTimeout(() => loadList().catch(() => {}), LIST_MS);
+  if (mine === turn) workerTimer = setTimeout(registerWorker, WORKER_MS);
 }
 
 // From the history view, Back returns to the document first, and only then leaves it.
@@ -129,5 +135,4 @@ initKeys();
 fitAboveKeyboard($("sheet"));
 returned.then(route);
 entered.then(updateCookie);
-setTimeout(registerWorker, WORKER_MS);
 setTimeout(async () => sendUnsent((await nodes()).urls, sheet?.name), UNSENT_MS);
