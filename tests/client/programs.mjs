@@ -77,8 +77,8 @@ async function aProgramStreamsWhilePeopleTypeAndIsUndone() {
     execFileSync(binary, ["restore", nodes[1].origin, "minutes", "--undo-author", "bot", "--since", "2020-01-01"],
       { env, stdio: "pipe" });
     for (const { gate } of people) gate.open();
-    await until("only what people wrote is left", () =>
-      people.every(({ html }) => html === `${theirs}<p>Summary:!</p>`));
+    await until("only what people wrote is left, in the block where they wrote it", () =>
+      people.every(({ html }) => html === `${theirs}<p>Summary:</p><ul><li><p>!</p></li></ul>`));
     const threads = (await (await nodes[1].get("/v1/docs/minutes/comments")).json()).comments;
     assert.deepEqual(threads.map(({ body, quote }) => [body, quote]).sort(),
       comments.map((body) => [body, "Ada"]).sort());
