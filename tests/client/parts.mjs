@@ -430,7 +430,7 @@ function roomOf(text = "") {
   if (text !== "") here.replica.doc.insert(0, text);
   const note = (name) => (...values) => notified.push([name, ...values]);
   const host = { syncTarget: () => here.replica, adopt: () => {}, meet: () => false,
-    earlier: () => new Map(), renew: () => {}, later: () => () => {},
+    earlier: () => new Map(), renew: () => {}, later: () => () => {}, allowed: () => {},
     remote: (deltas) => deltas.forEach((delta) => here.replica.doc.apply(delta)),
     giveUp: (reason) => {
       notified.push(["giveUp", reason]);

@@ -6,7 +6,7 @@ import {
   type Meta, type Moment, type Options, type Other, type Pending, type PresenceState, type Row, type Selection,
   type Status, type Storage, type Text, type Version, type WeftDocument,
   type Comments, type Data, type Json, type JsonArray, type JsonObject, type Reply, type Rich, type RichNode,
-  type Thread, type Token,
+  type Author, type Thread, type Token,
 } from "weft-client";
 
 export async function review(document: WeftDocument): Promise<JsonArray> {
@@ -16,8 +16,9 @@ export async function review(document: WeftDocument): Promise<JsonArray> {
   document.undo.ignore(() => rich.replace(before));
   comments.reply(comments.add({ from: 0, to: 1, body: "Why?" }), "Because.");
   const replies: Reply[] = comments.list().flatMap((thread: Thread) => thread.replies);
+  const authors: Author[] = replies.map(({ by }) => by);
   const all: JsonObject = data.toJSON(), title: Json | undefined = data.get("title");
-  return [all, title ?? null, ...replies.map(({ author }) => author)];
+  return [all, title ?? null, ...replies.map(({ author }) => author), ...authors.map(({ name }) => name)];
 }
 
 class CountingStore extends MemoryStore {
