@@ -5,7 +5,7 @@ import { spawn } from "node:child_process";
 import { createHmac } from "node:crypto";
 import { once } from "node:events";
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
+import { createServer, request as forward } from "node:http";
 import { createRequire } from "node:module";
 import { createServer as createTcpServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -217,6 +217,28 @@ async function webhooksHaveKindsAndAuthorsAndNoDocumentHoldsUpAnother() {
   assert(["kinds/refused", "kinds/silent"].every((bad) => bad in readState("kinds.json").pending));
 }
 
+async function aNodeThatLacksADocumentNeitherDeletesNorHidesIt() {
+  const target = await startTarget();
+  let reads = 0;
+  // The proxy sends the first read to a node that has never seen the document: the same one, under another name.
+  const proxy = createServer((incoming, response) => {
+    const isFirst = incoming.url.startsWith("/v1/docs/late") && reads++ === 0;
+    const url = node.origin + (isFirst ? "/v1/docs/never-written" : incoming.url);
+    forward(url, { headers: incoming.headers }, (answer) =>
+      answer.pipe(response.writeHead(answer.statusCode, answer.headers))).on("error", () => response.destroy()).end();
+  }).unref();
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  put("late.token", token());
+  const hook = start(process.env.WEFT_BINARY, "hook", `http://127.0.0.1:${proxy.address().port}`, "--to", target.url,
+    "--token", "late.token", "--state", "late.json", "--prefix", "late/");
+  await until("it has a position", () => readState("late.json").since);
+  await request("PUT", "late/new", "text");
+  await until("a webhook arrives", () => target.of("late/new").length > 0);
+  assert.deepEqual([target.of("late/new").map(({ type }) => type), reads > 1], [["document.changed"], true]);
+  hook.kill("SIGTERM");
+  await hook.exited;
+}
+
 async function theHookFailsAloudWhenItsTokenExpiresUnlessTheFileHasANewOne() {
   const target = await startTarget();
   const [expires, replaced] = [["expires", 2], ["replaced", 3600]].map(([name, seconds]) => {
@@ -332,6 +354,7 @@ await run([
   theHookFailsAloudWhenItsTokenExpiresUnlessTheFileHasANewOne, thePythonBackendSignsTokensAndEditsWhenAWebhookComes,
   aModelListsSearchesReadsAndEditsThroughMcp, everyBodyCanBeSentAsJsonOrAsBytes,
   webhooksHaveKindsAndAuthorsAndNoDocumentHoldsUpAnother, theMailExampleWritesAboutMentionsAndReplies,
+  aNodeThatLacksADocumentNeitherDeletesNorHidesIt,
 ]);
 for (const child of children) child.kill();
 await Promise.all(children.map(({ exited }) => exited));

@@ -61,10 +61,12 @@ static bool run_read(struct node *node, struct request_id id, const struct reque
         return true;
     if (!room_clean(room))
         return false;
-    if (weft_doc_stats(room->doc).atoms == 0 && !(endpoint->flags & ENDPOINT_MAY_BE_MISSING))
-        request_refuse(node, id, WIRE_NO_DOCUMENT, NULL);
-    else
+    if (weft_doc_stats(room->doc).atoms > 0 || (endpoint->flags & ENDPOINT_MAY_BE_MISSING))
         endpoint->handler.read(node, id, params, room);
+    else if (room->head.epoch.counter > 0)
+        request_refuse_deleted(node, id, &room->head.epoch, "no such document");
+    else
+        request_refuse(node, id, WIRE_NO_DOCUMENT, NULL);
     room_settle(node, room);
     return true;
 }

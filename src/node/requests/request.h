@@ -115,6 +115,9 @@ void request_respond_large(struct node *node, struct request_id id, const char *
                            const char *durability);
 /// Sends an error as a problem (RFC 9457), with a code of docs/reference/wire-protocol.md.
 void request_refuse(struct node *node, struct request_id id, uint32_t code, const char *detail);
+/// Sends 404 with the epoch, which tells a document that is gone from one that has not arrived.
+void request_refuse_deleted(struct node *node, struct request_id id, const struct weft_epoch *epoch,
+                            const char *detail);
 /// Sends 415: the body has a type that cannot be used.
 void request_refuse_type(struct node *node, struct request_id id, const char *detail);
 /// Sends 503: memory ran out and nothing was done.

@@ -86,7 +86,8 @@ static const struct {
 };
 
 static void respond_problem(struct node *node, struct request_id id, uint16_t status,
-                            const char *title, uint32_t code, const char *detail)
+                            const char *title, uint32_t code, const char *detail,
+                            const struct request_head *head)
 {
     char body[384];
     int size = snprintf(
@@ -94,7 +95,7 @@ static void respond_problem(struct node *node, struct request_id id, uint16_t st
         "{\"title\":\"%s\",\"status\":%u,\"code\":%u,\"reason\":\"%s\",\"detail\":\"%s\"}\n", title,
         status, code, wire_code_reason(code), detail);
     request_respond(node, id, status, "application/problem+json",
-                    (struct span){(const uint8_t *)body, (size_t)size}, NULL, NULL);
+                    (struct span){(const uint8_t *)body, (size_t)size}, head, NULL);
 }
 
 void request_refuse(struct node *node, struct request_id id, uint32_t code, const char *detail)
@@ -103,18 +104,26 @@ void request_refuse(struct node *node, struct request_id id, uint32_t code, cons
     while (problems[at].code != code && problems[at].code != WIRE_INTERNAL)
         at++;
     respond_problem(node, id, problems[at].status, problems[at].title, code,
-                    detail ? detail : problems[at].detail);
+                    detail ? detail : problems[at].detail, NULL);
+}
+
+void request_refuse_deleted(struct node *node, struct request_id id, const struct weft_epoch *epoch,
+                            const char *detail)
+{
+    struct request_head head = {0};
+    epoch_hex(head.epoch, epoch);
+    respond_problem(node, id, 404, "Not Found", WIRE_NO_DOCUMENT, detail, &head);
 }
 
 void request_refuse_type(struct node *node, struct request_id id, const char *detail)
 {
-    respond_problem(node, id, 415, "Unsupported Media Type", WIRE_BAD_REQUEST, detail);
+    respond_problem(node, id, 415, "Unsupported Media Type", WIRE_BAD_REQUEST, detail, NULL);
 }
 
 void request_refuse_memory(struct node *node, struct request_id id)
 {
     respond_problem(node, id, 503, "Service Unavailable", WIRE_INTERNAL,
-                    "this node is out of memory");
+                    "this node is out of memory", NULL);
 }
 
 /// Sends a problem that only HTTP has, and that therefore has no code.

@@ -156,7 +156,7 @@ void handle_get_text(struct node *node, struct request_id id, const struct reque
     struct weft_buffer body;
     struct weft_digest digest;
     if (request_is_hidden(node, params, room->doc)) {
-        request_refuse(node, id, WIRE_NO_DOCUMENT, "this document is in the trash");
+        request_refuse_deleted(node, id, &room->head.epoch, "this document is in the trash");
         return;
     }
     if (weft_doc_digest(&digest, room->doc)) {

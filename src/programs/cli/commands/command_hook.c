@@ -5,6 +5,9 @@
 // the feed's position; each shard has its own feed. Workers find the document's events
 // (hook_events.h) and post them. A job that fails is retried later, while the others go on. So
 // after a restart, a webhook may come again, but none is missing.
+//
+// A read may reach another node than the feed, which lacks the change. So each job ends with one
+// more look, when the nodes have had time to catch up.
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -30,6 +33,7 @@
 #define RESPONSE_MS 30000U // for the target to respond
 #define RETRY_MS 1000U     // doubles
 #define RETRY_MAX_MS 300000U
+#define LAST_LOOK_MS 15000U
 #define WORKERS 8U          // half of them at most retry, so a slow target cannot occupy them all
 #define FRESH_JOBS_MAX 256U // that have not failed; beyond that, the feed waits
 #define JOBS_MAX 10000U     // the same for all jobs
@@ -43,6 +47,7 @@ struct job {
     uint32_t pause_ms;  // after the last attempt; 0: none has failed
     bool busy;          // a worker has it
     bool again;         // the feed has named it since then
+    bool is_last;       // the next attempt is the last look
     char shard[SHARD_NAME_BYTES_MAX + 1];
     char name[];
 };
@@ -363,6 +368,11 @@ static int add_job(struct hook *hook, const char *name, const char *shard, uint6
         memcpy((*link)->name, name, size);
         (*link)->noticed_s = noticed_s;
     }
+    if ((*link)->is_last) { // it begins anew
+        (*link)->is_last = false;
+        (*link)->pause_ms = 0;
+        (*link)->noticed_s = noticed_s;
+    }
     (*link)->again = true;
     snprintf((*link)->shard, sizeof((*link)->shard), "%s", shard);
     return EXIT_FINE;
@@ -439,15 +449,21 @@ static void do_job(struct hook_worker *worker, struct job *job)
     worker->wants_all = json_is_true(json_object_get(hook->state, "all"));
     job->busy = true;
     job->again = false;
+    uint64_t noticed_s = job->noticed_s;
     pthread_mutex_unlock(&hook->lock);
-    fine = fine && report(&again, worker, job->name, job->noticed_s);
+    fine = fine && report(&again, worker, job->name, noticed_s);
     pthread_mutex_lock(&hook->lock);
     job->busy = false;
     if (!fine) {
         job->due_ms = back_off(&job->pause_ms);
     } else if (again || job->again) {
+        job->is_last = false;
         job->pause_ms = 0;
         job->noticed_s = (uint64_t)time(NULL);
+    } else if (!job->is_last) {
+        job->is_last = true;
+        job->pause_ms = RETRY_MS; // it waits like one that has failed
+        job->due_ms = clock_monotonic_ms() + LAST_LOOK_MS;
     } else {
         remove_job(hook, job);
     }

@@ -385,7 +385,12 @@ int hook_events_find(struct hook_look *look, struct source *source)
     if (code != EXIT_FINE)
         return code;
     look->again = remote->status == 200 && was_replaced(look->record, remote->epoch);
-    if (look->again || remote_is(remote, 404, "no_document"))
+    bool is_missing = remote_is(remote, 404, "no_document");
+    if (is_missing && remote->epoch[0] == '\0') { // this node has never seen it, which says nothing
+        look->next = json_incref(look->record);
+        return EXIT_FINE;
+    }
+    if (look->again || is_missing)
         return report_deletion(look);
     if (remote->status != 200 && !is_denied(remote))
         return remote_refusal(remote, &request);
