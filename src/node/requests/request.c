@@ -167,6 +167,8 @@ uint32_t request_list_limit(const struct request_params *params)
 
 bool request_allows_text(struct node *node, const struct request_params *params, uint64_t size)
 {
+    if (params->endpoint->kind == ENDPOINT_NODE) // it has not opened the document
+        return size <= node->limits.document_bytes_max;
     struct room *room = documents_find(node, params->document)->room;
     return size <= weft_doc_length(room->doc, WEFT_UTF8) || quota_allows_text(node, room, size);
 }

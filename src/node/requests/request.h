@@ -248,7 +248,7 @@ void request_refuse_revoke(struct node *node, struct request_id id, enum weft_st
 /// Returns whether a request edits the access list.
 bool request_edits_list(const struct request_params *params);
 /// Returns whether an edit may leave its document with a text of this many bytes. The document must
-/// be loaded.
+/// be loaded, unless the endpoint opens none.
 bool request_allows_text(struct node *node, const struct request_params *params, uint64_t size);
 /// Starts to notify the members about an edit of the access list that is on this disk.
 void request_spread(struct node *node, struct request *request);
