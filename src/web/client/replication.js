@@ -283,7 +283,7 @@ export class Replication {
     const { name } = this.#document;
     const begun = this.#core.create({ name, epoch: next.epoch });
     applyBeginning(begun, next.doc);
-    const isEmpty = begun.length === 0 && !renews(next.epoch);
+    const isEmpty = begun.length === 0 && !renews(next.epoch ?? FIRST_EPOCH);
     const isSame = sameEpoch(epoch, next.epoch);
     const deleted = reason === "epoch" && !isSame && isEmpty;
     const renewed = !(elsewhere || erased || reason === REFUSED || isEmpty || isSame);
