@@ -175,6 +175,13 @@ async function bundleEditor() {
     ),
   ];
   const main = urlsOf("editor/shell/main.js", "client/rich.js");
+  // terser's choice of names compresses 3 % better than esbuild's. It is slow, so only a first visit's files get it.
+  for (const url of urlsOf("editor/shell/main.js", "client/rich.js", "editor/rich/editor.js")) {
+    const path = url.slice(1);
+    const { code } = await minifyAgain(assets.get(path).toString(), { module: true, ecma: 2021, compress: false });
+    if (code === undefined) throw new Error(`terser returned nothing for ${path}`);
+    assets.set(path, Buffer.from(code));
+  }
   const beyondMain = (source) => urlsOf(source).filter((url) => !main.includes(url));
   return {
     main,
