@@ -375,7 +375,7 @@ async function theHistoryShowsWhatEachVersionChangedAndRestoresIt() {
   };
   await page.click("#past_label");
   await named("", "#naming_note >> text=Enter a name");
-  await named("ü".repeat(33), "#naming_note >> text=That name is too long");
+  await named("ü".repeat(129), "#naming_note >> text=That name is too long");
   await named("the beginning", "#past_list strong >> text=the beginning");
   await page.click("#past_label");
   await named("a start", "#past_list strong >> text=a start");
@@ -399,13 +399,16 @@ async function theHistoryShowsWhatEachVersionChangedAndRestoresIt() {
 async function historyWorksWithoutTimestampsFromANode() {
   const page = await come(0), [node] = cluster.nodes;
   const lines = Array.from({ length: 40 }, (_, i) => `Boat ${i} has to wait.`);
-  await node.put("far-past", lines.join("\n"));
+  for (let edits = 1; edits <= 4; edits++) { // at both nodes in turn, so that the log shows where each edit ends
+    await cluster.nodes[edits % 2].put("far-past", lines.slice(0, 10 * edits).join("\n"));
+    await cluster.equal("far-past");
+  }
   await open(page, node, "far-past");
   await page.route(/\/times$/, (route) => route.abort());
   await openHistory(page);
   await page.waitForSelector("#past_note >> text=You're offline, so versions are shown without dates");
   await page.waitForSelector("#past_list h3 >> text=Date unknown");
-  await page.keyboard.press("ArrowRight"); // opens it: it arrived at once, and has parts
+  await page.keyboard.press("ArrowRight"); // opens it: each edit is a part
   await page.waitForSelector("#past_list li li");
   await page.keyboard.press("ArrowDown");
   const isSeen = async () => {

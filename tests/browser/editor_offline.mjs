@@ -359,6 +359,7 @@ async function documentsAreListedWhenTheHomeNodeOrAllNodesAreDown() {
   await other.put("listed", "By the other node.");
   await page.keyboard.type("Kept here.");
   await saying(page, /on 2 of 2 servers/);
+  await page.waitForFunction(async () => (await navigator.serviceWorker.ready).active?.state === "activated");
   await own.kill();
   await page.click("#sheet header a");
   await page.waitForSelector("#documents >> text=listed");
