@@ -721,7 +721,13 @@ Test(rich, healing_a_fork_keeps_the_notes_of_the_branch_that_stays)
             replica_pull(&p, session.docs[i], doc);
             act(&session, i, &bytes);
             replica_pull(&p, doc, session.docs[i]);
-            cut.seq = step == STEPS / 3 ? weft_doc_next_seq(doc, 2) : cut.seq;
+            if (step != STEPS / 3)
+                continue;
+            // A comment covers what the deleter of its words typed next, and the heir is another
+            // agent. So the branch begins with a deletion of its own.
+            cut.seq = weft_doc_next_seq(doc, 2);
+            CHECK_OK(&p, weft_doc_insert(doc, WEFT_SCALARS, 0, (const uint8_t *)"x", 1));
+            CHECK_OK(&p, weft_doc_delete(doc, WEFT_SCALARS, 0, 1));
         }
         CHECK_OK(&p, weft_doc_insert(doc, WEFT_SCALARS, 0, (const uint8_t *)"\n", 1));
         struct weft_buffer json = rich_document_json(&p, doc);
