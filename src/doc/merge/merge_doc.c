@@ -455,6 +455,8 @@ enum weft_status merge_doc_correct(uint32_t *conflicts_out, struct weft_doc *doc
     enum weft_status status = read_versions(&correction, versions);
     if (status == WEFT_OK)
         status = correct(&correction, agent);
+    if (status == WEFT_OK && correction.is_rich && correction.edits.size > 0)
+        status = merge_rich_cancel_marks(doc, versions->local, versions->remote);
     if (status == WEFT_OK)
         *conflicts_out = correction.merge.conflicts;
     merge_finish(&correction.merge);

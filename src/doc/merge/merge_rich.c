@@ -4,6 +4,7 @@
 
 #include <weft/rich.h>
 
+#include "codec/version.h"
 #include "doc/doc_impl.h"
 #include "doc/rich/rich_values.h"
 
@@ -119,5 +120,61 @@ enum weft_status merge_rich_delete_rows(struct weft_doc *doc, const struct weft_
     if (status == WEFT_OK)
         status = weft_rich_commit(writer);
     weft_rich_writer_destroy(writer);
+    return status;
+}
+
+static bool has_atom(struct span version, struct weft_id id)
+{
+    struct version_reader reader;
+    struct version_entry entry;
+    if (version_reader_init(&reader, version))
+        return false;
+    while (version_reader_next(&reader, &entry) == WEFT_OK)
+        if (entry.agent == id.agent)
+            return id.seq < entry.next;
+    return false;
+}
+
+struct mark_search {
+    const struct weft_doc *doc;
+    struct span remote;
+    struct weft_buffer senders; // a version of the agents that have written beyond `remote`
+    struct weft_buffer found;   // struct weft_id each
+    enum weft_status status;
+};
+
+static bool visit_note(void *context, const struct weft_rich_note *note)
+{
+    struct mark_search *search = context;
+    const struct weft_rich_value *last = rich_values_search(note->values, notes_word(NOTES_LAST));
+    uint64_t start;
+    uint64_t end;
+    if (note->form == WEFT_NOTE_MARK && last && last->type == WEFT_RICH_REF &&
+        has_atom(span_of_buffer(&search->senders), note->id) &&
+        weft_doc_cursor_index(&start, search->doc, WEFT_UTF8, note->from) == WEFT_OK &&
+        weft_doc_cursor_index(&end, search->doc, WEFT_UTF8,
+                              (struct weft_cursor){last->ref, WEFT_AFTER}) == WEFT_OK &&
+        start >= end && !has_atom(search->remote, note->id))
+        search->status = weft_buffer_append(&search->found, &note->id, sizeof(note->id));
+    return search->status == WEFT_OK;
+}
+
+enum weft_status merge_rich_cancel_marks(struct weft_doc *doc, struct span local,
+                                         struct span remote)
+{
+    struct rga *rga = doc_rga(doc);
+    struct mark_search search = {.doc = doc, .remote = remote};
+    weft_buffer_init(&search.senders, &rga->allocator);
+    weft_buffer_init(&search.found, &rga->allocator);
+    enum weft_status status = version_beyond(&search.senders, local, remote);
+    if (status == WEFT_OK)
+        status = weft_rich_notes(doc, visit_note, &search);
+    status = status ? status : search.status;
+    const struct weft_id *all = (const void *)search.found.data;
+    for (size_t i = 0; i < search.found.size / sizeof(*all) && status == WEFT_OK; i++)
+        status = rga_undo(rga, agents_find(&rga->agents, all[i].agent), (uint32_t)all[i].seq,
+                          (uint32_t)all[i].seq + 1);
+    weft_buffer_finish(&search.found);
+    weft_buffer_finish(&search.senders);
     return status;
 }

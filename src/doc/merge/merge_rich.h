@@ -7,6 +7,7 @@
 
 #include <weft/doc.h>
 
+#include "base/bytes.h"
 #include "doc/diff/diff_lines.h"
 
 /// Finds out whether the lines or embeds at two positions in bytes are of the same kind.
@@ -25,5 +26,12 @@ WEFT_MUST_USE enum weft_status merge_rich_find_rows(struct weft_buffer *rows,
 /// @return As weft_rich_commit().
 WEFT_MUST_USE enum weft_status merge_rich_delete_rows(struct weft_doc *doc,
                                                       const struct weft_buffer *rows);
+
+/// Cancels the sender's growing marks whose own text has been dropped. They would spread over the
+/// copy that stays, if that comes next.
+/// @param local, remote As in struct merge_doc_versions.
+/// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY. Cost: O(notes).
+WEFT_MUST_USE enum weft_status merge_rich_cancel_marks(struct weft_doc *doc, struct span local,
+                                                       struct span remote);
 
 #endif
