@@ -9,7 +9,7 @@ from html.parser import HTMLParser
 from urllib.parse import unquote
 
 from support.cluster import Cluster, Failed, wait_until, weft
-from support.tap import Skip, run, say, slow
+from support.tap import Skip, run, sanitized, say, slow
 
 JSON, MARKDOWN, HTML = "application/vnd.weft.rich+json", "text/markdown", "text/html"
 SPECIFICATION = "/usr/share/doc/cmark-gfm/spec.txt.gz"
@@ -396,14 +396,15 @@ def cpu_seconds(node):
 def expensive_markdown_is_refused():
     """Markdown that is known to take quadratic time is accepted or refused quickly, and changes nothing if refused"""
     n = 100000
+    notes = n // 10 if sanitized() else n  # its checks of strings make cmark's footnotes quadratic
     attacks = ["[" * n, "![[]()" * n, "[a](<b" * n, "<?" * n, "<!--" * n, "*a **a " * n, "a_" * n, "_" * n + "a",
                "*_" * n + "a" + "_*" * n, "~a" * n, "`" * 300 + "".join("e" + "`" * i for i in range(1400)),
                "> " * n + "a", "- " * n + "a" + "\n" * n, "1. " * n, "".join("  " * i + "- a\n" for i in range(1000)),
                "|" + "a|" * 5000 + "\n|" + "-|" * 5000 + "\n" + "|a\n" * 5000, "a|b\n-|-|-\n" * 50000,
                "|-\n" * n, "[a]: " + "x" * 14000 + "\n\n" + "[a]\n\n" * n, "[" + "a " * n + "]\n" * 5, "a" * (3 << 20),
                "".join(f"[{i}]: u\n" for i in range(n)), "\\" * n + "[" * 100, "$a " * n, "\\(" * n, "\\[a" * n,
-               "a $$\n$$\n" * n, "a://_" * n, "<u>" * 5000 + "a" + "</u>" * 5000, "[^a]: b\n\n" * n,
-               "[^" * n, "\n" * (2 << 20)]
+               "a $$\n$$\n" * n, "a://_" * n, "<u>" * 5000 + "a" + "</u>" * 5000, "[^a]: b\n\n" * notes,
+               "[^" * notes, "\n" * (2 << 20)]
     with Cluster(1).start() as (node,):
         for number, attack in enumerate(attacks):
             before = cpu_seconds(node)
