@@ -181,8 +181,8 @@ def damage_is_named():
     """commands print what is intact in a damaged directory, name what is not, and exit with 5"""
     with Cluster(1) as cluster:
         node = cluster.start()[0]
-        for author, count in (("Wilhelmina", 5000), ("Ada", 10000)): # so that only the history has the first name
-            weft("put", node.url, "novel", "--author", author, stdin=b"It was a dark night. " * count)
+        for count, deleted in ((5000, b"QUIXOTE"), (10000, b"")):  # so that only the history has the name
+            weft("put", node.url, "novel", stdin=b"It was a dark night. " * count + deleted)
         node.stop()
         node.start()
         weft("put", node.url, "order", stdin=b"Pay 100")
@@ -191,7 +191,7 @@ def damage_is_named():
         flip(node, b"after delivery", b"after delivesy")
         expect(5, "Pay 100", "journal entry", "cat", node.data, "order")
         expect(5, "novel", "journal entry", "ls", node.data)
-        flip(node, b"Wilhelmina", b"Wilhelmona")
+        flip(node, b"QUIXOTE", b"QUIXOTA")
         expect(5, "210000", "history in its snapshot", "dump", node.data, "novel")
         expect(5, "dark night", "text of its snapshot", "cat", node.data, "novel")
 

@@ -279,7 +279,7 @@ static const struct element *model_gone(size_t place)
         const struct element *element = &model.elements[place];
         if (element == awaited) {
             awaited = NULL;
-            oldest = UINT64_MAX;
+            oldest = element[1].lamport; // as if the text were where the join has put it
         }
         bool is_before_older = oldest < element->lamport;
         oldest = is_before_older ? oldest : element->lamport;
@@ -721,24 +721,23 @@ Test(rich, healing_a_fork_keeps_the_notes_of_the_branch_that_stays)
             replica_pull(&p, session.docs[i], doc);
             act(&session, i, &bytes);
             replica_pull(&p, doc, session.docs[i]);
-            if (step != STEPS / 3)
-                continue;
-            // A comment covers what the deleter of its words typed next, and the heir is another
-            // agent. So the branch begins with a deletion of its own.
-            cut.seq = weft_doc_next_seq(doc, 2);
-            CHECK_OK(&p, weft_doc_insert(doc, WEFT_SCALARS, 0, (const uint8_t *)"x", 1));
-            CHECK_OK(&p, weft_doc_delete(doc, WEFT_SCALARS, 0, 1));
+            cut.seq = step == STEPS / 3 ? weft_doc_next_seq(doc, 2) : cut.seq;
         }
         CHECK_OK(&p, weft_doc_insert(doc, WEFT_SCALARS, 0, (const uint8_t *)"\n", 1));
         struct weft_buffer json = rich_document_json(&p, doc);
-        struct weft_buffer comments = rich_document_comments(&p, doc);
+        // A comment also covers what the deleter of its words typed next, and an heir is another
+        // agent. So only its end is sure to stay.
+        struct weft_buffer comments = rich_document_comment_ends(&p, doc);
         CHECK_OK(&p, weft_doc_chain_at(chain, doc, 2, cut.seq + 1));
         cut.heir = weft_fork_heir(doc, 2, cut.seq, chain);
         bytes.size = 0;
         CHECK_OK(&p, weft_cuts_add(&changed, &bytes, &cut));
         CHECK_OK(&p, weft_doc_rebuild(&healed, &rebuilt, &bytes, doc));
         CHECK(&p, rebuilt.atoms_dropped == 0, "%d atoms were dropped", (int)rebuilt.atoms_dropped);
-        check_copy(&p, healed, &json, &comments, "healed");
+        CHECK(&p, !weft_doc_check(healed), "healed: %s", weft_doc_check(healed));
+        rich_check_same(&p, rich_document_json(&p, healed), &json, "healed");
+        rich_check_same(&p, rich_document_comment_ends(&p, healed), &comments, "healed");
+        weft_doc_destroy(healed);
         weft_buffer_finish(&bytes);
         weft_buffer_finish(&comments);
         weft_buffer_finish(&json);

@@ -305,14 +305,35 @@ static bool print_comment(void *context, const struct weft_rich_comment *comment
     return weft_buffer_append(context, line, (size_t)size) == WEFT_OK;
 }
 
-struct weft_buffer rich_document_comments(const struct property *property,
-                                          const struct weft_doc *doc)
+static bool print_comment_end(void *context, const struct weft_rich_comment *comment)
+{
+    struct weft_rich_comment end = *comment;
+    end.index += end.length;
+    end.length = 0;
+    return print_comment(context, &end);
+}
+
+static struct weft_buffer print_comments(const struct property *property,
+                                         const struct weft_doc *doc,
+                                         bool (*print)(void *, const struct weft_rich_comment *))
 {
     struct weft_buffer text;
     weft_buffer_init(&text, NULL);
-    CHECK_OK(property, weft_rich_comments(doc, WEFT_SCALARS, print_comment, &text));
+    CHECK_OK(property, weft_rich_comments(doc, WEFT_SCALARS, print, &text));
     CHECK_OK(property, weft_buffer_append(&text, "", 1));
     return text;
+}
+
+struct weft_buffer rich_document_comments(const struct property *property,
+                                          const struct weft_doc *doc)
+{
+    return print_comments(property, doc, print_comment);
+}
+
+struct weft_buffer rich_document_comment_ends(const struct property *property,
+                                              const struct weft_doc *doc)
+{
+    return print_comments(property, doc, print_comment_end);
 }
 
 void rich_check_same(const struct property *property, struct weft_buffer found,

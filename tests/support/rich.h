@@ -27,6 +27,9 @@ struct weft_buffer rich_document_json(const struct property *property, const str
 /// Returns the ranges and bodies of a document's comments in the same way.
 struct weft_buffer rich_document_comments(const struct property *property,
                                           const struct weft_doc *doc);
+/// The same, but only with the end of each range.
+struct weft_buffer rich_document_comment_ends(const struct property *property,
+                                              const struct weft_doc *doc);
 
 /// Checks that two such buffers are equal, and finishes the first one.
 void rich_check_same(const struct property *property, struct weft_buffer found,
