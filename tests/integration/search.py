@@ -264,6 +264,7 @@ def viewers_get_no_suggested_or_trashed_text():
         write(["Café "], ["red", "deletion"], [" zebra", "insertion"])
         late = watch(viewer)
         expect([next(early), next(late), next(full)], [("\nCafé red", 9)] * 2 + [[[9, 0, " zebra"]]], "suggested")
+        wait_until(lambda: "excerpt" in str(search(node, "red", headers=viewer)), 30, "the index has the edit")
         expect([row["excerpt"] for row in search(node, "red", headers=viewer)["documents"]], ["Café red"], "excerpt")
         expect(names(search(node, "zebra", headers=viewer)), [], "a search for suggested text")
         expect(json.loads(node.get("/v1/docs", headers=viewer).body)["documents"][0]["first_line"], "Café red", "list")
