@@ -396,15 +396,15 @@ def cpu_seconds(node):
 def expensive_markdown_is_refused():
     """Markdown that is known to take quadratic time is accepted or refused quickly, and changes nothing if refused"""
     n = 100000
-    notes = n // 10 if sanitized() else n  # its checks of strings make cmark's footnotes quadratic
+    few = n // 10 if sanitized() else n  # its checks read whole strings, which makes some attacks quadratic
     attacks = ["[" * n, "![[]()" * n, "[a](<b" * n, "<?" * n, "<!--" * n, "*a **a " * n, "a_" * n, "_" * n + "a",
                "*_" * n + "a" + "_*" * n, "~a" * n, "`" * 300 + "".join("e" + "`" * i for i in range(1400)),
                "> " * n + "a", "- " * n + "a" + "\n" * n, "1. " * n, "".join("  " * i + "- a\n" for i in range(1000)),
                "|" + "a|" * 5000 + "\n|" + "-|" * 5000 + "\n" + "|a\n" * 5000, "a|b\n-|-|-\n" * 50000,
                "|-\n" * n, "[a]: " + "x" * 14000 + "\n\n" + "[a]\n\n" * n, "[" + "a " * n + "]\n" * 5, "a" * (3 << 20),
                "".join(f"[{i}]: u\n" for i in range(n)), "\\" * n + "[" * 100, "$a " * n, "\\(" * n, "\\[a" * n,
-               "a $$\n$$\n" * n, "a://_" * n, "<u>" * 5000 + "a" + "</u>" * 5000, "[^a]: b\n\n" * notes,
-               "[^" * notes, "\n" * (2 << 20)]
+               "a $$\n$$\n" * n, "a://_" * n, "<u>" * 5000 + "a" + "</u>" * 5000, "[^a]: b\n\n" * few,
+               "[^" * few, "\n" * (few if sanitized() else 2 << 20)]
     with Cluster(1).start() as (node,):
         for number, attack in enumerate(attacks):
             before = cpu_seconds(node)
