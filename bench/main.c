@@ -18,7 +18,7 @@ int main(int argc, char **argv)
     for (size_t i = 0; i < sizeof(implementations) / sizeof(implementations[0]); i++) {
         struct command command = *implementations[i].command;
         command.run = implementations[i].run;
-        int words = command_match(&command, argc, argv);
+        int words = command_match(command.name, argc, argv);
         if (words > 0)
             return command_run(&command, argc - words, argv + words);
     }

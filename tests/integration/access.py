@@ -517,7 +517,8 @@ def a_product_with_its_own_users():
                 raise Failed(f"a token that ends at {end} makes {made.body}")
 
         # The benchmark's clients sign in, too.
-        weft("bench", "serve", "-c", "10", "-d", "1", "-s", "1", "--token", "-", node.url, stdin=admin.encode())
+        weft("bench", "serve", "--connections", "10", "-d", "1", "-s", "1", "--token", "-", node.url,
+             stdin=admin.encode())
 
 
 run(a_team_with_links, links_and_revocations, guessing_deleted_text, another_cluster_key, open_to_this_machine_only,

@@ -289,8 +289,8 @@ def bench_serve_reaches_every_client():
     """weft bench serve: all clients join, and every edit reaches the disk and everyone in its document"""
     with Cluster(1) as cluster:
         cluster.start()
-        result = json.loads(weft("bench", "serve", "-c", "60", "-d", "6", "-r", "20", "-s", "1", "-o", "ndjson",
-                                 cluster[0].url).stdout)
+        result = json.loads(weft("bench", "serve", "--connections", "60", "-d", "6", "--rate", "20", "-s", "1",
+                                 "-o", "ndjson", cluster[0].url).stdout)
         if result["people_ack_ms"]["p50"] <= 0 or result["people_delivery_ms"]["p50"] <= 0:
             raise Failed(f"{result}")
         names = [row["name"] for row in json.loads(cluster[0].get("/v1/docs").body)["documents"]]
@@ -315,7 +315,8 @@ def write_trace(folder):
 def bench_clients_use_a_prefix():
     """weft bench serve and weft replay open their sockets below the path of the URL, with the name of its host"""
     with tempfile.TemporaryDirectory() as folder:
-        for command in (["bench", "serve", "-c", "10"], ["replay", write_trace(folder), "--doc", "d", "--to"]):
+        for command in (["bench", "serve", "--connections", "10"],
+                        ["replay", write_trace(folder), "--doc", "d", "--to"]):
             with socket.create_server(("127.0.0.1", 0)) as proxy:
                 proxy.settimeout(60)
                 host = f"localhost:{proxy.getsockname()[1]}"
@@ -335,7 +336,7 @@ def bench_clients_follow_documents_to_their_shard():
         [a], [b] = cluster.add_shard("a"), cluster.add_shard("b")
         cluster.start()
         cluster.move("0-1023", "b")
-        weft("bench", "serve", "-c", "20", "-d", "4", "-s", "1", a.url)
+        weft("bench", "serve", "--connections", "20", "-d", "4", "-s", "1", a.url)
         weft("replay", write_trace(cluster.folder), "--doc", "replayed", "--to", a.url)
         names = [row["name"] for row in json.loads(b.get("/shard/b/v1/docs").body)["documents"]]
         if sum(name.startswith("bench-") for name in names) != 4 or "replayed" not in names:

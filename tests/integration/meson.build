@@ -61,6 +61,7 @@ scenarios = [
   ['labels', 'labels.py', {}, {}],
   ['presence', 'presence.py', {}, {}],
   ['why', 'why.py', {}, {}],
+  ['command_line', 'command_line.py', {}, {}],
   ['times', 'times.py', {}, {}],
   ['http_edits', 'http_edits.py', {}, {}],
   ['programs', 'programs.py', {}, {}],

@@ -122,7 +122,7 @@ def crowded():
         wait_until(lambda: (node.digest("crowded") or {}).get("agents") == authors, 10,
                    "all authors are there")
         crowd.disconnect()
-        command = [BINARY, "watch", node.url, "crowded", "-n", "1"]
+        command = [BINARY, "watch", node.url, "crowded", "--changes", "1"]
         watch = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=environment())
         try:
             watch.stderr.readline()  # that it watches
@@ -145,7 +145,7 @@ def watch_misses_nothing():
         first, second = cluster
         first.request("PUT", first.document("notes"), body="grün é".encode())
         cluster.wait_equal("notes")
-        command = [BINARY, "watch", f"{first.url},{second.url}", "notes", "-n", "2", "-o", "ndjson"]
+        command = [BINARY, "watch", f"{first.url},{second.url}", "notes", "--changes", "2", "-o", "ndjson"]
         with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=environment()) as watch:
             try:
                 seen = [watch.stderr.readline().decode()]

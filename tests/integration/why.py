@@ -60,7 +60,7 @@ def one_place():
                "a character typed on, after what its author had typed before")
         expect((why(node.url, "0")["parent"], why(node.url, "0")["before"]), (None, None), "the first character")
         words = weft("why", node.url, NAME, "6").stdout.decode()
-        for word in ("Anna", "stands before it", "is greater", "Nobody deleted it"):
+        for word in ("Anna", "comes earlier, because its", "is higher", "Nobody deleted it"):
             expect(word in words, True, f"{word!r} in {words!r}")
         gone = last["id"]
         editors[0].wait(lambda: editors[0].replica.text() == text, 10, "what the others typed")
@@ -71,7 +71,7 @@ def one_place():
         expect(told["deletes"][0]["cancelled_by"], [], "who cancelled that")
         expect(why(node.url, told["deletes"][0]["id"])["id"], gone, "by the id of the delete")
         words = weft("why", node.url, NAME, gone).stdout.decode()
-        expect("Deleted by Anna" in words and "it is not there" in words, True, words)
+        expect("Anna deleted it" in words and "is deleted." in words, True, words)
         node.stop()
         expect(why(node.data, gone), told, "from a directory")
 

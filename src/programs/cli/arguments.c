@@ -1,9 +1,15 @@
 // SPDX-License-Identifier: MIT
 #include "programs/cli/arguments.h"
 
+#include <assert.h>
 #include <getopt.h>
+#include <limits.h>
+#include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <strings.h>
+#include <unistd.h>
 
 #include "programs/cli/credential.h"
 #include "programs/config/config_value.h"
@@ -187,6 +193,47 @@ static int parse_options(struct arguments *arguments, const struct option_list *
     }
 }
 
+/// Returns whether a word is clearly meant as a node, a data directory or a file of documents.
+static bool is_place(const char *word)
+{
+    char data[PATH_MAX];
+    const char *extension = strrchr(word, '.');
+    snprintf(data, sizeof(data), "%s/data.mdb", word);
+    return strstr(word, "://") || word[0] == '/' || strncmp(word, "./", 2) == 0 ||
+           strncmp(word, "../", 3) == 0 || access(data, F_OK) == 0 ||
+           (extension && (strcmp(extension, ".gz") == 0 || strcmp(extension, ".weft") == 0));
+}
+
+/// Returns WEFT_URL if the command's first word is an address that was left out; otherwise NULL.
+/// The number of words decides that if it can.
+static const char *default_url(const struct command *command, int count, char **words)
+{
+    const char *url = getenv("WEFT_URL");
+    if (!url || url[0] == '\0' || strncmp(command->arguments, "URL", 3) != 0 ||
+        count >= command->positional_max)
+        return NULL;
+    if (count < command->positional_min)
+        return count > 0 && strstr(words[0], "://") ? NULL : url;
+    return is_place(words[0]) ? NULL : url;
+}
+
+static int take_words(struct arguments *arguments, int count, char **words)
+{
+    const struct command *command = arguments->command;
+    const char *url = default_url(command, count, words);
+    assert(command->positional_max <= ARGUMENTS_WORDS_MAX);
+    if (count + (url != NULL) < command->positional_min)
+        return print_error(EXIT_USAGE, "usage: weft %s %s", command->name, command->arguments);
+    if (count > command->positional_max)
+        return print_error(EXIT_USAGE, "unexpected argument \"%.80s\"; usage: weft %s %s",
+                           words[command->positional_max], command->name, command->arguments);
+    if (url)
+        arguments->positionals[arguments->positional_count++] = url;
+    for (int i = 0; i < count; i++)
+        arguments->positionals[arguments->positional_count++] = words[i];
+    return EXIT_FINE;
+}
+
 int arguments_parse(struct arguments *arguments_out, const struct command *command, int argc,
                     char **argv)
 {
@@ -201,14 +248,9 @@ int arguments_parse(struct arguments *arguments_out, const struct command *comma
     int code = parse_options(arguments_out, &list, argc, argv);
     if (code != EXIT_FINE || arguments_out->help)
         return code;
-    arguments_out->positionals = (const char *const *)argv + optind;
-    arguments_out->positional_count = argc - optind;
-    if (arguments_out->positional_count < command->positional_min)
-        return print_error(EXIT_USAGE, "usage: weft %s %s", command->name, command->arguments);
-    if (arguments_out->positional_count > command->positional_max)
-        return print_error(EXIT_USAGE, "unexpected argument \"%.80s\"; usage: weft %s %s",
-                           arguments_out->positionals[command->positional_max], command->name,
-                           command->arguments);
+    code = take_words(arguments_out, argc - optind, argv + optind);
+    if (code != EXIT_FINE)
+        return code;
     return takes_token(command) ? credential_read(arguments_out->token_path) : EXIT_FINE;
 }
 
@@ -249,6 +291,23 @@ const char *arguments_word(const struct arguments *arguments, int index)
     return index < arguments->positional_count ? arguments->positionals[index] : NULL;
 }
 
+int arguments_confirm(const struct arguments *arguments, const char *format, ...)
+{
+    char answer[16] = "";
+    va_list values;
+    if (arguments_has(arguments, "yes") || !isatty(STDIN_FILENO))
+        return EXIT_FINE;
+    va_start(values, format);
+    vfprintf(stderr, format, values);
+    va_end(values);
+    fputs(" [y/N] ", stderr);
+    clearerr(stdin); // --token - has read to the end
+    if (fgets(answer, sizeof(answer), stdin) &&
+        (strcasecmp(answer, "y\n") == 0 || strcasecmp(answer, "yes\n") == 0))
+        return EXIT_FINE;
+    return print_error(EXIT_DIFFERENT, "cancelled; nothing has changed");
+}
+
 // -------------------------------------------------------------------------------------------- help
 
 static void print_option(const struct command *command, const struct command_option *option)
@@ -277,6 +336,8 @@ void arguments_help(const struct command *command)
            command->arguments, command->summary);
     if (command->details)
         printf("%s\n", command->details);
+    if (strncmp(command->arguments, "URL", 3) == 0)
+        printf("Leave out the first URL to use WEFT_URL.\n");
     printf("\n");
     for (size_t i = 0; i < list.count; i++) {
         // A node has many limits, and config print lists them.

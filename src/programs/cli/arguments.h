@@ -12,6 +12,7 @@
 
 #define ARGUMENTS_OPTIONS_MAX 64
 #define ARGUMENTS_GIVEN_MAX 256
+#define ARGUMENTS_WORDS_MAX 64
 
 enum output_format { FORMAT_TABLE, FORMAT_JSON, FORMAT_NDJSON };
 
@@ -24,7 +25,7 @@ struct arguments {
     const struct command *command;
     struct given_option given[ARGUMENTS_GIVEN_MAX]; // in the given order
     size_t given_count;
-    const char *const *positionals;
+    const char *positionals[ARGUMENTS_WORDS_MAX]; // the first may come from WEFT_URL
     int positional_count;
     enum output_format format;
     bool format_given;
@@ -51,6 +52,17 @@ int arguments_number(uint64_t *number_out, const struct arguments *arguments, co
                      enum config_kind kind, uint64_t minimum, uint64_t maximum);
 /// Returns the nth word that is not an option, or NULL.
 const char *arguments_word(const struct arguments *arguments, int index);
+
+/// The option that a command must have if it calls arguments_confirm().
+#define ARGUMENTS_YES                                                                              \
+    {                                                                                              \
+        "yes", 'y', NULL, "do not ask for confirmation"                                            \
+    }
+/// Asks a question that is answered with yes or no, unless --yes was given or standard input is not
+/// a terminal.
+/// @return EXIT_FINE to go ahead; otherwise EXIT_DIFFERENT, after saying so.
+int arguments_confirm(const struct arguments *arguments, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 
 /// Prints a command's help on stdout. It fits on a screen.
 void arguments_help(const struct command *command);

@@ -2,6 +2,7 @@
 // Finds the command, parses its arguments and runs it.
 #include "programs/cli/cli.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,41 +16,65 @@
 
 #define NAMES_MAX 64
 
-static void print_overview(FILE *stream)
+/// A name of a command, or its alias.
+struct entry {
+    const char *name;
+    const struct command *command;
+    const char *heading; // set for the first entry of a group
+};
+
+/// @param entries_out Ends with a NULL name.
+static void list_entries(struct entry entries_out[NAMES_MAX])
 {
-    fprintf(stream, "weft: edit documents together, without a central server\n\n"
-                    "usage: weft COMMAND [ARGUMENTS]      weft COMMAND --help\n\n");
-    for (size_t i = 0; commands[i]; i++)
-        fprintf(stream, "  %-17s %s\n", commands[i]->name, commands[i]->summary);
-    fprintf(stream, "\nURL is the address of a node, http://HOST:PORT. DIR is a data directory; "
-                    "its node may be running.\nExit codes: 0 success, 1 different or not found, 2 "
-                    "wrong usage, 3 cannot connect, 4 refused, 5 damaged data.\n");
+    struct entry *entry = entries_out;
+    for (const struct command_group *group = command_groups; group->heading; group++) {
+        for (const struct command *const *at = group->commands; *at; at++) {
+            assert(entry + 2 < entries_out + NAMES_MAX);
+            *entry++ =
+                (struct entry){(*at)->name, *at, at == group->commands ? group->heading : NULL};
+            if ((*at)->alias)
+                *entry++ = (struct entry){(*at)->alias, *at, NULL};
+        }
+    }
+    entry->name = NULL;
 }
 
-/// Returns whether a word begins a command of two words.
-static bool is_group(const char *word)
+static void print_entry(FILE *stream, const struct entry *entry)
 {
-    size_t size = strlen(word);
-    for (size_t i = 0; commands[i]; i++) {
-        const struct command *command = commands[i];
-        if (strncmp(command->name, word, size) == 0 && command->name[size] == ' ')
-            return true;
-    }
-    return false;
+    if (entry->name == entry->command->alias)
+        fprintf(stream, "  %-17s Another name for weft %s.\n", entry->name, entry->command->name);
+    else
+        fprintf(stream, "  %-17s %s\n", entry->name, entry->command->summary);
 }
 
-/// Lists the commands of a group: on stdout when the user asked for it, otherwise as an error.
-static int print_group(const char *word, bool requested)
+static void print_overview(FILE *stream, const struct entry *entries)
 {
-    size_t size = strlen(word);
-    FILE *stream = requested ? stdout : stderr;
-    for (size_t i = 0; commands[i]; i++) {
-        const struct command *command = commands[i];
-        if (strncmp(command->name, word, size) == 0 && command->name[size] == ' ')
-            fprintf(stream, "usage: weft %s %s\n           %s\n", command->name, command->arguments,
-                    command->summary);
+    fputs("weft: edit documents together, without a central server\n\n"
+          "usage: weft COMMAND [ARGUMENTS]      weft COMMAND --help\n\n"
+          "examples:\n"
+          "  weft serve --data ./data &\n"
+          "  export WEFT_URL=http://127.0.0.1:9338\n"
+          "  echo 'Hello, weft' | weft put hello\n"
+          "  weft cat hello\n"
+          "  weft log ./data hello\n",
+          stream);
+    for (const struct entry *entry = entries; entry->name; entry++) {
+        if (entry->heading)
+            fprintf(stream, "\n%s:\n", entry->heading);
+        print_entry(stream, entry);
     }
-    return requested ? EXIT_FINE : EXIT_USAGE;
+    fputs("\nURL is the address of a node, http://HOST:PORT. Leave it out to use WEFT_URL.\n"
+          "DIR is a data directory; its node may be running.\n"
+          "Exit codes: 0 success, 1 different or not found, 2 wrong usage, 3 cannot connect, "
+          "4 refused, 5 damaged data.\n",
+          stream);
+}
+
+/// Returns the second word of a name that begins with the word `first`; otherwise NULL.
+static const char *second_word(const char *name, const char *first)
+{
+    size_t size = strlen(first);
+    return strncmp(name, first, size) == 0 && name[size] == ' ' ? name + size + 1 : NULL;
 }
 
 static bool is_help(const char *word)
@@ -57,24 +82,34 @@ static bool is_help(const char *word)
     return strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0 || strcmp(word, "help") == 0;
 }
 
-static int print_no_command(int argc, char **argv, bool wants_help)
+/// Handles a command line that names no command. After a first word such as "cluster", it lists the
+/// commands that begin with it rather than guess one, since some of them are dangerous.
+static int print_no_command(const struct entry *entries, int argc, char **argv, bool wants_help)
 {
     const char *names[NAMES_MAX];
-    char given[80];
     size_t count = 0;
-    bool group = is_group(argv[1]);
-    if (group && (argc < 3 || is_help(argv[2])))
-        return print_group(argv[1], wants_help || argc > 2);
-    snprintf(given, sizeof(given), group ? "%s %.40s" : "%.40s", argv[1], group ? argv[2] : "");
-    while (commands[count] && count < NAMES_MAX) {
-        names[count] = commands[count]->name;
-        count++;
+    bool is_family = false;
+    for (; entries[count].name; count++) {
+        names[count] = entries[count].name;
+        is_family |= second_word(names[count], argv[1]) != NULL;
     }
-    const char *nearest = given[0] != '-' ? config_nearest(given, names, count) : NULL;
-    if (!nearest)
-        return print_error(EXIT_USAGE, "unknown command \"%s\"; weft --help lists all commands",
-                           given);
-    return print_error(EXIT_USAGE, "unknown command \"%s\"; did you mean \"%s\"?", given, nearest);
+    if (!is_family) {
+        const char *nearest = argv[1][0] != '-' ? config_nearest(argv[1], names, count) : NULL;
+        if (nearest)
+            return print_error(EXIT_USAGE, "unknown command \"%.40s\"; did you mean \"%s\"?",
+                               argv[1], nearest);
+        return print_error(EXIT_USAGE, "unknown command \"%.40s\"; weft --help lists all commands",
+                           argv[1]);
+    }
+    if (argc > 2 && !is_help(argv[2]))
+        return print_error(EXIT_USAGE, "unknown command \"%s %.40s\"; see weft %s --help", argv[1],
+                           argv[2], argv[1]);
+    FILE *stream = wants_help || argc > 2 ? stdout : stderr;
+    fprintf(stream, "usage: weft %s COMMAND [ARGUMENTS]\n\n", argv[1]);
+    for (const struct entry *entry = entries; entry->name; entry++)
+        if (second_word(entry->name, argv[1]))
+            print_entry(stream, entry);
+    return stream == stdout ? EXIT_FINE : EXIT_USAGE;
 }
 
 /// Replaces this process with weft-bench, which gets the same command line.
@@ -95,9 +130,11 @@ static int exec_bench(const struct command *command, char **argv)
 
 int cli_run(int argc, char **argv)
 {
+    struct entry entries[NAMES_MAX];
+    list_entries(entries);
     bool wants_help = argc >= 2 && is_help(argv[1]);
     if (argc < 2 || (wants_help && argc == 2)) {
-        print_overview(wants_help ? stdout : stderr);
+        print_overview(wants_help ? stdout : stderr, entries);
         return wants_help ? EXIT_FINE : EXIT_USAGE;
     }
     if (strcmp(argv[1], "--version") == 0) {
@@ -110,22 +147,23 @@ int cli_run(int argc, char **argv)
         argc--;
     }
     // The longest name wins: "backup restore" is not "backup".
-    const struct command *command = NULL;
+    struct command command;
     int words = 0;
-    for (size_t i = 0; commands[i]; i++) {
-        int matched = command_match(commands[i], argc, argv);
+    for (const struct entry *entry = entries; entry->name; entry++) {
+        int matched = command_match(entry->name, argc, argv);
         if (matched > words) {
-            command = commands[i];
+            command = *entry->command;
+            command.name = entry->name;
             words = matched;
         }
     }
-    if (!command)
-        return print_no_command(argc, argv, wants_help);
+    if (words == 0)
+        return print_no_command(entries, argc, argv, wants_help);
     if (wants_help) {
-        arguments_help(command);
+        arguments_help(&command);
         return EXIT_FINE;
     }
-    if (!command->run)
-        return exec_bench(command, argv);
-    return command_run(command, argc - words, argv + words);
+    if (!command.run)
+        return exec_bench(&command, argv);
+    return command_run(&command, argc - words, argv + words);
 }

@@ -64,9 +64,8 @@ void remark(const char *format, ...)
     va_end(arguments);
 }
 
-int command_match(const struct command *command, int argc, char **argv)
+int command_match(const char *name, int argc, char **argv)
 {
-    const char *name = command->name;
     const char *second = strchr(name, ' ');
     size_t first = second ? (size_t)(second - name) : strlen(name);
     if (argc < 2 || strlen(argv[1]) != first || strncmp(argv[1], name, first) != 0)

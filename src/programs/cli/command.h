@@ -32,6 +32,7 @@ struct arguments;
 
 struct command {
     const char *name;                     // one or two words
+    const char *alias;                    // another name, or NULL
     const char *arguments;                // as shown in the help
     const char *summary;                  // one line
     const char *details;                  // a few more lines, or NULL
@@ -45,12 +46,18 @@ struct command {
     int (*run)(const struct arguments *arguments); // NULL: weft-bench runs the command
 };
 
-/// All commands, in the order of the overview; ends with NULL.
-extern const struct command *const commands[];
+/// Commands that the overview lists under one heading.
+struct command_group {
+    const char *heading;
+    const struct command *commands[12]; // ends with NULL
+};
 
-/// Checks whether a program's command line begins with the name of this command.
+/// All commands; ends with a NULL heading.
+extern const struct command_group command_groups[];
+
+/// Checks whether a program's command line begins with the name of a command.
 /// @return The number of words in the name, or 0.
-int command_match(const struct command *command, int argc, char **argv);
+int command_match(const char *name, int argc, char **argv);
 /// Parses a command's arguments and runs it.
 /// @param argv Begins with the last word of the command's name.
 /// @return The exit code.
@@ -82,7 +89,6 @@ extern const struct command sync_command;
 extern const struct command rm_command;
 extern const struct command dump_command;
 extern const struct command log_command;
-extern const struct command show_command;
 extern const struct command blame_command;
 extern const struct command diff_command;
 extern const struct command label_command;

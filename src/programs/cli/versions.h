@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Versions of a document as text, and which version a text means in a certain document.
 //
-//   AGENT:NEXT,AGENT:NEXT        as printed by weft dump, weft log --versions and weft show
+//   AGENT:NEXT,AGENT:NEXT        as printed by weft dump, weft log --versions and weft cat
 //   0104f43f90012f02e401         the version vector in hex, as in the HTTP API
 //   ...@EPOCH                    either of them, from another epoch than the first (48 hex digits)
 //   LABEL                        the name of a version (weft label)

@@ -118,7 +118,7 @@ static bool set_items(struct config *config, const struct config_option *option,
 /// Returns whether a variable belongs to other commands, tests or their tools.
 static bool known_to_others(const char *name, size_t size)
 {
-    static const char *const whole[] = {"TRACES", "SEED", "ROUNDS", "CONFIG", "TOKEN"};
+    static const char *const whole[] = {"TRACES", "SEED", "ROUNDS", "CONFIG", "TOKEN", "URL"};
     static const char *const begin[] = {"DEBUG_", "RECORDER"};
     for (size_t i = 0; i < sizeof(whole) / sizeof(whole[0]); i++)
         if (strlen(whole[i]) == size && memcmp(name, whole[i], size) == 0)

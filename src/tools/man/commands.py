@@ -8,6 +8,7 @@ import os
 import re
 import subprocess
 import sys
+import textwrap
 
 import mdoc
 
@@ -119,19 +120,21 @@ def overview(text, commands, version):
                    ".Xr weft-serve 1", "starts a node.",
                    "The other commands connect to nodes, or read their data directories."]
     page.paragraph()
-    page.list([(["Xr", page_name(command), "1"], summary) for command, summary in commands.items()])
-    page.paragraph()
-    page.prose(re.search(r"^(URL is .*)$", text, re.MULTILINE).group(1))
+    page.prose(re.search(r"^(URL is .*)\nExit codes", text, re.MULTILINE | re.DOTALL).group(1).replace("\n", " "))
     page.prose("Results go to stdout, messages to stderr. As a file name, `-` means stdin or stdout.")
+    for heading, rows in re.findall(r"^([A-Z].*):\n((?:  .*\n)+)", text, re.MULTILINE):
+        page.subheading(heading)
+        page.list([(["Xr", page_name(command), "1"], summary) for command, summary in listed(rows).items()])
     page.heading("ENVIRONMENT")
     page.lines += ["You can set each option of", ".Xr weft.conf 5", "with a variable", ".Ev WEFT_ Ns Ar NAME ,",
                    "in capital letters."]
-    page.list([(["Ev", "WEFT_CONFIG"], "The configuration file, unless --config gives another one."),
+    page.list([(["Ev", "WEFT_URL"], "The node or data directory to use if a command does not name one."),
+               (["Ev", "WEFT_TOKEN"], "The token or link to sign in with, unless --token gives a file."),
+               (["Ev", "WEFT_CONFIG"], "The configuration file, unless --config gives another one."),
                (["Ev", "NO_COLOR"], "If set, tables and differences have no colours.")])
     exit_status(page, text)
     page.heading("EXAMPLES")
-    page.code("weft serve &\necho 'Hello, weft' | weft put http://127.0.0.1:9338 hello\n"
-              "weft cat http://127.0.0.1:9338 hello")
+    page.code(textwrap.dedent(re.search(r"^examples:\n((?:  .*\n)+)", text, re.MULTILINE).group(1)).strip())
     page.also |= {(page_name(command), "1") for command in commands} | {("weft.conf", "5"), ("libweft", "3")}
     return page
 

@@ -52,7 +52,7 @@ def weft(*arguments, stdin=None, check=True, timeout=60, prefix=(), env=None):
     """
     env = environment(**(env or {}))
     env["ASAN_OPTIONS"] = env.get("ASAN_OPTIONS", "") + ":detect_leaks=0"
-    result = subprocess.run([*prefix, BINARY, *map(str, arguments)], input=stdin, capture_output=True,
+    result = subprocess.run([*prefix, BINARY, *map(str, arguments)], input=stdin or b"", capture_output=True,
                             timeout=timeout * slow(), env=env)
     if check and result.returncode != 0:
         raise Failed(f"weft {' '.join(map(str, arguments))}: exit {result.returncode}: "

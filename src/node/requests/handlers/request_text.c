@@ -162,12 +162,25 @@ enum weft_status handle_delete_document(struct node *node, const struct request_
     return end_document(node, room, false);
 }
 
+static bool note_copy(void *context, const struct doc_store_recovery *copy)
+{
+    (void)copy;
+    *(bool *)context = true;
+    return false;
+}
+
 /// Also accepts a deleted document, which may have recovery copies.
+/// @return WEFT_NOT_FOUND if the name was never used, which is probably a typing error.
 enum weft_status handle_erase_document(struct node *node, const struct request_params *params,
                                        struct room *room, uint64_t agent)
 {
-    (void)params;
     (void)agent;
+    bool was_used = weft_doc_stats(room->doc).atoms > 0 || room->head.epoch.counter > 0;
+    if (!was_used &&
+        doc_store_recoveries(&node->storage.doc_store, params->document, NULL, note_copy,
+                             &was_used) == WEFT_OK &&
+        !was_used)
+        return WEFT_NOT_FOUND;
     return end_document(node, room, true);
 }
 

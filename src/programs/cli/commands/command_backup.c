@@ -187,7 +187,7 @@ static int run_backup(const struct arguments *arguments)
 
 const struct command backup_command = {
     .name = "backup",
-    .arguments = "DIR|URL -|FILE.gz|DIR",
+    .arguments = "URL|DIR -|FILE.gz|DIR",
     .summary =
         "Back up all data to standard output, a file or a directory. The node may be running.",
     .details = "The name of a file may contain the time, as for date(1): %F is today in UTC. A "

@@ -52,6 +52,7 @@ static int run_members(const struct arguments *arguments)
 
 const struct command members_command = {
     .name = "cluster members",
+    .alias = "cluster ls",
     .arguments = "URL|DIR",
     .summary = "List the nodes of a cluster with their state and lag.",
     .details = "Lag is the number of changes that the node still has to fetch from that member.",
@@ -70,16 +71,21 @@ static int run_leave(const struct arguments *arguments)
     const char *source = arguments_word(arguments, 0);
     struct remote_request request = {
         .method = "POST", .path = {"/v1/cluster/leave"}, .subject = "leaving"};
-    int code = remote_once(source, &request, NULL);
+    int code = arguments_confirm(arguments, "Take %s out of its cluster and shut it down?", source);
+    if (code == EXIT_FINE)
+        code = remote_once(source, &request, NULL);
     if (code == EXIT_FINE)
         remark("%s is leaving the cluster and shutting down", source);
     return code;
 }
 
+static const struct command_option leave_options[] = {ARGUMENTS_YES, {.name = NULL}};
+
 const struct command leave_command = {
     .name = "cluster leave",
     .arguments = "URL|DIR",
     .summary = "Take a node out of its cluster and shut it down.",
+    .options = leave_options,
     .examples = {"weft cluster leave ./data", "weft cluster leave http://127.0.0.1:9338"},
     .positional_min = 1,
     .positional_max = 1,

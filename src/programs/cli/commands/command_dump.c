@@ -180,8 +180,8 @@ static int run_dump(const struct arguments *arguments)
 }
 
 static const struct command_option dump_options[] = {
-    {"runs", 'r', NULL, "list runs of operations: time, id, kind, length, target, text"},
-    {"notes", 'n', NULL, "list the notes: formatting, structure, comments and small data"},
+    {"runs", '\0', NULL, "list runs of operations: time, id, kind, length, target, text"},
+    {"notes", '\0', NULL, "list the notes: formatting, structure, comments and small data"},
     {"files", 0, NULL, "list only its files, such as images"},
     {.name = NULL},
 };

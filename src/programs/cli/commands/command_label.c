@@ -109,7 +109,7 @@ static int run_label(const struct arguments *arguments)
 
 static const struct command_option label_options[] = {
     {"at", 't', "VERSION", "the version to label; default: the latest"},
-    {"delete", 'd', NULL, "remove the label; the version itself stays"},
+    {"delete", '\0', NULL, "remove the label; the version itself stays"},
     {"author", 'a', "NAME", "who sets the label"},
     {.name = NULL},
 };

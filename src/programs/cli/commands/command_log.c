@@ -130,7 +130,7 @@ static int run_log(const struct arguments *arguments)
 
 static const struct command_option log_options[] = {
     {"last", 'n', "N", "only the last N edits"},
-    {"versions", 'v', NULL, "put the version before each edit, for use with show and diff"},
+    {"versions", '\0', NULL, "put the version before each edit, for use with show and diff"},
     {.name = NULL},
 };
 

@@ -4,10 +4,10 @@
 #include "programs/cli/command.h"
 
 static const struct command_option replay_options[] = {
-    {"doc", 'd', "DOC", "the document to write to"},
-    {"to", 't', "URL[,URL...]", "the nodes to use in turn"},
-    {"switch-every", 's', "N", "move to the next node every N edits"},
-    {"rate", 'r', "R", "edits per second; default: as fast as the node takes them"},
+    {"doc", '\0', "DOC", "the document to write to"},
+    {"to", '\0', "URL[,URL...]", "the nodes to use in turn"},
+    {"switch-every", '\0', "N", "move to the next node every N edits"},
+    {"rate", '\0', "R", "edits per second; default: as fast as the node takes them"},
     {"verbose", 'v', NULL, "report each connection and each loss"},
     {.name = NULL},
 };
@@ -20,7 +20,7 @@ const struct command replay_command = {
                "after the other.",
     .options = replay_options,
     .examples = {"weft replay trace.json.gz --doc paper --to http://127.0.0.1:9338",
-                 "weft replay trace.json.gz -d paper -t http://a:9338,http://b:9338 -s 5000"},
+                 "weft replay trace.json.gz --doc paper --to $A,$B --switch-every 5000"},
     .positional_min = 1,
     .positional_max = 1,
     .formatted = true,
@@ -28,8 +28,8 @@ const struct command replay_command = {
 
 static const struct command_option generate_options[] = {
     {"edits", 'e', "N", "number of edits; default 10000"},
-    {"authors", 'a', "M", "number of people who edit at the same time; default 1"},
-    {"seed", 's', "S", "the same seed gives the same history; default 1"},
+    {"authors", '\0', "M", "number of people who edit at the same time; default 1"},
+    {"seed", '\0', "S", "the same seed gives the same history; default 1"},
     {.name = NULL},
 };
 
@@ -56,9 +56,9 @@ const struct command bench_core_command = {
 
 static const struct command_option serve_options[] = {
     {"seconds", 's', "S", "length of each measurement; default 3"},
-    {"connections", 'c', "N", "number of clients for URL (default 1000) or hold (500000)"},
+    {"connections", '\0', "N", "number of clients for URL (default 1000) or hold (500000)"},
     {"documents", 'd', "N", "number of documents for URL (default 100) or store (1000000)"},
-    {"rate", 'r', "R", "edits per second in each document for URL; default 1"},
+    {"rate", '\0', "R", "edits per second in each document for URL; default 1"},
     {"peers", '\0', "DIR", "also measure the other servers, in bench/serve/peers of weft's source"},
     {.name = NULL},
 };
@@ -85,7 +85,7 @@ const struct command bench_serve_command = {
         "  hold       500,000 people are connected, and some of them type; runs only if named",
     .options = serve_options,
     .examples = {"weft bench serve",
-                 "weft bench serve -c 10000 -d 1000 -o json http://127.0.0.1:9338"},
+                 "weft bench serve --connections 10000 -d 1000 -o json http://127.0.0.1:9338"},
     .positional_max = 16,
     .formatted = true,
 };

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
-// weft show, weft blame, weft diff: show a document's past. Over the network, the command fetches
-// the whole document and evaluates it here. So the results for a node and for a directory are the
-// same.
+// weft cat, weft blame, weft diff: show a document and its past. For the past, the command fetches
+// the whole document and evaluates it here. So all sources give the same results.
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -50,7 +49,47 @@ static void look_close(struct look *look)
     weft_buffer_finish(&look->version);
 }
 
-// -------------------------------------------------------------------------------------------- show
+// --------------------------------------------------------------------------------------------- cat
+
+static int cat_text(const struct arguments *arguments)
+{
+    struct source source;
+    struct weft_buffer text;
+    weft_buffer_init(&text, NULL);
+    int code = source_open(&source, arguments_word(arguments, 0));
+    if (code == EXIT_FINE)
+        code = source_text(&source, arguments_word(arguments, 1), &text);
+    if (code == EXIT_FINE)
+        print_text(&text);
+    source_close(&source);
+    weft_buffer_finish(&text);
+    return code;
+}
+
+static int cat_format(const struct arguments *arguments, enum doc_format format)
+{
+    const char *name = arguments_word(arguments, 1);
+    struct weft_doc *doc = NULL;
+    if (!source_is_url(arguments_word(arguments, 0))) {
+        int code = source_fetch(&doc, arguments);
+        if (code != EXIT_FINE)
+            return code;
+        code = source_print(doc, format);
+        weft_doc_destroy(doc);
+        return code;
+    }
+    // The node converts it, so that the right to view is enough.
+    struct remote remote;
+    struct remote_request request = {.path = {"/v1/docs/", name},
+                                     .accept = format_names[format].media_type};
+    int code = remote_init(&remote, arguments_word(arguments, 0));
+    if (code == EXIT_FINE)
+        code = remote_expect(&remote, &request);
+    if (code == EXIT_FINE)
+        print_text(&remote.body);
+    remote_finish(&remote);
+    return code;
+}
 
 static json_t *text_json(const struct look *look, const struct weft_buffer *text)
 {
@@ -93,13 +132,15 @@ static int show_format(const struct look *look, enum doc_format format)
     return code;
 }
 
-static int run_show(const struct arguments *arguments)
+static int run_cat(const struct arguments *arguments)
 {
     enum doc_format format;
     if (source_format(&format, arguments) != EXIT_FINE)
         return EXIT_USAGE;
     if (format != DOC_FORMAT_TEXT && arguments->format != FORMAT_TABLE)
         return print_error(EXIT_USAGE, "--format and --output cannot be used together");
+    if (!arguments_has(arguments, "at") && arguments->format == FORMAT_TABLE)
+        return format == DOC_FORMAT_TEXT ? cat_text(arguments) : cat_format(arguments, format);
     struct look look;
     struct weft_buffer text;
     weft_buffer_init(&text, NULL);
@@ -115,24 +156,25 @@ static int run_show(const struct arguments *arguments)
     return code;
 }
 
-static const struct command_option show_options[] = {
-    {"at", 'a', "VERSION", "the version to show; default: the latest"},
+static const struct command_option cat_options[] = {
+    {"at", 't', "VERSION", "the version to show; default: the latest"},
     {"format", 'f', "FORMAT", "text (the default), markdown, html or json"},
     {.name = NULL},
 };
 
-const struct command show_command = {
-    .name = "show",
+const struct command cat_command = {
+    .name = "cat",
+    .alias = "show",
     .arguments = "URL|DIR DOC [--at VERSION]",
-    .summary = "Print the text of a document at an earlier version.",
+    .summary = "Print a document as it is or as it was, with or without formatting.",
     .details = VERSION_HELP "\nNEXT is the number of operations that the version has of an AGENT.",
-    .options = show_options,
-    .examples = {"weft show http://127.0.0.1:9338 notes --at 4817eb1d899ef435:12",
-                 "weft show ./data notes -o json"},
+    .options = cat_options,
+    .examples = {"weft cat http://127.0.0.1:9338 notes --at 2026-11-25T10:00Z",
+                 "weft cat ./data notes --format markdown > notes.md"},
     .positional_min = 2,
     .positional_max = 2,
     .formatted = true,
-    .run = run_show,
+    .run = run_cat,
 };
 
 // ------------------------------------------------------------------------------------------- blame
@@ -229,7 +271,7 @@ static int run_blame(const struct arguments *arguments)
 }
 
 static const struct command_option blame_options[] = {
-    {"at", 'a', "VERSION", "the version to show; default: the latest"},
+    {"at", 't', "VERSION", "the version to show; default: the latest"},
     {"formatting", '\0', NULL, "show who set each mark, block type and attribute instead"},
     {.name = NULL},
 };
@@ -379,8 +421,8 @@ static int run_diff(const struct arguments *arguments)
 }
 
 static const struct command_option diff_options[] = {
-    {"from", 'f', "VERSION", "the earlier version"},
-    {"to", 't', "VERSION", "the later version; default: the latest"},
+    {"from", '\0', "VERSION", "the earlier version"},
+    {"to", '\0', "VERSION", "the later version; default: the latest"},
     {.name = NULL},
 };
 

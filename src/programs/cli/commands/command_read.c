@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
-// weft ls, weft search, weft cat, weft put, weft rm, weft recovery ls, weft recovery cat, weft
-// recovery restore.
+// weft ls, search, put and rm; weft recovery ls, cat and restore.
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -126,74 +125,6 @@ const struct command search_command = {
     .positional_max = 64,
     .formatted = true,
     .run = run_search,
-};
-
-// --------------------------------------------------------------------------------------------- cat
-
-static int cat_text(const struct arguments *arguments)
-{
-    struct source source;
-    struct weft_buffer text;
-    weft_buffer_init(&text, NULL);
-    int code = source_open(&source, arguments_word(arguments, 0));
-    if (code == EXIT_FINE)
-        code = source_text(&source, arguments_word(arguments, 1), &text);
-    if (code == EXIT_FINE)
-        print_text(&text);
-    source_close(&source);
-    weft_buffer_finish(&text);
-    return code;
-}
-
-static int cat_format(const struct arguments *arguments, enum doc_format format)
-{
-    const char *name = arguments_word(arguments, 1);
-    struct weft_doc *doc = NULL;
-    if (!source_is_url(arguments_word(arguments, 0))) {
-        int code = source_fetch(&doc, arguments);
-        if (code != EXIT_FINE)
-            return code;
-        code = source_print(doc, format);
-        weft_doc_destroy(doc);
-        return code;
-    }
-    // The node converts it, so that the right to view is enough.
-    struct remote remote;
-    struct remote_request request = {.path = {"/v1/docs/", name},
-                                     .accept = format_names[format].media_type};
-    int code = remote_init(&remote, arguments_word(arguments, 0));
-    if (code == EXIT_FINE)
-        code = remote_expect(&remote, &request);
-    if (code == EXIT_FINE)
-        print_text(&remote.body);
-    remote_finish(&remote);
-    return code;
-}
-
-static int run_cat(const struct arguments *arguments)
-{
-    enum doc_format format;
-    int code = source_format(&format, arguments);
-    if (code != EXIT_FINE)
-        return code;
-    return format == DOC_FORMAT_TEXT ? cat_text(arguments) : cat_format(arguments, format);
-}
-
-static const struct command_option cat_options[] = {
-    {"format", 'f', "FORMAT", "text (the default), markdown, html or json"},
-    {.name = NULL},
-};
-
-const struct command cat_command = {
-    .name = "cat",
-    .arguments = "URL|DIR DOC",
-    .summary = "Print a document, as text or with its formatting.",
-    .options = cat_options,
-    .examples = {"weft cat http://127.0.0.1:9338 notes",
-                 "weft cat ./data notes --format markdown > notes.md"},
-    .positional_min = 2,
-    .positional_max = 2,
-    .run = run_cat,
 };
 
 // --------------------------------------------------------------------------------------------- put

@@ -164,15 +164,17 @@ static int run_erase(const struct arguments *arguments)
 {
     const char *name = arguments_word(arguments, 1);
     struct remote_request params = request_of(arguments, "/erase");
-    struct remote remote;
-    int code = remote_init(&remote, arguments_word(arguments, 0));
+    const char *source = arguments_word(arguments, 0);
+    int code = arguments_confirm(
+        arguments, "Erase \"%s\" at %s, on all nodes? Nobody can bring it back.", name, source);
     if (code == EXIT_FINE)
-        code = remote_expect(&remote, &params);
+        code = remote_once(source, &params, NULL);
     if (code == EXIT_FINE)
-        remark("%s: erased here; nodes that are away erase it when they return", name);
-    remote_finish(&remote);
+        remark("%s: erased; nodes that are offline will erase it when they return", name);
     return code;
 }
+
+static const struct command_option erase_options[] = {ARGUMENTS_YES, {.name = NULL}};
 
 const struct command erase_command = {
     .name = "erase",
@@ -180,7 +182,8 @@ const struct command erase_command = {
     .summary = "Delete a document for good on all nodes, with its history and recovery copies.",
     .details = "Nobody can bring it back. Each node then rewrites its data file. Devices delete "
                "their copies when they next open the document. Backups keep what they have.",
-    .examples = {"weft erase http://127.0.0.1:9338 notes", "weft erase ./data notes"},
+    .options = erase_options,
+    .examples = {"weft erase http://127.0.0.1:9338 notes", "weft erase ./data notes --yes"},
     .positional_min = 2,
     .positional_max = 2,
     .run = run_erase,

@@ -581,9 +581,9 @@ static int run_verify(const struct arguments *arguments)
 }
 
 static const struct command_option verify_options[] = {
-    {"nodes", 'n', "URL|DIR,...", "the nodes or data directories to compare"},
-    {"all", 'a', NULL, "compare all documents, recovery copies and files"},
-    {"wait", 'w', "TIME", "how long to wait for edits that are still under way; default 2s"},
+    {"nodes", '\0', "URL|DIR,...", "the nodes or data directories to compare"},
+    {"all", '\0', NULL, "compare all documents, recovery copies and files"},
+    {"wait", '\0', "TIME", "how long to wait for edits that are still under way; default 2s"},
     {.name = NULL},
 };
 

@@ -179,7 +179,7 @@ static int run_watch(const struct arguments *arguments)
 }
 
 static const struct command_option watch_options[] = {
-    {"changes", 'n', "N", "stop after N changes"},
+    {"changes", '\0', "N", "stop after N changes"},
     {.name = NULL},
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// weft why: explains in sentences why a character stands where it does, or why it is gone.
+// weft why: explains in sentences why a character is where it is, or why it is gone.
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -127,25 +127,28 @@ static void print_id(struct weft_id id)
 {
     char text[ID_BYTES];
     id_format(text, id);
-    fputs(text, stdout);
+    printf(" (%s)", text);
 }
 
 static void print_character(const struct why_element *element)
 {
     print_excerpt(element->text.data, element->text.size, 1);
-    fputs(" (", stdout);
     print_id(element->id);
-    putchar(')');
+}
+
+/// Prints who made an operation and when, such as "Ada deleted it at 10:00".
+static void print_action(const struct query *query, struct weft_id id, const char *action)
+{
+    print_name(query, id.agent);
+    printf(" %s", action);
+    print_time(query, id);
 }
 
 static void print_what(const struct query *query, const struct why *why)
 {
-    const struct why_element *element = &why->element;
-    print_character(element);
-    if (why->visible)
-        printf(" is character %" PRIu64 " of \"", why->index);
-    else
-        printf(" is deleted; it stood before character %" PRIu64 " of \"", why->index);
+    print_character(&why->element);
+    printf(" %s at position %" PRIu64 " of \"", why->visible ? "is" : "is deleted. It would be",
+           why->index);
     print_tame(query->name);
     printf("\".\n\n");
 }
@@ -154,62 +157,53 @@ static void print_insert(const struct query *query, const struct why *why)
 {
     const struct why_element *element = &why->element;
     const struct history_run *run = element->run;
-    printf("Inserted by ");
-    print_name(query, run->agent);
-    print_time(query, element->id);
-    printf(" with Lamport time %" PRIu64, element->lamport);
+    print_action(query, element->id, "inserted it");
     if (run->length > 1) {
-        printf(", as number %" PRIu64 " of %" PRIu64 " characters of one insert, ",
-               element->offset + 1, run->length);
+        printf(", as character %" PRIu64 " of ", element->offset + 1);
         print_excerpt(why->history->text.data + run->text_offset, run->text_size, 40);
     }
     printf(".\n");
     if (!why->has_parent) {
-        printf("It was put at the start of the document, when nothing stood before it.\n");
+        printf("It was inserted at the start of the document.\n");
         return;
     }
-    printf("It was put %s ", why->left ? "before (to the left of)" : "after (to the right of)");
+    printf("It was inserted directly %s ", why->left ? "before" : "after");
     print_character(&why->parent);
-    printf(", by ");
+    printf(", which ");
     print_name(query, why->parent.id.agent);
-    printf("%s.\n", element->offset > 0 ? ", the character typed just before it" : "");
+    printf(" wrote.\n");
 }
 
-static void print_key(const struct why_element *element)
+/// Prints the rule that orders two characters that were inserted in the same place.
+static void print_rule(const struct why_element *element, const struct why_element *sibling)
 {
-    if (element->outer)
-        printf("(%016" PRIx64 ")", element->id.agent);
+    if (sibling->outer != element->outer)
+        printf("text stays on its line when somebody else starts a new one");
+    else if (element->outer ? sibling->id.agent != element->id.agent
+                            : sibling->lamport == element->lamport)
+        printf("its id is %s", sibling->id.agent > element->id.agent ? "higher" : "lower");
     else
-        printf("(%" PRIu64 ", %016" PRIx64 ")", element->lamport, element->id.agent);
+        printf("its logical clock is %s (%" PRIu64 " against %" PRIu64 ")",
+               sibling->lamport > element->lamport ? "higher" : "lower", sibling->lamport,
+               element->lamport);
 }
 
 static void print_siblings(const struct query *query, const struct why *why)
 {
     const struct why_element *siblings = (const void *)why->siblings.data;
     size_t count = why->siblings.size / sizeof(*siblings);
-    if (count == 0) {
-        printf("Nothing else was put at that place.\n");
-        return;
-    }
-    printf("At that place also stands what was put there without knowing of it. Of characters %s "
-           "one\nparent the one with the %s %s stands first; its own is ",
-           why->left ? "left of" : "right of", why->left ? "smaller" : "greater",
-           why->element.outer ? "(agent)" : "(Lamport time, agent)");
-    print_key(&why->element);
-    printf(":\n");
+    printf("%s\n", count == 0 ? "Nothing else was inserted in the same place."
+                              : "Other text was inserted in the same place. All replicas put it in "
+                                "the same order:");
     for (size_t i = 0; i < count; i++) {
-        bool greater = why_greater(&siblings[i], &why->element);
         printf("  ");
         print_character(&siblings[i]);
         printf(" by ");
         print_name(query, siblings[i].id.agent);
-        printf(" stands %s it: ", greater == why->left ? "behind" : "before");
-        if (siblings[i].outer != why->element.outer) {
-            printf("text keeps its line when someone else begins a new one.\n");
-            continue;
-        }
-        print_key(&siblings[i]);
-        printf(" is %s.\n", greater ? "greater" : "smaller");
+        printf(" comes %s, because ",
+               why_greater(&siblings[i], &why->element) == why->left ? "later" : "earlier");
+        print_rule(&why->element, &siblings[i]);
+        printf(".\n");
     }
 }
 
@@ -218,41 +212,32 @@ static void print_deletes(const struct query *query, const struct why *why)
     const struct why_atom *deletes = (const void *)why->deletes.data;
     const struct why_atom *undeletes = (const void *)why->undeletes.data;
     size_t count = why->deletes.size / sizeof(*deletes);
-    size_t cancels = why->undeletes.size / sizeof(*undeletes);
     if (count == 0)
         printf("Nobody deleted it.\n");
     for (size_t i = 0; i < count; i++) {
-        printf("Deleted by ");
-        print_name(query, deletes[i].id.agent);
-        print_time(query, deletes[i].id);
-        printf(" (");
+        print_action(query, deletes[i].id, "deleted it");
         print_id(deletes[i].id);
-        printf(", Lamport time %" PRIu64 ")", deletes[i].lamport);
-        for (size_t j = 0; j < cancels; j++) {
+        for (size_t j = 0; j < why->undeletes.size / sizeof(*undeletes); j++) {
             if (undeletes[j].target.agent != deletes[i].id.agent ||
                 undeletes[j].target.seq != deletes[i].id.seq)
                 continue;
-            printf("; cancelled by ");
-            print_name(query, undeletes[j].id.agent);
-            print_time(query, undeletes[j].id);
-            printf(" (");
+            printf(", and ");
+            print_action(query, undeletes[j].id, "undid that");
             print_id(undeletes[j].id);
-            putchar(')');
         }
         printf(".\n");
     }
-    if (count > 0)
-        printf("%s\n", why->visible ? "All of that is cancelled, so it is there."
-                                    : "A delete that nobody cancelled is enough: it is not there.");
+    if (!why->visible && why->undeletes.size > 0)
+        printf("It stays deleted until every deletion is undone.\n");
 }
 
-static void print_beside(const char *where, bool there, const struct why_element *beside)
+static void print_neighbour(const char *side, bool exists, const struct why_element *neighbour)
 {
-    printf("%s it stands ", where);
-    if (there)
-        print_character(beside);
+    if (exists)
+        print_character(neighbour);
     else
         fputs("nothing", stdout);
+    printf(" %s it", side);
 }
 
 static void print_line(const struct query *query, const struct why *why)
@@ -261,9 +246,11 @@ static void print_line(const struct query *query, const struct why *why)
     print_insert(query, why);
     print_siblings(query, why);
     print_deletes(query, why);
-    print_beside("\nBefore", why->has_before, &why->before);
-    print_beside("; behind", why->has_after, &why->after);
-    printf(" (deleted characters count here).\n");
+    printf("\nIf you count deleted characters too, there is ");
+    print_neighbour("before", why->has_before, &why->before);
+    printf(" and ");
+    print_neighbour("after", why->has_after, &why->after);
+    printf(".\n");
 }
 
 // -------------------------------------------------------------------------------------------- JSON
@@ -358,7 +345,7 @@ static int follow_to_element(struct weft_id *id, const struct query *query)
                                text, history_kind(run->kind));
         *id = why_target(run, *id);
         id_format(target, *id);
-        remark("%s is the %s of %s", text, history_kind(run->kind), target);
+        remark("%s %s %s", text, run->kind == WEFT_RUN_DELETE ? "deletes" : "undoes", target);
     }
 }
 
@@ -407,7 +394,7 @@ static int run_why(const struct arguments *arguments)
 
 static const struct command_option why_options[] = {
     {"unit", 'u', "UNIT", "what a POSITION counts: characters (default), utf16 or bytes"},
-    {"text", 't', NULL,
+    {"text", '\0', NULL,
      "treat the last argument as text, even if it looks like a position or an id"},
     {.name = NULL},
 };

@@ -95,12 +95,11 @@ static int revert(struct restoring *all, const char *name, const struct version_
 static void restore_named(struct restoring *all, const char *name, const struct copy *copy,
                           bool exists)
 {
-    const char *words[] = {arguments_word(all->arguments, 0), name};
     struct arguments arguments = *all->arguments;
     struct version_option version_option = {.begun = false};
     const char *result = "restored", *digest = all->remote.etag;
     int code = EXIT_FINE;
-    arguments.positionals = words;
+    arguments.positionals[1] = name;
     arguments.positional_count = 2;
     if (exists)
         code = restore_document(&all->remote, &version_option, &arguments);

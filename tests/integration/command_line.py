@@ -1,0 +1,103 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""Rules for the whole command line: help, short flags, WEFT_URL and questions."""
+import os
+import re
+import subprocess
+
+from support.cluster import BINARY, Cluster, Failed, environment, weft
+from support.tap import run, slow
+
+
+def expect(got, wanted, what):
+    if got != wanted:
+        raise Failed(f"{what}: {got!r}, not {wanted!r}")
+
+
+def at_terminal(answer, *arguments):
+    """Runs a command whose input is a terminal, on which `answer` is typed."""
+    outer, inner = os.openpty()
+    try:
+        os.write(outer, answer.encode())
+        return subprocess.run([BINARY, *arguments], stdin=inner, capture_output=True, text=True, check=False,
+                              timeout=20 * slow(), env=environment())
+    finally:
+        os.close(outer)
+        os.close(inner)
+
+
+def short_flags():
+    """a short flag stands for one option, and an option has the same short flag wherever it has one"""
+    overview = weft("--help").stdout.decode()
+    commands = re.findall(r"^  (\w+(?: \w+)?) {2,}\S", overview, re.MULTILINE)
+    expect(len(commands) > 40, True, "commands in the overview")
+    pairs = set()
+    for command in commands:
+        text = weft("help", *command.split()).stdout.decode()
+        expect(text.startswith(f"usage: weft {command}") and "\nexamples:\n  " in text, True, text)
+        pairs |= set(re.findall(r"^  -(\w), --(\S+)", text, re.MULTILINE))
+    expect(("a", "author") in pairs, True, "-a")
+    for side in (0, 1):
+        words = [pair[side] for pair in pairs]
+        expect(sorted(pair for pair in pairs if words.count(pair[side]) > 1), [], "flags with several meanings")
+
+
+def no_dangerous_guess():
+    """a mistyped command of two words gets no suggestion"""
+    result = weft("cluster", "leve", check=False)
+    expect((result.returncode, b"leave" in result.stderr), (2, False), result.stderr)
+    expect(b"cluster forget" in weft("cluster", "--help").stdout, True, "the list of commands")
+
+
+def default_address():
+    """WEFT_URL stands for an address that was left out, and never replaces one that was given"""
+    with Cluster(1) as cluster:
+        cluster.add(join=False).start()
+        default, other = cluster[0], cluster[1]
+        default.env["WEFT_URL"] = default.url  # a node must not take it for a mistyped option
+        default.start()
+        env = {"WEFT_URL": default.url}
+        file = os.path.join(cluster.folder, "file.txt")
+        with open(file, "w", encoding="ascii") as out:
+            out.write("from a file")
+        weft("put", "a", stdin=b"first", env=env)
+        weft("label", "a", "old", env=env)
+        weft("put", "a", file, env=env)
+        weft("put", other.url, "b", stdin=b"by URL", env=env)
+        weft("put", other.data, "c", stdin=b"by directory", env=env)
+        expect(weft("ls", env=env).stdout.split()[0], b"a", "the list")
+        expect([default.text(name) for name in "abc"], ["from a file", None, None], "at WEFT_URL")
+        expect([other.text(name) for name in "abc"], [None, "by URL", "by directory"], "at the other node")
+        for name in ("cat", "show"):
+            expect(weft(name, "a", "--at", "old", env=env).stdout, b"first", name)
+        expect(b"node-1" in weft("cluster", "ls", env=env).stdout, True, "members")
+        expect(weft("put", "./mistyped", "a", stdin=b"", env=env, check=False).returncode, 4, "a mistyped directory")
+        expect(weft("rm", other.url, env=env, check=False).returncode, 2, "a missing name")
+        expect(weft("cat", "a", check=False).returncode, 2, "without WEFT_URL")
+
+
+def questions():
+    """erase and cluster leave ask at a terminal, and only there; a name that was never used cannot be erased"""
+    with Cluster(1) as cluster:
+        node = cluster.start()[0]
+        for name in "abcd":
+            weft("put", node.url, name, stdin=b"text")
+        for answer in ("\n", "n\n", "yesterday\n", "\x04"):
+            for words in (("erase", node.url, "a"), ("cluster", "leave", node.url)):
+                result = at_terminal(answer, *words)
+                expect((result.returncode, "[y/N]" in result.stderr), (1, True), result.stderr)
+        expect(node.text("a"), "text", "after saying no")
+        expect(at_terminal("y\n", "erase", node.url, "a").returncode, 0, "after saying yes")
+        expect("[y/N]" in at_terminal("", "erase", node.url, "b", "--yes").stderr, False, "a question despite --yes")
+        expect(b"[y/N]" in weft("erase", node.url, "c", stdin=b"n\n").stderr, False, "a question in a pipe")
+        expect([node.text(name) for name in "abc"], [None] * 3, "erased")
+        weft("rm", node.url, "d")
+        weft("erase", node.url, "d", "--yes")
+        for _ in range(2):
+            result = weft("erase", node.url, "mistyped", "--yes", check=False)
+            expect((result.returncode, b"no document" in result.stderr), (1, True), result.stderr)
+        expect(at_terminal("yes\n", "cluster", "leave", node.url).returncode, 0, "leaving")
+        expect(node.process.wait(20 * slow()), 0, "the node's exit code")
+
+
+run(short_flags, no_dangerous_guess, default_address, questions)
