@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <string.h>
 
+#include "base/spans.h"
 #include "bench/commands.h"
 #include "bench/core.h"
 #include "bench/serve/dialect.h"
@@ -45,6 +46,24 @@ static const struct scenario *find_scenario(const char *name)
     return NULL;
 }
 
+/// Turns a list such as "weft,socketio" into a bit for each server. NULL stands for all.
+static int read_servers(unsigned *kinds_out, const char *list)
+{
+    unsigned kinds = list ? 0 : ~0U;
+    for (struct span rest = span_of_text(list ? list : ""); rest.size > 0;) {
+        struct span key = span_split(&rest, ',');
+        int kind = 0;
+        while (kind < SERVER_KINDS && !span_equal(key, span_of_text(servers[kind].key)))
+            kind++;
+        if (kind == SERVER_KINDS)
+            return print_error(EXIT_USAGE, "there is no server \"%.*s\"; see --help", (int)key.size,
+                               key.data);
+        kinds |= 1U << kind;
+    }
+    *kinds_out = kinds;
+    return EXIT_FINE;
+}
+
 static int read_options(struct scenarios *scenarios, const struct arguments *arguments)
 {
     uint64_t seconds = 3;
@@ -58,6 +77,8 @@ static int read_options(struct scenarios *scenarios, const struct arguments *arg
                                 1000000);
     if (code == EXIT_FINE)
         code = arguments_number(&rate, arguments, "rate", CONFIG_COUNT, 1, 10000);
+    if (code == EXIT_FINE)
+        code = read_servers(&scenarios->kinds, arguments_value(arguments, "servers"));
     scenarios->seconds = (double)seconds;
     scenarios->rate = (double)rate;
     return code;

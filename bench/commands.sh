@@ -53,7 +53,8 @@ bench_all() {
   [[ " $* " != *" -h "* && " $* " != *" --help "* ]] || exec python3 -B bench/run.py --help
   need chromium redis-server
   build_tests # for the simulator and the browser driver
-  ninja_in build weft src/web/core/weft_core.wasm bench/bench_worst bench/bench_crowd tests/sim/sim_cost
+  ninja_in build weft src/web/core/weft_core.wasm bench/bench_worst bench/bench_crowd bench/libslow_disk.so \
+    tests/sim/sim_cost
   modules bench/compare --omit=dev
   modules bench/serve/peers --omit=dev
   exec python3 -B bench/run.py "$@"

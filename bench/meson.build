@@ -30,6 +30,8 @@ bench_sources = files(
 
 measured = get_option('b_sanitize') == 'none' # sanitized builds are not benchmarked
 
+shared_module('slow_disk', 'serve/slow_disk.c', build_by_default: measured)
+
 executable('bench_store', 'store.c',
   include_directories: root_inc,
   dependencies: io_dep,

@@ -12,10 +12,11 @@ import os
 import re
 import sys
 import textwrap
+from statistics import median
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 RESULTS = os.path.join(ROOT, "bench/results")
-PAGES = ["docs/benchmarks.md", "README.md", "docs/deploy/README.md"]
+PAGES = ["docs/benchmarks.md", "docs/internals/measurements.md", "README.md", "docs/deploy/README.md"]
 BLOCK = re.compile(r"(<!-- bench: (\w+) -->\n).*?(<!-- end -->)", re.DOTALL)
 MISSING = "not measured"
 LEVEL = 1.25  # two figures that differ by a smaller factor count as equal
@@ -25,7 +26,8 @@ LIBRARIES = {"weft_native": "weft, native", "weft_native_snapshot": "weft, nativ
              "diamond_types": "diamond-types", "json_joy": "json-joy", "yjs": "Yjs", "ywasm": "Yrs", "loro": "Loro",
              "automerge": "Automerge"}
 BINDINGS = {"none": "ProseMirror alone", "weft": "weft", "yjs": "y-prosemirror"}
-NOT_PEERS = ("weft", "bare epoll", "ProseMirror alone")
+NAMES = {**SERVERS, **LIBRARIES}
+NOT_PEERS = ("weft", "epoll", "none")  # keys begin with these
 
 # A figure of `weft bench serve`: what it means. Its first word names the part.
 NODE = {
@@ -35,6 +37,7 @@ NODE = {
     "readers_delivery_ms": "1,000 readers of one document, 50 edits a second: delivery, ms",
     "readers_deliveries_per_s": "1,000 readers of one document: most deliveries a second",
     "steady_delivery_ms": "1,000 documents, 1,000 edits a second: delivery, ms",
+    "steady_ack_ms": "1,000 documents, 1,000 edits a second: until an edit is on disk, ms",
     "steady_written_mb_per_s": "1,000 documents, 1,000 edits a second: written to disk, MB/s",
     "documents_cpu_us": "1,000 documents of 5 people, 5,000 edits a second: CPU for a delivery, us",
     "documents_delivery_ms": "1,000 documents of 5 people, 5,000 edits a second: delivery, ms",
@@ -59,14 +62,26 @@ NODE = {
 # The most that we wanted a figure to be; for latencies, their 99th percentile.
 GOALS = {"storm_s": 0.8, "storm_cpu_us": 60, "idle_bytes": 1700, "steady_written_mb_per_s": 10, "documents_cpu_us": 15,
          "documents_delivery_ms": 5, "nodes_cpu_unread_us": 30, "tls_wait_ms": 20, "hold_s": 90, "hold_delivery_ms": 50}
-COMPARED = ["storm_s", "idle_bytes", "readers_delivery_ms", "readers_deliveries_per_s", "steady_delivery_ms",
-            "documents_edits_per_s", "nodes_delivery_ms", "nodes_cpu_unread_us"]
-# A figure of compare.mjs: its column, and its row in the summary.
-CRDT = {"local.ms": ("local, ms", "applying local edits, ms"), "update.ms": ("update, ms", "applying updates, ms"),
-        "encode.ms": ("encode, ms", None), "load.ms": ("load, ms", None),
-        "first.ms": ("first load, ms", "loading it in a new process, ms"), "encode.bytes": ("bytes", None),
-        "encode.deflated_bytes": ("compressed", "the compressed document, bytes"),
-        "memory.bytes": ("memory, bytes", "memory, bytes")}
+# A row of the summary: (label, part, figure, what the part's rows must match).
+PAPER, PARAGRAPHS = {"trace": "automerge-paper"}, {"shape": "paragraphs"}
+SUMMARY = [
+    ("1,000 documents, 1,000 edits a second: delivery, ms", "steady", "steady_delivery_ms.p50", {}),
+    ("the same on a slow disk, ms", "slow_disk", "steady_delivery_ms.p50", {}),
+    ("delivery at a second node, ms", "nodes", "nodes_delivery_ms.p50", {}),
+    ("1,000 documents of 5 people: most edits a second", "documents", "documents_edits_per_s", {}),
+    ("1,000 readers of one document: most deliveries a second", "readers", "readers_deliveries_per_s", {}),
+    ("12,000 people connect at once: until all can edit, s", "storm", "storm_s", {}),
+    ("memory for an idle connection, bytes", "idle", "idle_bytes", {}),
+    ("500,000 connections: 99 % of deliveries, ms", "hold", "hold_delivery_ms.p99", {}),
+    ("a history of 260,000 edits: opening it in a page, ms", "compare", "first.ms", PAPER),
+    ("a history of 260,000 edits: compressed, bytes", "compare", "encode.deflated_bytes", PAPER),
+    ("ProseMirror with 1,000 paragraphs: a key, ms", "editors", "key.author_ms", PARAGRAPHS),
+    ("ProseMirror with 1,000 paragraphs: opening, ms", "editors", "open_ms", PARAGRAPHS),
+]
+IN_README = ("steady", "nodes", "storm", "hold")
+CRDT = {"local.ms": "local, ms", "update.ms": "update, ms", "encode.ms": "encode, ms", "load.ms": "load, ms",
+        "first.ms": "first load, ms", "encode.bytes": "bytes", "encode.deflated_bytes": "compressed",
+        "memory.bytes": "memory, bytes"}
 RICH = {"key.author_ms": "a key, ms", "enter.author_ms": "Enter, ms", "mark.author_ms": "a mark, ms",
         "key.reader_ms": "a key at a reader, ms", "open_ms": "open, ms", "enter.bytes": "Enter, bytes",
         "mark.bytes": "a mark, bytes"}
@@ -77,9 +92,14 @@ used = set()  # the parts that the current block has read
 # --------------------------------------------------------------------------------------------------------- figures
 
 
+def matching(rows, wanted):
+    return [row for row in rows if all(row[key] == wanted[key] for key in wanted)]
+
+
 def rows_of(part, **wanted):
+    """Returns rows of the part's first run."""
     used.add(part)
-    return [row for row in results.get(part, {}).get("rows", []) if all(row[key] == wanted[key] for key in wanted)]
+    return matching(results.get(part, {}).get("rows", []), wanted)
 
 
 def get(row, path):
@@ -88,13 +108,13 @@ def get(row, path):
     return row
 
 
-def figures_of(rows, names, name_key, path):
-    """Returns {name: figure} for the rows that have the figure."""
-    return {names[row[name_key]]: get(row, path) for row in rows if get(row, path) is not None}
+def figures_of(rows, path):
+    """Returns {key of the server or library: figure} for the rows that have the figure."""
+    return {row.get("server") or row["peer"]: get(row, path) for row in rows if get(row, path) is not None}
 
 
 def served(key):
-    figures = figures_of(rows_of(key.split("_")[0]), SERVERS, "server", key)
+    figures = figures_of(rows_of(key.split("_")[0]), key)
     if key == "documents_delivery_ms":  # near a server's limit, its latency is only the length of a queue
         return {name: figures[name] for name, most in served("documents_edits_per_s").items()
                 if name in figures and (name == "weft" or most > 1.5 * 5000)}
@@ -106,14 +126,17 @@ def quantile(figure, name="p50"):
 
 
 def show(figure, missing=""):
-    """Formats a number with three significant digits or as an integer, and a latency as median / 99 %."""
+    """Formats a count in full, a measured number with two significant digits, and a latency as median / 99 %."""
     if figure is None:
         return missing
     if isinstance(figure, str):
         return figure
     if isinstance(figure, dict):
         return f"{show(figure['p50'])} / {show(figure['p99'])}"
-    return f"{figure:,.0f}" if abs(figure) >= 99.95 else f"{round(figure, 3):.3g}"
+    if isinstance(figure, int):
+        return f"{figure:,}"
+    rounded = float(f"{figure:.2g}")
+    return f"{rounded:,.0f}" if abs(rounded) >= 10 else f"{rounded:#.2g}"
 
 
 def cost(figure, key):
@@ -128,7 +151,7 @@ def best_peer(figures, key):
 
 def peer_cell(figures, key):
     peer = best_peer(figures, key)
-    return peer and f"{show(figures[peer])} ({peer})"
+    return peer and f"{show(figures[peer])} ({NAMES[peer]})"
 
 
 def table(header, rows, labels=1):
@@ -138,43 +161,63 @@ def table(header, rows, labels=1):
     return "".join("|" + "".join(f" {show(cell)}".rstrip() + " |" for cell in line) + "\n" for line in lines)
 
 
-def comparisons():
-    """Returns (label, key, {name: figure}) for each row of the summary."""
-    paper, rich = rows_of("compare", trace="automerge-paper"), rows_of("editors", shape="paragraphs")
-    return ([(NODE[key], key, served(key)) for key in COMPARED]
-            + [(f"260,000 edits in JavaScript: {label}", key, figures_of(paper, LIBRARIES, "peer", key))
-               for key, (_, label) in CRDT.items() if label]
-            + [(f"rich text in ProseMirror: {RICH[key]}", key, figures_of(rich, BINDINGS, "peer", key))
-               for key in ("key.author_ms", "enter.author_ms", "open_ms")])
+def best_peers(part, rows):
+    """Returns the keys of the peers with which the summary compares weft, given the rows of a part's first run."""
+    return sorted({best_peer(figures_of(matching(rows, wanted), key), key)
+                   for _, its_part, key, wanted in SUMMARY if its_part == part} - {None})
+
+
+def comparison(part, key, wanted):
+    """Returns the best peer's name, and its and weft's figures in each run. Without a peer, they are None and []."""
+    first = rows_of(part, **wanted)
+    runs = [figures_of(matching(rows, wanted), key) for rows in [first, *results.get(part, {}).get("repeats", [])]]
+    peer = best_peer(runs[0], key)
+    theirs, ours = ([float(run[name]) for run in runs if name in run] for name in (peer, "weft"))
+    return (BINDINGS if part == "editors" else NAMES).get(peer), theirs, ours
+
+
+def leads(theirs, ours, key):
+    """Returns how many times better weft was in each run."""
+    return [cost(their, key) / cost(our, key) for their, our in zip(theirs, ours)]
+
+
+def spread(figures):
+    """Formats the median of several runs, with the lowest and the highest unless all look the same."""
+    low, middle, high = (show(pick(figures)) for pick in (min, median, max))
+    return middle if low == high else f"{middle} <sub>{low} to {high}</sub>"
 
 # ---------------------------------------------------------------------------------------------------------- blocks
 
 
-def summary():
-    rows = []
-    for label, key, figures in comparisons():
-        peer, factor, verdict = best_peer(figures, key), 0, MISSING
-        if peer and "weft" in figures:
-            factor = cost(figures[peer], key) / cost(figures["weft"], key)
-            times = max(factor, 1 / factor)
-            verdict = "level" if times < LEVEL else f"**{'ahead' if factor > 1 else 'behind'}**, {times:.1f} times"
-        rows.append((-factor, [verdict, label, figures.get("weft"), peer_cell(figures, key)]))
-    return table(["weft is", "work", "weft", "best peer"], [row for _, row in sorted(rows, key=lambda row: row[0])], 2)
+def verdict(factors):
+    times = max(median(factors), 1 / median(factors))
+    if times < LEVEL or min(factors) < 1 < max(factors):
+        return "level"
+    return f"**{'ahead' if median(factors) > 1 else 'behind'}**, {show(times)} times"
 
 
-def node(keys=NODE, with_goals=True):
+def summary(parts=None):
     rows = []
-    for key in keys:
+    for label, part, key, wanted in SUMMARY:
+        if not parts or part in parts:
+            peer, theirs, ours = comparison(part, key, wanted)
+            rows.append([label, spread(ours) if ours else MISSING])
+            rows[-1] += [spread(theirs), peer, verdict(leads(theirs, ours, key))] if ours and peer else [""] * 3
+    return table(["work", "weft", "best peer", "which is", "weft is"], rows, 5)
+
+
+def node():
+    rows = []
+    for key, label in NODE.items():
         figures, goal = served(key), GOALS.get(key)
         weft = figures.get("weft")
-        rows.append([NODE[key], figures.get("bare epoll"), peer_cell(figures, key), show(weft, MISSING)])
-        if with_goals:
-            rows[-1].append(goal and show(goal) + (", missed" if weft and quantile(weft, "p99") > goal else ""))
-    return table(["latencies: median / 99 %", "bare server", "best peer", "weft"] + ["goal"] * with_goals, rows)
+        rows.append([label, figures.get("epoll"), peer_cell(figures, key), show(weft, MISSING),
+                     goal and show(goal) + (", missed" if weft and quantile(weft, "p99") > goal else "")])
+    return table(["latencies: median / 99 %", "bare server", "best peer", "weft", "goal"], rows)
 
 
 def readme():
-    return node(["storm_s", "readers_delivery_ms", "steady_delivery_ms", "hold_connections", "hold_delivery_ms"], False)
+    return summary(IN_README)
 
 
 def sizing():
@@ -211,7 +254,7 @@ def model():
 
 def gossip():
     return table(["nodes", "heartbeats from each node, bytes a second", "messages for an edit", "bytes for an edit"],
-                 [[float(row[i]) for i in (0, 2, 3, 4)] for counted in rows_of("gossip") for row in counted[1:]], 0)
+                 [[int(row[0]), *map(float, row[2:5])] for counted in rows_of("gossip") for row in counted[1:]], 0)
 
 
 def scaling():
@@ -220,7 +263,7 @@ def scaling():
 
 def compare():
     traces = dict.fromkeys(row["trace"] for row in rows_of("compare"))
-    return "\n".join(table([trace, *(column for column, _ in CRDT.values())],
+    return "\n".join(table([trace, *CRDT.values()],
                            [[f"{LIBRARIES[row['peer']]} {row['version']}".strip(),
                              *(show(get(row, key), "-" if "stopped_after_s" in row else "") for key in CRDT)]
                             for row in rows_of("compare", trace=trace)]) for trace in traces) or table([], [])
@@ -287,26 +330,30 @@ def fill(match):
 
 
 def plot():
-    """Draws each row of the summary with all peers, as bars in two columns."""
-    lines, bottoms = [], [0, 0]
-    for label, key, figures in comparisons():
-        if "weft" not in figures:
+    """Draws how many times better weft is in each row of the summary: a bar for the median, and a line for all runs."""
+    def x_of(factor):
+        return round(600 + 75 * math.log2(min(max(factor, 1 / 5), 12)))
+
+    lines, y = [], 16
+    for label, part, key, wanted in SUMMARY:
+        peer, theirs, ours = comparison(part, key, wanted)
+        if not (factors := leads(theirs, ours, key)):
             continue
-        column = bottoms.index(min(bottoms))
-        x, y = 10 + 480 * column, bottoms[column] + 26
-        lines.append(f'<text x="{x}" y="{y}" font-weight="bold">\n{label}</text>')
-        for name in sorted(figures, key=lambda name: cost(figures[name], key)):
-            y += 15
-            width = max(1, round(240 * quantile(figures[name]) / max(map(quantile, figures.values()))))
-            color = "#c2410c" if name.startswith("weft") else "#94a3b8"
-            lines += [f'<text x="{x + 124}" y="{y}" text-anchor="end">{name}</text>',
-                      f'<rect x="{x + 130}" y="{y - 9}" width="{width}" height="11" fill="{color}"/>',
-                      f'<text x="{x + 136 + width}" y="{y}">{show(figures[name])}</text>']
-        bottoms[column] = y
+        y += 26
+        left, right = sorted([x_of(1), x_of(median(factors))])
+        color = "#0f766e" if median(factors) > 1 else "#c2410c"
+        lines += [f'<text x="10" y="{y}">{label.rpartition(", ")[0] if label.count(", ") else label}</text>',
+                  f'<text x="970" y="{y}" text-anchor="end" fill="#64748b">{peer}</text>',
+                  f'<rect x="{left}" y="{y - 12}" width="{max(right - left, 1)}" height="15" fill="{color}"/>',
+                  f'<path d="M{x_of(min(factors))} {y - 4.5}H{x_of(max(factors))}" stroke="black" stroke-width="2"/>']
+    grid = [f'<path d="M{x_of(factor)} 24V{y + 10}" stroke="#cbd5e1"/>\n'
+            f'<text x="{x_of(factor)}" y="18" text-anchor="middle" fill="#64748b">{text}</text>'
+            for factor, text in [(1 / 4, "4 × worse"), (1 / 2, "2 ×"), (1, "equal"), (2, "2 ×"), (4, "4 ×"),
+                                 (8, "8 × better")]]
     return "\n".join(["<!-- SPDX-License-Identifier: MIT; generated by bench/report.py -->",
-                      f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 960 {max(bottoms) + 15}"',
-                      ' font-family="sans-serif" font-size="11">', '<rect width="100%" height="100%" fill="white"/>',
-                      *lines, "</svg>\n"])
+                      f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 980 {y + 20}"',
+                      ' font-family="sans-serif" font-size="13">', '<rect width="100%" height="100%" fill="white"/>',
+                      *grid, *lines, "</svg>\n"])
 
 
 def read(path):

@@ -56,6 +56,8 @@ PARTS = {
     "storm": serve("storm", 35),
     "readers": serve("readers", 50),
     "steady": serve("steady", 50, "-s 5"),
+    "slow_disk": (20, f"LD_PRELOAD=build/bench/libslow_disk.so {SERVE} steady --servers weft,ywebsocket",
+                  "-s 5", "-s 1", json_lines),
     "shards": serve("shards", 50),
     "documents": serve("documents", 60),
     "nodes": serve("nodes", 30),
@@ -76,6 +78,10 @@ PARTS = {
     "gossip": (3, "build/tests/sim/sim_cost", "", "2 3", markdown_tables),
     "scaling": (300, "tests/sim/cost_shards.py build/tests/sim/sim_cost", "", "100", markdown_tables),
 }
+# The parts of the summary run several times. After the first run, these arguments leave out all but the best peers.
+SOME_SERVERS = "{full} --servers {peers}"
+REPEATED = {**dict.fromkeys(["hold", "storm", "readers", "steady", "documents", "nodes", "idle"], SOME_SERVERS),
+            "slow_disk": "{full}", "compare": "-s 0.5 -p {peers} automerge-paper", "editors": ""}
 COUNTS = {"crowd", "gossip", "scaling"}  # parts that take no times, and so need no quiet machine
 
 
@@ -126,30 +132,38 @@ def execute(command, limit_s):
         return output.read(), failure
 
 
-def run(name, folder, quick):
+def run(name, folder, quick, run_count):
     """Runs one part. Returns whether it succeeded. Without any figures, the previous result stays."""
-    seconds, command, full_arguments, quick_arguments, parse = PARTS[name]
-    command = f"{command} {quick_arguments if quick else full_arguments}".strip()
-    print(f"{name}: {command}", flush=True)
+    seconds, program, full_arguments, quick_arguments, parse = PARTS[name]
+    command = f"{program} {quick_arguments if quick else full_arguments}".strip()
     result = {**origin(), "command": command}
-    busy = 0 if quick or name in COUNTS else busy_percent()
-    began = time.monotonic()
-    output, failure = execute(command, 2 * seconds + 60)
+    busy, failure, runs, began = 0, None, [], time.monotonic()
+    for _ in range(run_count if name in REPEATED and not quick else 1):
+        print(f"{name}: {command}", flush=True)
+        busy = max(busy, 0 if quick or name in COUNTS else busy_percent())
+        output, failure = execute(command, 2 * seconds + 60)
+        runs += [parse(output)] if output else []
+        if failure or not runs:
+            break
+        peers = ",".join(["weft", *report.best_peers(name, runs[0])])
+        command = f"{program} {REPEATED.get(name, '').format(full=full_arguments, peers=peers)}".strip()
     warnings = [f"other programs used {busy} % of the machine"] if busy > QUIET_PERCENT else []
     warnings += [f"incomplete: {failure}"] if failure else []
-    rows = parse(output) if output else []
-    if rows:
+    if any(runs):
         with open(f"{folder}/{name}.json", "w", encoding="utf-8") as file:
-            file.write(json.dumps({**result, "warnings": warnings, "rows": rows}, indent=1) + "\n")
+            json.dump({**result, "warnings": warnings, "rows": runs[0], "repeats": runs[1:]}, file, indent=1)
+            file.write("\n")
     print(f"{name}: {'; '.join([f'{time.monotonic() - began:.0f} s', *warnings])}", flush=True)
-    return bool(rows) and not failure
+    return any(runs) and not failure
 
 
 def main():
     parser = argparse.ArgumentParser(prog="./dev bench all", description=__doc__.partition("\n")[0], epilog=(
-        "Parts, and seconds on two cores: " + ", ".join(f"{name} {part[0]}" for name, part in PARTS.items())))
+        "Parts, and seconds for the first run on two cores: "
+        + ", ".join(f"{name} {part[0]}" for name, part in PARTS.items())))
     parser.add_argument("parts", nargs="*", metavar="PART", help="default: all but scaling; `none` only builds")
     parser.add_argument("--quick", action="store_true", help=f"try each part briefly, and write to {QUICK_FOLDER}")
+    parser.add_argument("--runs", type=int, default=3, help="how often the parts of the summary run; default 3")
     arguments = parser.parse_args()
     usual = [name for name in PARTS if name != "scaling"]  # valgrind takes long
     names = [name for name in arguments.parts or usual if name != "none"]
@@ -162,7 +176,7 @@ def main():
     folder = QUICK_FOLDER if arguments.quick else report.RESULTS
     os.makedirs(folder, exist_ok=True)
     try:
-        failed = [name for name in names if not run(name, folder, arguments.quick)]
+        failed = [name for name in names if not run(name, folder, arguments.quick, arguments.runs)]
     except KeyboardInterrupt:
         sys.exit("interrupted; the parts that had ended are saved")
     finally:

@@ -5,7 +5,7 @@
 //
 //   local     apply each edit of a single-author trace to an empty document, as a separate transaction
 //   encode    encode the whole document, with its history if the library keeps it
-//   load      turn these bytes into an editable document, and get its text
+//   load      turn these bytes into a document, get its text, and apply a first key that another replica typed
 //   first     the same once in a new process, before the compiler has warmed up
 //   memory    the cost of each additional document loaded from them: JavaScript heap plus wasm memories
 //   update    apply each transaction's encoded update to an empty document, in order
@@ -59,25 +59,28 @@ function bytesUsed() {
   return heapUsed + arrayBuffers + [...memories].reduce((sum, { buffer }) => sum + buffer.byteLength, 0);
 }
 
-// Measures the time to load the first document from the bytes, and the memory of further ones.
-function measureMemory(bytes) {
-  const open = () => {
-    const opened = peer.open(bytes);
-    peer.text(opened);
-    return opened;
-  };
-  const then = process.cpuUsage(), held = [open()];
+// Some libraries read the history only when they need it, so loading ends with the first key.
+function load({ bytes, key }) {
+  const opened = peer.open(bytes);
+  peer.text(opened);
+  peer.apply(opened, key);
+  return opened;
+}
+
+// Measures the time to load the first document, and the memory of further ones.
+function measureMemory(encoded) {
+  const then = process.cpuUsage(), held = [load(encoded)];
   report("first", { ms: processorMs(then) });
   const before = bytesUsed();
-  for (let i = 0; i < COPIES; i++) held.push(open());
+  for (let i = 0; i < COPIES; i++) held.push(load(encoded));
   report("memory", { bytes: Math.round((bytesUsed() - before) / COPIES), documents: held.length });
 }
 
 // The same in another process, which prints it.
-function measureMemoryApart(bytes) {
+function measureMemoryApart(encoded) {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), "weft-compare-")), saved = path.join(folder, "bytes");
   try {
-    fs.writeFileSync(saved, v8.serialize(bytes));
+    fs.writeFileSync(saved, v8.serialize(encoded));
     const program = fileURLToPath(import.meta.url);
     execFileSync(process.execPath, ["--expose-gc", program, name, file, seconds, saved], { stdio: "inherit" });
   } finally {
@@ -108,11 +111,11 @@ function repeat(task, check) {
 }
 
 let expected = trace.clamp ? null : trace.end; // git-makefile's final text assumes a different order
-function right(doc) {
+function right(doc, typed = "") {
   expected ??= peer.text(doc);
-  if (peer.text(doc) !== expected) throw new Error(`${name}: ${trace.name}: another text`);
+  if (peer.text(doc) !== typed + expected) throw new Error(`${name}: ${trace.name}: another text`);
 }
-const rightAndFree = (doc) => (right(doc), peer.free(doc));
+const rightAndFree = (doc, typed) => (right(doc, typed), peer.free(doc));
 
 function build(message) {
   if (!trace.sequential) return replay(trace, peer, message);
@@ -143,16 +146,12 @@ right(doc);
 const encode = repeat(() => peer.encode(doc), () => {});
 const bytes = peer.encode(doc);
 report("encode", { ...encode, bytes: bytes.length, deflated_bytes: deflateRawSync(bytes).length });
+const key = peer.transaction(doc, [{ at: 0, at16: 0, deleted: 0, deleted16: 0, text: "x" }]);
 peer.free(doc);
 doc = null;
 
-report("load", repeat(() => {
-  const opened = peer.open(bytes);
-  peer.text(opened);
-  return opened;
-}, rightAndFree));
-
-measureMemoryApart(bytes);
+report("load", repeat(() => load({ bytes, key }), (opened) => rightAndFree(opened, "x")));
+measureMemoryApart({ bytes, key });
 
 const updates = [];
 peer.free(build((_, update) => updates.push(update)));

@@ -55,6 +55,8 @@ static const struct about {
     [DURABLE_EDITS] = {"durable_edits_per_s", "edits that reach the disk a second", MORE},
     [STEADY_LATENCY] = {"steady_delivery_ms", "1,000 documents, 1,000 edits a second: delivery, ms",
                         TIMES},
+    [STEADY_DURABLE] = {"steady_ack_ms", "1,000 documents, 1,000 edits a second: until on disk, ms",
+                        TIMES},
     [STEADY_WRITTEN] = {"steady_written_mb_per_s",
                         "1,000 documents, 1,000 edits a second: written to disk, MB/s", LESS},
     [SLOW_SECONDS] = {"slow_s", "opening a document over 1.6 Mbit/s and 150 ms, s", LESS},

@@ -216,6 +216,7 @@ static const char *run_steady(struct scenarios *scenarios, enum server_kind kind
     if (error != NULL)
         return error;
     figure_set_latency(figures, STEADY_LATENCY, &trial.load.delivering);
+    figure_set_latency(figures, STEADY_DURABLE, &trial.load.acking);
     double written = server_usage(&trial.server).written_bytes - trial.usage.written_bytes;
     if (kind == SERVER_WEFT && written > 0) // a folder in memory has no such count
         figure_set(figures, STEADY_WRITTEN, written / 1e6 / trial.load.seconds);
@@ -476,7 +477,7 @@ const struct scenario scenarios_all[SCENARIOS_MAX] = {
 
 void scenario_run(struct scenarios *scenarios, const struct scenario *scenario)
 {
-    unsigned kinds = scenario->kinds;
+    unsigned kinds = scenario->kinds & scenarios->kinds;
     if (scenarios->place.peers == NULL)
         kinds &= OURS;
     for (int kind = 0; kind < SERVER_KINDS && !interrupted(); kind++) {

@@ -11,6 +11,7 @@ enum { SCENARIOS_MAX = 16, SCENARIO_NOTE_BYTES = 256 };
 struct scenarios {
     struct server_place place;
     double seconds; // of each course
+    unsigned kinds; // servers to measure, a bit each
     // Of `people`, `store` and `hold`:
     struct load_target node; // a running one
     uint64_t connections;    // 0: as many as the scenario has otherwise

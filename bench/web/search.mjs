@@ -11,7 +11,7 @@ import { Device, seeded } from "../../tests/client/support.mjs";
 
 const DOCUMENTS = Number(process.argv[2] ?? 100000);
 const STORED_BYTES = 2000;
-const TYPED_BYTES = 10000;
+const TYPED_BYTES = [10000, 100000];
 const TYPISTS = 20;
 const KEY_MS = 200;
 const TYPING_MS = 1000 * Number(process.argv[3] ?? 61);
@@ -38,18 +38,20 @@ const indexed = (node) => until("the index is complete", async () => !(await sea
 const processorMs = ({ process: { pid } }) => readdirSync(`/proc/${pid}/task`).reduce((sum, thread) =>
   sum + readFileSync(`/proc/${pid}/task/${thread}/schedstat`, "ascii").split(" ")[0] / 1e6, 0);
 
+const writtenBytes = ({ process: { pid } }) => Number(/wchar: (\d+)/.exec(readFileSync(`/proc/${pid}/io`, "ascii"))[1]);
+
 async function measure(node, work) {
   const before = processorMs(node);
   await work();
   return processorMs(node) - before;
 }
 
-/** Returns the processor time for TYPING_MS of typing, and how long it took to find a word that was typed then. */
-async function type(options, isSearching) {
+/** Returns the processor time and the bytes written for TYPING_MS of typing, and how soon a new word was found. */
+async function type(bytes, options, isSearching) {
   const cluster = await Cluster.start(1, { options }), [node] = cluster.nodes, device = new Device(node);
   const documents = [];
   for (let i = 0; i < TYPISTS; i++) {
-    await put(node, `typed-${i}`, prose(TYPED_BYTES));
+    await put(node, `typed-${i}`, prose(bytes));
     documents.push(await device.open(`typed-${i}`));
   }
   const timers = [];
@@ -60,7 +62,8 @@ async function type(options, isSearching) {
   }
   if (isSearching) timers.push(setInterval(() => search(node, "nothing"), 10000));
   await search(node, isSearching ? "nothing" : "");
-  const ms = await measure(node, () => sleep(TYPING_MS));
+  const before = writtenBytes(node), ms = await measure(node, () => sleep(TYPING_MS));
+  const written = writtenBytes(node) - before;
   let foundMs = 0;
   for (const marker of isSearching ? ["xylophone", "zither"] : []) { // the second comes at the worst moment
     const began = Date.now();
@@ -71,15 +74,18 @@ async function type(options, isSearching) {
   timers.forEach(clearInterval);
   await device.stop();
   await cluster.stop();
-  return { ms, foundMs };
+  return { ms, written, foundMs };
 }
 
 // The three nodes run side by side, so whatever disturbs one disturbs all.
-async function measureTyping() {
-  const [off, idle, used] = await Promise.all([type(["--search", "off"], false), type([], false), type([], true)]);
-  return { "typing, nobody searches: CPU beyond `--search off`, %": 100 * (idle.ms / off.ms - 1),
-    "typing, a search every 10 s: CPU beyond `--search off`, %": 100 * (used.ms / off.ms - 1),
-    "an edit is found after at most, s": used.foundMs / 1000 };
+async function measureTyping(bytes) {
+  const [off, idle, used] = await Promise.all([
+    type(bytes, ["--search", "off"], false), type(bytes, [], false), type(bytes, [], true)]);
+  const size = `${bytes / 1000} KB`;
+  return { [`${size}, nobody searches: CPU beyond \`--search off\`, %`]: 100 * (idle.ms / off.ms - 1),
+    [`${size}, a search every 10 s: CPU beyond \`--search off\`, %`]: 100 * (used.ms / off.ms - 1),
+    [`${size}, a search every 10 s: bytes written beyond \`--search off\`, %`]: 100 * (used.written / off.written - 1),
+    [`${size}: a new word is found after, s`]: used.foundMs / 1000 };
 }
 
 async function measureQueries() {
@@ -102,5 +108,6 @@ async function measureQueries() {
   return figures;
 }
 
-console.log(JSON.stringify({ ...await measureTyping(), ...(DOCUMENTS > 0 && await measureQueries()) }));
+const typing = Object.assign(...await Promise.all(TYPED_BYTES.map(measureTyping)));
+console.log(JSON.stringify({ ...typing, ...(DOCUMENTS > 0 && await measureQueries()) }));
 process.exit();

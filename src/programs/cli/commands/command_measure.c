@@ -60,6 +60,7 @@ static const struct command_option serve_options[] = {
     {"documents", 'd', "N", "number of documents for URL (default 100) or store (1000000)"},
     {"rate", '\0', "R", "edits per second in each document for URL; default 1"},
     {"peers", '\0', "DIR", "also measure the other servers, in bench/serve/peers of weft's source"},
+    {"servers", '\0', "A,B", "measure only some of epoll, weft, socketio, ywebsocket, hocuspocus"},
     {.name = NULL},
 };
 
