@@ -478,12 +478,12 @@ static void close_all(struct serve *serve, int code)
     audit_close(serve->audit);
 }
 
-/// Keeps up to 64 MiB of free memory. Getting memory from the system takes far longer than copying
-/// a large text into it.
+/// Keeps up to 32 MiB of free memory in each thread's arena. Getting memory from the system takes
+/// far longer than copying a large text into it.
 static void retain_memory(void)
 {
     mallopt(M_MMAP_THRESHOLD, 32 << 20);
-    mallopt(M_TRIM_THRESHOLD, 64 << 20);
+    mallopt(M_TRIM_THRESHOLD, 32 << 20);
 }
 
 int serve_run(const struct serve_options *options)
