@@ -208,6 +208,11 @@ weft_rich_marks(const struct weft_doc *doc, enum weft_unit unit, uint64_t index,
                 bool (*visit)(void *context, const struct weft_rich_stretch *stretch),
                 void *context);
 
+/// A quick test that can save a search. If it returns false, no note of the document has this key.
+/// If it returns true, one may have it.
+/// Cost: O(log n).
+WEFT_API bool weft_rich_may_have_key(const struct weft_doc *doc, const char *key);
+
 /// How a line begins.
 enum weft_rich_start {
     WEFT_LINE_TYPED,    // with a "\n" that has a $type

@@ -454,11 +454,10 @@ static struct run_string *string_at(const struct reading *reading, uint32_t at)
     return (struct run_string *)(void *)reading->strings.data + (at - NOTES_TABLE_COUNT);
 }
 
-// Returns the number of a key, or RICH_NONE if memory runs out. Outsiders choose the keys, so the
-// hash is a cryptographic one.
-static uint32_t intern(struct rich_index *index, struct rich_string place)
+// Returns the number of a key. If no note has it, returns RICH_NONE and a free slot of `by_hash`.
+// Outsiders choose the keys, so the hash is a cryptographic one.
+static uint32_t find_key(uint64_t *slot_out, const struct rich_index *index, struct span text)
 {
-    struct span text = rich_index_string(index, place);
     uint32_t key = notes_find_word(text);
     if (key < NOTES_WORD_COUNT)
         return key;
@@ -471,6 +470,17 @@ static uint32_t intern(struct rich_index *index, struct rich_string place)
     for (; (key = ordmap_find(&index->by_hash, slot)) != ORDMAP_NONE; slot++)
         if (span_equal(text, rich_index_key(index, key)))
             return key;
+    *slot_out = slot;
+    return RICH_NONE;
+}
+
+// Returns the number of a key, or RICH_NONE if memory runs out.
+static uint32_t intern(struct rich_index *index, struct rich_string place)
+{
+    uint64_t slot = 0;
+    uint32_t key = find_key(&slot, index, rich_index_string(index, place));
+    if (key != RICH_NONE)
+        return key;
     if (!pool_reserve(&index->keys, 1) || !ordmap_reserve(&index->by_hash, 1))
         return RICH_NONE;
     key = NOTES_WORD_COUNT + index->keys.count;
@@ -771,4 +781,13 @@ enum weft_status rich_index_open(struct rich_index **index_out, const struct wef
         sweep(index);
     *index_out = index;
     return WEFT_OK;
+}
+
+bool weft_rich_may_have_key(const struct weft_doc *doc, const char *key)
+{
+    struct rich_index *index;
+    uint64_t slot;
+    return doc_rga(doc)->log.payload_kinds & WEFT_RICH_KINDS &&
+           (rich_index_open(&index, doc) != WEFT_OK ||
+            find_key(&slot, index, span_of_text(key)) != RICH_NONE);
 }

@@ -157,10 +157,10 @@ out:
 
 // -------------------------------------------------------------------------------------- plain text
 
-/// Checked first, so that a document without notes gets no index of them.
-static bool has_notes(const struct weft_doc *doc)
+/// Checked first, because most documents never had a suggestion, and reading all marks takes long.
+static bool may_have_suggested_text(const struct weft_doc *doc)
 {
-    return weft_doc_stats(doc).payload_kinds & 1U << WEFT_RUN_NOTES;
+    return weft_rich_may_have_key(doc, "insertion");
 }
 
 static bool find_suggested(void *context, const struct weft_rich_stretch *stretch)
@@ -174,7 +174,7 @@ bool format_has_suggested_text(const struct weft_doc *doc)
 {
     uint64_t length = weft_doc_length(doc, WEFT_SCALARS);
     bool found = false;
-    return has_notes(doc) &&
+    return may_have_suggested_text(doc) &&
            (weft_rich_marks(doc, WEFT_SCALARS, 0, length, find_suggested, &found) || found);
 }
 
@@ -205,7 +205,8 @@ enum weft_status format_write_accepted(struct weft_buffer *out, const struct wef
 {
     struct reading reading = {doc, out, false};
     enum weft_status status =
-        has_notes(doc) ? weft_rich_marks(doc, WEFT_SCALARS, 0, length, read_stretch, &reading)
-                       : weft_doc_read(doc, WEFT_SCALARS, 0, length, read_piece, &reading);
+        may_have_suggested_text(doc)
+            ? weft_rich_marks(doc, WEFT_SCALARS, 0, length, read_stretch, &reading)
+            : weft_doc_read(doc, WEFT_SCALARS, 0, length, read_piece, &reading);
     return reading.failed ? WEFT_NO_MEMORY : status;
 }

@@ -210,6 +210,18 @@ Test(rich, text_typed_into_a_concurrent_mark_gets_it)
     expect_merged("('red old fox'[bold])");
 }
 
+Test(rich, a_key_that_no_note_has_is_ruled_out)
+{
+    share("red fox");
+    cr_assert_not(weft_rich_may_have_key(bob, "insertion"));
+    mark(ada, 0, 3, "note/a", "{}");
+    cr_assert_not(weft_rich_may_have_key(ada, "insertion"));
+    mark(ada, 4, 7, "insertion", "{}");
+    sync_both();
+    cr_assert(weft_rich_may_have_key(bob, "insertion"));
+    cr_assert_not(weft_rich_may_have_key(bob, "deletion"));
+}
+
 Test(rich, overlapping_marks_join_if_they_are_equal_and_stack_if_they_differ)
 {
     share("one two six");
