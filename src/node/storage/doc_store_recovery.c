@@ -314,7 +314,7 @@ struct reading {
     struct times *times;       // NULL: not needed
     struct weft_mark whole;    // the end of the parts that are not late
     bool placed;               // all parts were applied, so what is missing now has no place
-    struct weft_buffer cuts;   // of the document, if it is still in the copy's epoch
+    struct weft_buffer cuts;   // where its authors have forked
     struct weft_buffer pieces; // struct piece
     struct weft_buffer unplaced;
     enum weft_status status;
@@ -410,7 +410,7 @@ static enum weft_status read_parts(struct reading *reading)
     return status ? status : reading->status;
 }
 
-/// Notes text that was deleted from a removed branch. The deletion may have been meant for the
+/// Notes text that was deleted from a branch of a fork. The deletion may have been meant for the
 /// other branch's character of the same number.
 static bool note_deleted(void *context, const struct weft_span *span)
 {
@@ -429,10 +429,18 @@ static enum weft_status read_deleted(struct reading *reading)
     struct weft_epoch now;
     if (doc_store_epoch(&now, reading->doc_store, reading->name) ||
         weft_epoch_compare(&of_copy, &now) != 0 ||
-        doc_store_cuts(&reading->cuts, reading->doc_store, reading->name) ||
-        reading->cuts.size == 0)
-        return WEFT_OK;
-    weft_doc_visit_spans(reading->doc, note_deleted, reading);
+        doc_store_cuts(&reading->cuts, reading->doc_store, reading->name))
+        reading->cuts.size = 0;
+    // If the epoch ended before a fork was found, there is no cut, but the copy has both branches.
+    const struct piece *pieces = (const struct piece *)(const void *)reading->pieces.data;
+    for (size_t i = 0; i < reading->pieces.size / sizeof(*pieces); i++) {
+        struct weft_cut cut = {pieces[i].id.agent, pieces[i].id.seq, WEFT_HEIR_NONE};
+        if (cut.seq < weft_doc_next_seq(reading->doc, cut.agent) &&
+            weft_cuts_add(&(bool){false}, &reading->cuts, &cut) == WEFT_NO_MEMORY)
+            return WEFT_NO_MEMORY;
+    }
+    if (reading->cuts.size > 0)
+        weft_doc_visit_spans(reading->doc, note_deleted, reading);
     return reading->status;
 }
 
