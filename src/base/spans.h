@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Compares and splits spans, and reads lists of them. May include: base/bytes.h.
+// Compares, splits and copies spans, and reads lists of them. May include: base/bytes.h.
 #ifndef WEFT_BASE_SPANS_H
 #define WEFT_BASE_SPANS_H
 
@@ -9,6 +9,15 @@
 static inline bool span_is(struct span span, const char *text)
 {
     return span_equal(span, span_of_text(text));
+}
+
+/// Copies a span as a C string, cut off so that it fits into `size` bytes.
+static inline void span_copy_text(char *out, size_t size, struct span span)
+{
+    size_t length = span.size < size ? span.size : size - 1;
+    if (length > 0)
+        memcpy(out, span.data, length);
+    out[length] = '\0';
 }
 
 static inline bool span_begins(struct span span, struct span prefix)

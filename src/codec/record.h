@@ -93,9 +93,10 @@ bool record_key_recent_decode(uint64_t *wall_ms_out, struct span *document_out, 
 #define RECORD_META_ADOPTED "adopted" // u64: the last journal number when feeds were last adopted
 // u64: a journal number of another node. The key continues with a kind and an incarnation.
 #define RECORD_META_CHECKPOINT "checkpoint/"
-#define RECORD_META_SHARD "shard" // str: the name of the node's shard, if it was ever given
-#define RECORD_META_SLOTS "slots" // see struct record_slots
-#define RECORD_META_PROBE "probe" // u64: written to find out whether there is space
+#define RECORD_META_SHARD "shard"     // str: the name of the node's shard, if it was ever given
+#define RECORD_META_ADDRESS "address" // the gossip address in this node's line of the map
+#define RECORD_META_SLOTS "slots"     // see struct record_slots
+#define RECORD_META_PROBE "probe"     // u64: written to find out whether there is space
 
 enum record_entry_kind {
     RECORD_DELTA = 1, // operations of one document

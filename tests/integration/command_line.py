@@ -5,7 +5,7 @@ import os
 import re
 import subprocess
 
-from support.cluster import BINARY, Cluster, Failed, environment, weft
+from support.cluster import BINARY, Cluster, Failed, environment, wait_until, weft
 from support.tap import run, slow
 
 
@@ -100,4 +100,19 @@ def questions():
         expect(node.process.wait(20 * slow()), 0, "the node's exit code")
 
 
-run(short_flags, no_dangerous_guess, default_address, questions)
+def fewer_copies():
+    """a move to a shard with fewer nodes asks at a terminal, and a move to one with more does not"""
+    with Cluster(0) as cluster:
+        node, _ = cluster.add_shard("a", 2)
+        cluster.add_shard("b")
+        cluster.start().wait_map(lambda rows: len(rows) == 2)
+        wait_until(lambda: len(node.members()) == 2, 20, "the second node of shard a")
+        result = at_terminal("n\n", "shard", "move", node.url, "7", "--to", "b")
+        expect((result.returncode, "fewer nodes" in result.stderr), (1, True), result.stderr)
+        expect([node.shards()["b"][column] for column in ("slots", "incoming")], ["", ""], "after saying no")
+        for answer, shard in (("y\n", "b"), ("", "a")):
+            result = at_terminal(answer, "shard", "move", node.url, "7", "--to", shard)
+            expect((result.returncode, "[y/N]" in result.stderr), (0, shard == "b"), result.stderr)
+
+
+run(short_flags, no_dangerous_guess, default_address, questions, fewer_copies)

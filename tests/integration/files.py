@@ -230,7 +230,7 @@ def bytes_written(node):
 
 
 def files_are_copied_once():
-    """a new node, or a new shard, writes about three times the size of the files that it gets"""
+    """a new node, or a new shard, writes at most three times the size of the files that it gets"""
     files = [image(4 * MIB + i) for i in range(20)]
     with Cluster(0, options=["--max-document-bytes", "128MiB"]) as cluster:
         (one,) = cluster.add_shard("a")
@@ -249,7 +249,7 @@ def files_are_copied_once():
                 wait_for(new, "album", content)
             ratios.append(bytes_written(new) / sum(map(len, files)))
         say(f"a new node wrote {ratios[0]:.2f} times their size, and a new shard {ratios[1]:.2f} times")
-        equal(max(ratios) < 3.6, True, "about three times")  # on a busy machine, a shard saves a few files twice
+        equal(max(ratios) < 3, True, "at most three times")
 
 
 def files_and_text_share_a_quota():

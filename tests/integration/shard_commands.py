@@ -310,4 +310,43 @@ def credentials():
         same(b"shard c may still be running" in weft("shard", "rm", a.data, "c", check=False).stderr, True)
 
 
-run(growing_and_shrinking, documents_and_lists, long_lists_and_folders, following, credentials)
+def nodes_in_map(node):
+    """Returns the gossip addresses in the map."""
+    lines = says("cat", node.data, ACCESS_LIST).splitlines()
+    return {line.split()[4] for line in lines if line.startswith("shard ")}
+
+
+def forgotten_nodes():
+    """a forgotten node leaves the map, and is back in it if it was only asleep"""
+    with shards(2, 1) as cluster:
+        a, sleeper, b = cluster
+        everybody = {node.gossip for node in cluster}
+        wait_until(lambda: nodes_in_map(b) == everybody, 30, "all nodes in the map")
+        sleeper.pause()
+        says("cluster", "forget", a.data, sleeper.name)
+        wait_until(lambda: nodes_in_map(b) == {a.gossip, b.gossip}, 30, "the forgotten node to leave the map")
+        sleeper.resume()
+        wait_until(lambda: nodes_in_map(b) == everybody, 30, "the node to return")
+
+
+def old_backups_on_other_machines():
+    """a shard that is restored elsewhere does not wait for its former self, and gets what its backup lacks"""
+    with shards(1, 1) as cluster:
+        a, b = cluster
+        for node in cluster:
+            says("backup", node.data, f"{node.data}.gz")
+        cluster.move("512-1023", "b")
+        b.kill()
+        for old in (b, a):
+            new = cluster.add()
+            new.shard = old.shard
+            says("backup", "restore", f"{old.data}.gz", new.data)
+            new.start(wait=False)
+        restored = cluster[2]
+        wait_until(restored.ready, 60, "the documents of shard b")
+        same([restored.text(name) for name in HIGH], ["first words"] * len(HIGH))
+        wait_until(lambda: nodes_in_map(a) == {node.gossip for node in cluster.running()}, 30, "the new addresses")
+
+
+run(growing_and_shrinking, documents_and_lists, long_lists_and_folders, following, credentials, forgotten_nodes,
+    old_backups_on_other_machines)

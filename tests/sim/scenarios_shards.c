@@ -97,6 +97,16 @@ static void moved_while_a_member_is_down(struct cluster *cluster)
     sim_node_empty(cluster->nodes[1]);
 }
 
+/// n3 gets no offers, as if it had no room. It must not fetch the document from n1 instead.
+static void moved_past_a_member(struct cluster *cluster)
+{
+    start_with_a_document(cluster);
+    cluster->network.cut[0][3] = cluster->network.cut[2][3] = true;
+    move_all(cluster, 0, 1);
+    if (!has_record(cluster, 1) || has_record(cluster, 3))
+        world_fail(&cluster->world, "only n1 should have got the document");
+}
+
 static void moved_off_a_full_disk(struct cluster *cluster)
 {
     start_with_a_document(cluster);
@@ -170,6 +180,9 @@ const struct shard_scenario shard_scenarios[] = {
     {{"moved-while-a-member-is-down",
       "the old shard keeps a document until all of the new one have it", 4, 0,
       moved_while_a_member_is_down, expect_only_at_b},
+     2},
+    {{"moved-past-a-member", "only its holder sends an incoming document, so it fills no disk", 4,
+      0, moved_past_a_member, expect_only_at_b},
      2},
     {{"moved-off-a-full-disk", "a full node gives documents away, and deletes them", 2, 0,
       moved_off_a_full_disk, expect_bound},

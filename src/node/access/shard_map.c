@@ -178,8 +178,7 @@ static void describe_shards(struct shard_map *map, struct rule_range lines)
             map->is_moving = true;
         } else if (line.number >= registered_ms[shard - map->shards]) {
             registered_ms[shard - map->shards] = line.number;
-            memcpy(shard->url, line.url.data, line.url.size);
-            shard->url[line.url.size] = '\0';
+            span_copy_text(shard->url, sizeof(shard->url), line.url);
         }
     }
 }

@@ -111,15 +111,15 @@ WEFT_MUST_USE enum weft_status shard_map_remove(struct node *node, struct span n
 /// @param alone Whether to delete the lines of all other nodes, which belong to another cluster.
 /// @return WEFT_OK; WEFT_LIMIT: there are SHARDS_MAX other shards.
 WEFT_MUST_USE enum weft_status shard_map_register(struct node *node, bool alone, uint64_t agent);
+/// Deletes the lines of this shard's node at a gossip address.
+WEFT_MUST_USE enum weft_status shard_map_unregister(struct node *node, const char *gossip,
+                                                    uint64_t agent);
 /// Makes a shard serve slots that this node's shard has sent it, and notes that this one drains
 /// them.
 WEFT_MUST_USE enum weft_status shard_map_switch(struct node *node, struct slot_set slots,
                                                 const char *to, uint64_t agent);
-/// Notes that a shard has something of these slots, which are at other shards.
+/// Makes a shard's `from` lines name exactly these slots.
 WEFT_MUST_USE enum weft_status shard_map_drain(struct node *node, struct span shard,
                                                struct slot_set slots, uint64_t agent);
-/// Removes slots from a shard's `from` lines.
-WEFT_MUST_USE enum weft_status shard_map_drained(struct node *node, struct span shard,
-                                                 struct slot_set slots, uint64_t agent);
 
 #endif

@@ -117,39 +117,23 @@ enum weft_status shard_map_switch(struct node *node, struct slot_set slots, cons
     return list_edit_end(&edit, node, agent);
 }
 
-/// Removes slots from a shard's `from` lines. The remaining slots get new lines.
-static void trim_from(struct list_edit *edit, struct node *node, struct span shard,
-                      struct slot_set slots)
-{
-    struct slot_set rest = {0};
-    struct shard_line line;
-    for (struct rule_range lines = shard_map_lines(node); shard_map_next_line(&line, &lines);) {
-        if (line.kind != SHARD_LINE_FROM || !span_equal(line.shard, shard) ||
-            slot_set_is_empty(slot_set_intersection(line.slots, slots)))
-            continue;
-        list_edit_delete(edit, line.rule);
-        rest = slot_set_union(rest, slot_set_difference(line.slots, slots));
-    }
-    put_from(edit, node, shard, rest);
-}
-
 enum weft_status shard_map_drain(struct node *node, struct span shard, struct slot_set slots,
                                  uint64_t agent)
 {
     struct list_edit edit;
+    struct shard_line line;
+    struct slot_set kept = {0};
     if (!list_edit_begin(&edit, node))
         return WEFT_NO_MEMORY;
-    put_from(&edit, node, shard, slots);
-    return list_edit_end(&edit, node, agent);
-}
-
-enum weft_status shard_map_drained(struct node *node, struct span shard, struct slot_set slots,
-                                   uint64_t agent)
-{
-    struct list_edit edit;
-    if (!list_edit_begin(&edit, node))
-        return WEFT_NO_MEMORY;
-    trim_from(&edit, node, shard, slots);
+    for (struct rule_range lines = shard_map_lines(node); shard_map_next_line(&line, &lines);) {
+        if (line.kind != SHARD_LINE_FROM || !span_equal(line.shard, shard))
+            continue;
+        if (slot_set_includes(slots, line.slots))
+            kept = slot_set_union(kept, line.slots);
+        else
+            list_edit_delete(&edit, line.rule);
+    }
+    put_from(&edit, node, shard, slot_set_difference(slots, kept));
     return list_edit_end(&edit, node, agent);
 }
 
@@ -200,5 +184,18 @@ enum weft_status shard_map_register(struct node *node, bool alone, uint64_t agen
     if (node->shard_url[0] && node->pull_address[0])
         list_edit_printf(&edit, "shard %s %s %s %s %" PRIu64 "\n", node->shard, node->shard_url,
                          node->pull_address, node->gossip_address, time_ms);
+    return list_edit_end(&edit, node, agent);
+}
+
+enum weft_status shard_map_unregister(struct node *node, const char *gossip, uint64_t agent)
+{
+    struct list_edit edit;
+    struct shard_line line;
+    if (!list_edit_begin(&edit, node))
+        return WEFT_NO_MEMORY;
+    for (struct rule_range lines = shard_map_lines(node); shard_map_next_line(&line, &lines);)
+        if (line.kind == SHARD_LINE_NODE && span_is(line.shard, node->shard) &&
+            span_is(line.gossip, gossip))
+            list_edit_delete(&edit, line.rule);
     return list_edit_end(&edit, node, agent);
 }

@@ -43,6 +43,7 @@ struct member {
     uint64_t met_ms;       // when it sent the first one
     bool near;             // it is heard at present, so people connected there are shown
     uint32_t pipe_count;
+    bool is_unregistered; // it is gone, and the map of shards has no line for it
     bool dialed;
     uint64_t listed_ms;  // forgotten: when another node last listed it as a member; 0: not lately
     uint64_t lone_ms;    // since when it is known without a pipe
@@ -280,13 +281,15 @@ struct handover {
     bool is_copy;             // --new-cluster has found the map of another cluster in the store
     bool is_registered;       // this process has written its line
     bool is_registering;      // that line is not on disk yet
-    uint64_t stamp;           // of the map that all offers, reports and deletions belong to
-    uint64_t changed_ms;      // when any line of the map last changed
-    uint64_t retry_ms;        // after a failed commit, nothing is written until then
-    uint64_t sent;            // documents, to each recipient, since the start
-    uint64_t holder;          // the incarnation whose contents this node has last taken
-    uint64_t holder_ms;       // and when
-    struct list responses;    // to offers; they wait for a commit
+    bool lacks_line;          // but another node has deleted it
+    char former_address[PEER_NAME_BYTES_MAX + 1]; // that it had before; empty: no line has it
+    uint64_t stamp;        // of the map that all offers, reports and deletions belong to
+    uint64_t changed_ms;   // when any line of the map last changed
+    uint64_t retry_ms;     // after a failed commit, nothing is written until then
+    uint64_t sent;         // documents, to each recipient, since the start
+    uint64_t holder;       // the incarnation whose contents this node has last taken
+    uint64_t holder_ms;    // and when
+    struct list responses; // to offers; they wait for a commit
     struct sweep sweep;
 };
 

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/spans.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/members/cluster_id.h"
@@ -14,14 +15,6 @@
 
 #define LIVES_MAX 8U         // earlier incarnations of a member to look for
 #define DIAL_ANYWAY_BEATS 5U // then dial a member that should have dialed
-
-static void copy_cut(char out[PEER_NAME_BYTES_MAX + 1], struct span text)
-{
-    size_t size = text.size < PEER_NAME_BYTES_MAX ? text.size : PEER_NAME_BYTES_MAX;
-    if (size)
-        memcpy(out, text.data, size);
-    out[size] = '\0';
-}
 
 uint32_t members_count(const struct node *node)
 {
@@ -185,9 +178,11 @@ static struct member *update_from_peer(struct node *node, const struct peer_memb
     }
     struct member *member = add_member(node, known->incarnation, false);
     if (member) {
-        copy_cut(member->name, known->name);
-        copy_cut(member->gossip_address, known->gossip_address);
-        copy_cut(member->client_address, known->client_address);
+        span_copy_text(member->name, sizeof(member->name), known->name);
+        span_copy_text(member->gossip_address, sizeof(member->gossip_address),
+                       known->gossip_address);
+        span_copy_text(member->client_address, sizeof(member->client_address),
+                       known->client_address);
         members_note_dialing(node, member);
         members_assign_pipes(node, member);
         node->cluster.members_dirty = true;
@@ -245,11 +240,11 @@ static void update(struct node *node, struct member *member, const struct peer_m
         members_hang_up(node, member);
     node->cluster.members_dirty |=
         moved || !span_equal(span_of_text(member->client_address), message->client_address);
-    copy_cut(member->name, message->name);
-    copy_cut(member->gossip_address, message->gossip_address);
-    copy_cut(member->pull_address, message->pull_address);
-    copy_cut(member->client_address, message->client_address);
-    copy_cut(member->build, message->build);
+    span_copy_text(member->name, sizeof(member->name), message->name);
+    span_copy_text(member->gossip_address, sizeof(member->gossip_address), message->gossip_address);
+    span_copy_text(member->pull_address, sizeof(member->pull_address), message->pull_address);
+    span_copy_text(member->client_address, sizeof(member->client_address), message->client_address);
+    span_copy_text(member->build, sizeof(member->build), message->build);
     member->flags = message->flags;
     member->documents_fetched = message->documents_fetched;
     member->entries_received = message->entries_received;

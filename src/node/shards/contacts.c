@@ -33,12 +33,6 @@ struct span contacts_find_stranger(const struct node *node)
     return (struct span){0};
 }
 
-static void set_address(struct contact *contact, struct span address)
-{
-    memcpy(contact->member.pull_address, address.data, address.size);
-    contact->member.pull_address[address.size] = '\0';
-}
-
 /// Adds a contact that has yet to get an address.
 /// @return NULL if there is no room.
 static struct contact *add(struct node *node, struct span shard)
@@ -129,8 +123,8 @@ void contacts_heartbeat(struct node *node, const struct peer_message *heartbeat)
         contact = add(node, shard);
     if (!contact)
         return;
-    memcpy(contact->joined_address, heartbeat->pull_address.data, heartbeat->pull_address.size);
-    contact->joined_address[heartbeat->pull_address.size] = '\0';
+    span_copy_text(contact->joined_address, sizeof(contact->joined_address),
+                   heartbeat->pull_address);
     if (!contact->member.met) {
         contact->member.pull_address[0] = '\0'; // so the addresses are tried from the first one
         contact->failed = true;
@@ -175,7 +169,8 @@ static void choose_address(struct node *node, struct contact *contact)
     uint64_t next = current < count              ? current + 1
                     : contact->joined_address[0] ? 0
                                                  : node_random(node); // spreads the load
-    set_address(contact, addresses[next % count]);
+    span_copy_text(contact->member.pull_address, sizeof(contact->member.pull_address),
+                   addresses[next % count]);
 }
 
 /// Starts over with another node. The new alias cuts off everything that was asked of the old one.
@@ -210,11 +205,8 @@ void contacts_choose_urls(struct node *node)
         bool answers =
             contact ? contact->member.met && span_is(line.address, contact->member.pull_address)
                     : span_is(line.address, node->pull_address);
-        if (answers) {
-            char *url = map->shards[shard - map->shards].url;
-            memcpy(url, line.url.data, line.url.size);
-            url[line.url.size] = '\0';
-        }
+        if (answers)
+            span_copy_text(map->shards[shard - map->shards].url, sizeof(shard->url), line.url);
     }
 }
 

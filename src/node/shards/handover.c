@@ -26,7 +26,10 @@
 void handover_load(struct node *node, const struct node_config *config)
 {
     struct handover *handover = &node->cluster.handover;
+    struct span address;
     held_load(node);
+    if (!node->store->get(node->store, &address, STORE_META, span_of_text(RECORD_META_ADDRESS)))
+        span_copy_text(handover->former_address, sizeof(handover->former_address), address);
     handover->is_copy = handover->is_recorded && node->cluster.identity.renewing;
     handover->accepts_loss = config->accept_lost_slots;
     if (handover->accepts_loss)
@@ -71,9 +74,16 @@ void handover_map_changed(struct node *node)
     contacts_choose_urls(node);
     if (handover_has_foreign_map(node))
         return;
-    for (struct rule_range lines = shard_map_lines(node); shard_map_next_line(&line, &lines);)
+    uint32_t count = 0;
+    bool has_line = false;
+    for (struct rule_range lines = shard_map_lines(node); shard_map_next_line(&line, &lines);) {
         if (contacts_is_stranger(node, &line) && members_add_seed(node, line.gossip) == WEFT_OK)
             node->cluster.seeds_ms = node->now_ms - 60000; // dialed in the next tick
+        count += line.kind == SHARD_LINE_NODE && span_is(line.shard, node->shard);
+        has_line |= span_is(line.address, node->pull_address);
+    }
+    // Without any lines, the shard has been removed. With the most, there is no room.
+    handover->lacks_line = !has_line && count > 0 && count < SHARD_NODES_MAX;
 }
 
 /// Notes that something was staged in some slots, so what others have confirmed of them is
@@ -123,20 +133,53 @@ static bool publish(struct node *node, enum weft_status status)
     return status == WEFT_OK;
 }
 
-/// Adds this node to the map, once after each start.
+/// Adds this node to the map after each start, and again if it was wrongly taken for gone.
 static void register_node(struct node *node)
 {
     struct handover *handover = &node->cluster.handover;
     bool is_ready = node->shard_url[0] && node->pull_address[0] && node->cluster.identity.ready &&
                     (shard_map_is_active(node) || shard_map_is_first(node));
     // A copy deletes the other cluster's lines at once, before it receives any from its own.
-    if (handover->is_registered || (!is_ready && !handover->is_copy))
+    bool alone = handover_has_foreign_map(node);
+    if ((handover->is_registered && !handover->lacks_line) || (!is_ready && !alone))
         return;
-    enum weft_status status = shard_map_register(node, handover->is_copy, list_agent(node));
+    enum weft_status status = shard_map_register(node, alone, list_agent(node));
     if (status == WEFT_LIMIT)
         node_log(node, NODE_LOG_ERROR, "too_many_shards", "limit=%u", SHARDS_MAX);
-    handover->is_registered = handover->is_registering =
-        publish(node, status) || status == WEFT_LIMIT;
+    if ((!publish(node, status) && status != WEFT_LIMIT) || handover->is_registered)
+        return;
+    handover->is_registered = handover->is_registering = true;
+    if (node->store->put(node->store, STORE_META, span_of_text(RECORD_META_ADDRESS),
+                         span_of_text(node->gossip_address)))
+        journal_fail(node);
+}
+
+/// Deletes the line with a gossip address, unless this node or a member is there now.
+/// @return false if that has failed.
+static bool unregister(struct node *node, const char *address)
+{
+    bool is_in_use = strcmp(address, node->gossip_address) == 0;
+    for (uint32_t i = 0; i < node->cluster.member_count; i++)
+        is_in_use |= node->cluster.members[i]->state == MEMBER_HERE &&
+                     strcmp(address, node->cluster.members[i]->gossip_address) == 0;
+    return is_in_use || publish(node, shard_map_unregister(node, address, list_agent(node)));
+}
+
+/// Deletes the lines of members that are gone, and the one with this node's former address. Each
+/// is deleted only once, so a node that runs there after all can write its line again.
+static void unregister_gone(struct node *node)
+{
+    char *former = node->cluster.handover.former_address;
+    // This directory may be a copy, so the original gets some time to appear.
+    if (former[0] && node->now_ms - node->started_ms >= SHARD_PATIENCE_MS &&
+        unregister(node, former))
+        former[0] = '\0';
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
+        struct member *member = node->cluster.members[i];
+        member->is_unregistered =
+            member->state != MEMBER_HERE &&
+            (member->is_unregistered || unregister(node, member->gossip_address));
+    }
 }
 
 /// Logs once why a node of a later shard does not get ready.
@@ -183,17 +226,13 @@ static void update_draining(struct node *node)
         return;
     struct slot_set draining = own ? own->draining : (struct slot_set){0};
     struct slot_set foreign = held_foreign(node);
-    if (!slot_set_includes(draining, foreign)) {
-        publish(node, shard_map_drain(node, name, slot_set_difference(foreign, draining),
-                                      list_agent(node)));
-        return;
-    }
-    struct slot_set drained = slot_set_difference(draining, foreign);
     for (uint32_t i = 0; i < node->cluster.member_count; i++)
-        drained = slot_set_difference(drained, foreign_of(node, node->cluster.members[i]));
-    if (!slot_set_is_empty(drained) &&
-        publish(node, shard_map_drained(node, name, drained, list_agent(node))))
-        node_log(node, NODE_LOG_NOTICE, "slots_drained", "slots=%u", slot_set_count(drained));
+        foreign = slot_set_union(
+            foreign, slot_set_intersection(draining, foreign_of(node, node->cluster.members[i])));
+    uint32_t drained = slot_set_count(slot_set_difference(draining, foreign));
+    if (!slot_set_equal(draining, foreign) &&
+        publish(node, shard_map_drain(node, name, foreign, list_agent(node))) && drained > 0)
+        node_log(node, NODE_LOG_NOTICE, "slots_drained", "slots=%u", drained);
 }
 
 /// Stops waiting for a shard that does not answer, because the operator accepts the loss.
@@ -201,10 +240,11 @@ static void abandon_shard(struct node *node, const struct contact *contact)
 {
     struct span name = span_of_text(contact->shard);
     const struct shard *shard = shard_map_find(node, name);
-    struct slot_set slots = shard ? shard->draining : (struct slot_set){0};
-    slots = slot_set_intersection(slots, node->access.map->served);
+    struct slot_set draining = shard ? shard->draining : (struct slot_set){0};
+    struct slot_set slots = slot_set_intersection(draining, node->access.map->served);
     if (!slot_set_is_empty(slots) &&
-        publish(node, shard_map_drained(node, name, slots, list_agent(node))))
+        publish(node, shard_map_drain(node, name, slot_set_difference(draining, slots),
+                                      list_agent(node))))
         node_log(node, NODE_LOG_WARNING, "loss_accepted",
                  "slots=%u from=%s reason=\"that shard does not answer\"", slot_set_count(slots),
                  contact->shard);
@@ -246,6 +286,7 @@ static void edit_map(struct node *node)
         log_missing_map(node);
         return;
     }
+    unregister_gone(node);
     const struct shard *own = shard_map_find(node, span_of_text(node->shard));
     node->metrics.slots_moving = 0;
     if (is_settled(node)) {

@@ -96,11 +96,6 @@ static struct recipient *take_recipient(struct node *node, struct recipient **li
     return recipient;
 }
 
-static void copy_name(char out[PEER_NAME_BYTES_MAX + 1], struct span text)
-{
-    snprintf(out, PEER_NAME_BYTES_MAX + 1, "%.*s", (int)text.size, (const char *)text.data);
-}
-
 /// Returns the slots that this node has to offer to a contact's shard.
 static struct slot_set find_offered(const struct node *node, const struct contact *contact)
 {
@@ -130,8 +125,8 @@ void offers_set_recipients(struct node *node, struct contact *contact, struct pe
             offers_cancel(node, contact);
             break;
         }
-        copy_name(recipient->name, member.name);
-        copy_name(recipient->address, member.gossip_address);
+        span_copy_text(recipient->name, sizeof(recipient->name), member.name);
+        span_copy_text(recipient->address, sizeof(recipient->address), member.gossip_address);
         recipient->next = contact->recipients;
         contact->recipients = recipient;
         contact->roster += member.incarnation;
@@ -181,7 +176,7 @@ void offers_describe(char *out, const struct node *node, const struct contact *c
         [RECIPIENT_NEEDS_DAMAGED] = "lacks a document that is damaged here; see the log"};
     if (slot_set_is_empty(find_offered(node, contact)))
         return;
-    snprintf(out, HANDOVER_STATUS_BYTES, "node %s is sending to shard %s (%llu documents)",
+    snprintf(out, HANDOVER_STATUS_BYTES, "node %s is sending to shard %s (documents: %llu)",
              node->name, contact->shard, (unsigned long long)node->cluster.handover.sent);
     for (const struct recipient *each = contact->recipients; each; each = each->next)
         if (each->trouble != RECIPIENT_FINE)
@@ -209,7 +204,8 @@ static enum weft_status put_document_part(struct weft_buffer *out, bool *more_ou
     node->version.size = node->scratch.size = 0;
     status = weft_delta_reader_next(&node->scratch, recipient->reader.deltas, PULL_BYTES);
     *more_out = node->scratch.size > 0;
-    if (status == WEFT_OK && !*more_out && times_count(&room->times) > 0)
+    // Nobody reads the times of a file, and its recipient would save it again for them.
+    if (status == WEFT_OK && !*more_out && !room->is_file && times_count(&room->times) > 0)
         status = times_encode(&node->version, &room->times);
     if (status)
         return status;

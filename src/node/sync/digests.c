@@ -153,8 +153,8 @@ void digests_check(struct node *node, struct member *member, struct peer_list di
         return;
     while (peer_next_digest(&item, &digests)) {
         struct peer_digest own;
-        // This node may have handed the document over already.
-        if (!is_quiet(node, item.document) || !shard_map_wants(node, item.document))
+        // Documents of other slots have been handed over, or their holder sends them if there is room.
+        if (!is_quiet(node, item.document) || !shard_map_serves(node, item.document))
             continue;
         enum weft_status status = digests_of(node, item.document, &own);
         struct document *document = documents_find(node, item.document);

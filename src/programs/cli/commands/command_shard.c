@@ -243,21 +243,25 @@ static int watch(struct remote *remote, const struct shards *planned,
 }
 
 /// Warns if slots go to a shard with fewer nodes, because their old copies will be deleted.
-static void warn_of_fewer_copies(const struct shards *shards, struct remote *remote,
+/// @return Whether it has warned.
+static bool warn_of_fewer_copies(const struct shards *shards, struct remote *remote,
                                  const struct shard_info *target, struct slot_set slots)
 {
     struct shards view;
     fetch_view(&view, remote, target);
     json_int_t count = view.node_count;
+    bool has_warned = false;
     for (size_t i = 0; i < shards->count && count > 0; i++) {
         if (slot_set_is_empty(slot_set_intersection(shards->list[i].served, slots)))
             continue;
         fetch_view(&view, remote, &shards->list[i]);
+        has_warned |= view.node_count > count;
         if (view.node_count > count)
             remark("warning: shard %s has fewer nodes than shard %s (%d instead of %d), so its "
                    "documents have fewer copies",
                    target->name, shards->list[i].name, (int)count, (int)view.node_count);
     }
+    return has_warned;
 }
 
 static int run_move(const struct arguments *arguments)
@@ -278,11 +282,16 @@ static int run_move(const struct arguments *arguments)
     int code = open_map(&shards, &remote, arguments);
     if (code == EXIT_FINE)
         code = plan(moves, &shards, arguments, &slots);
+    bool has_warned = false;
+    for (size_t i = 0; code == EXIT_FINE && i < shards.count; i++)
+        if (!slot_set_is_empty(moves[i]))
+            has_warned |= warn_of_fewer_copies(&shards, &remote, &shards.list[i], moves[i]);
+    if (has_warned)
+        code = arguments_confirm(arguments, "Move the slots anyway?");
     for (size_t i = 0; code == EXIT_FINE && i < shards.count; i++) {
         const char *to = shards.list[i].name;
         if (slot_set_is_empty(moves[i]))
             continue;
-        warn_of_fewer_copies(&shards, &remote, &shards.list[i], moves[i]);
         code = remote_post(arguments_word(arguments, 0), "/v1/shards/move", "move",
                            json_pack("{s:o, s:s}", "slots", slots_json(moves[i]), "to", to), NULL);
         uint32_t count = slot_set_count(slot_set_difference(moves[i], shards.list[i].served));
@@ -301,6 +310,7 @@ static const struct command_option move_options[] = {
     {"to", '\0', "NAME", "the shard that gets the slots"},
     {"even", '\0', NULL, "give all shards equally many slots, and move as few as possible"},
     {"without", '\0', "NAME", "with --even: leave this shard without slots"},
+    ARGUMENTS_YES,
     {.name = NULL},
 };
 
