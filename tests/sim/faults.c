@@ -22,7 +22,9 @@
 #define DELETE_PER_MILLE 300 // of what is deleted or put back
 #define RENEW_US_MAX 4000000
 #define RENEW_BESIDE_US_MAX 100000 // between two renewals at once
-#define ROT_TRIES 200              // to meet an entry that is in the journal
+#define STALL_US_MAX 1500000
+#define STALL_PAUSE_US_MAX 6000000
+#define ROT_TRIES 200 // to meet an entry that is in the journal
 #define ROT_NUMBERS 3000
 #define ROT_JOURNAL_BYTES 4096
 
@@ -49,6 +51,7 @@ void fault_plan_draw(struct fault_plan *plan, uint64_t seed)
                 random_next(&rot) % 2 == 0;
     if (plan->rot)
         plan->limits.journal_bytes_max = ROT_JOURNAL_BYTES; // or nothing leaves it meanwhile
+    plan->stalls = random_next(&rot) % 4 == 0;
     if (!plan->tight_limits)
         return;
     if (random_next(&stream) % 2 == 0)
@@ -74,6 +77,8 @@ void fault_plan_note(const struct fault_plan *plan, struct world *world)
 #undef FAULT_PLAN_NOTE
     if (plan->rot && at < sizeof(line))
         at += (size_t)snprintf(line + at, sizeof(line) - at, " rot");
+    if (plan->stalls && at < sizeof(line))
+        at += (size_t)snprintf(line + at, sizeof(line) - at, " stalls");
     if (plan->shard_count > 0 && at < sizeof(line))
         snprintf(line + at, sizeof(line) - at, "; %u shards", plan->shard_count);
     world_note(world, "%s", line);
@@ -257,6 +262,52 @@ static void slow_disk(struct cluster *cluster, struct sim_node *node)
     world_note(&cluster->world, "n%u's disk takes up to %llu us", node->slot,
                (unsigned long long)latency_us);
     sim_disk_set_latency(node->disk, latency_us);
+}
+
+/// Ends a stall. The commits that hang fail, or the node dies, and often its writers leave for good.
+static void end_stall(void *context, uint64_t boot, uint64_t b, void *owned)
+{
+    struct sim_node *node = context;
+    struct cluster *cluster = node->cluster;
+    (void)b;
+    (void)owned;
+    if (!sim_node_lives(node, boot) || cluster->quiet)
+        return;
+    if (world_chance(&cluster->world, 300)) {
+        fill_disk(cluster, node);
+        sim_disk_set_stalled(node->disk, false);
+    } else {
+        crash(cluster, node);
+    }
+    uint32_t count = world_chance(&cluster->world, 600) ? cluster->client_count : 0;
+    for (uint32_t i = 0; i < count; i++) {
+        struct sim_client *client = cluster->clients[i];
+        if (client->state == CLIENT_ONLINE && client->slot == node->slot && !client->only_reads)
+            sim_client_replace(client);
+    }
+}
+
+/// A disk hangs, so its node shows edits that it has not saved. Often no other node gets them.
+static void stall_some(void *context, uint64_t a, uint64_t b, void *owned)
+{
+    struct cluster *cluster = context;
+    struct world *world = &cluster->world;
+    struct sim_node *node = cluster_pick_node(cluster);
+    uint64_t length_us = world_between(world, 50000, STALL_US_MAX);
+    (void)a;
+    (void)b;
+    (void)owned;
+    if (cluster->quiet)
+        return;
+    if (node != NULL) {
+        world_note(world, "n%u's disk hangs", node->slot);
+        sim_disk_set_stalled(node->disk, true);
+        if (world_chance(world, 500))
+            faults_isolate(node, length_us);
+        world_after(world, length_us, end_stall, node, node->boot, 0, NULL);
+    }
+    world_after(world, length_us + world_random(world, STALL_PAUSE_US_MAX), stall_some, cluster, 0,
+                0, NULL);
 }
 
 static bool is_elsewhere(struct cluster *cluster, struct span name)
@@ -473,6 +524,8 @@ void faults_start(struct cluster *cluster)
         world_after(&cluster->world, 2000000, undelete_some, cluster, 0, 0, NULL);
     if (cluster->plan.renews)
         world_after(&cluster->world, 2000000, renew_some, cluster, 0, 0, NULL);
+    if (cluster->plan.stalls)
+        world_after(&cluster->world, 3000000, stall_some, cluster, 0, 0, NULL);
     world_after(&cluster->world, 500000, next_step, cluster, 0, 0, NULL);
 }
 
@@ -486,6 +539,7 @@ void faults_heal(struct cluster *cluster)
         struct sim_node *node = cluster->nodes[i];
         sim_disk_set_full(node->disk, false);
         sim_disk_set_latency(node->disk, 2000);
+        sim_disk_set_stalled(node->disk, false);
         sim_node_start(node);
     }
 }

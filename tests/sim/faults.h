@@ -52,6 +52,7 @@ struct fault_plan {
     bool renews;    // documents begin anew with their text, also at two nodes at once
     bool forgetful; // clients drop a document that moves, so only nodes can carry its edits over
     bool rot;       // records on the first node's disk are damaged; all other disks stay whole
+    bool stalls;    // nodes die between showing edits and saving them, and some clients only read
     uint32_t node_count;
     uint32_t shard_count; // 0: nodes know nothing of shards
     uint32_t client_count;

@@ -9,6 +9,7 @@ sim_sources = files(
   'ledger.c',
   'scenarios.c',
   'scenarios_shards.c',
+  'scenarios_unsaved.c',
   'probe.c',
   'shards.c',
   'sim_bus.c',

@@ -528,6 +528,27 @@ static void renewed_without_its_text(struct cluster *cluster)
     }
 }
 
+/// Two clients use one id, and the second hands in its branch after the epoch has ended. Its
+/// deletion hits the first one's text, which the copy must still show.
+static void deleted_before_a_fork_is_found(struct cluster *cluster)
+{
+    start_nodes(cluster);
+    start_client(cluster, 0, 0);
+    start_client(cluster, 1, 1);
+    type(cluster, 0, 2);
+    run(cluster, 2 * SECOND_US);
+    sim_room_fork(room_of(cluster, 1), room_of(cluster, 0));
+    sim_client_go_offline(cluster->clients[1], cluster->world.now_us + 4 * SECOND_US);
+    sim_room_insert(room_of(cluster, 0), 0, 3);
+    sim_room_insert(room_of(cluster, 1), 0, 3);
+    sim_room_delete(room_of(cluster, 1), 0, 3);
+    run(cluster, 2 * SECOND_US);
+    sim_user_delete_document(cluster, cluster->nodes[0], 0);
+    run(cluster, SECOND_US);
+    sim_user_create_document(cluster, cluster->nodes[0], 0);
+    run(cluster, 4 * SECOND_US);
+}
+
 // --------------------------------------------------------------------------------------- impostors
 
 struct blaming {
@@ -694,6 +715,8 @@ static const struct scenario scenarios[] = {
      damaged_after_renewing, expect_text},
     {"renewed-without-its-text", "a renewed document never passes for deleted", 3, 1,
      renewed_without_its_text, expect_text},
+    {"deleted-before-a-fork-is-found", "a copy with two branches shows the text of both", 2, 2,
+     deleted_before_a_fork_is_found, expect_bound},
     {"rights-change", "nobody reads or writes beyond their rights, and no edit is lost", 3, 2,
      rights_change, expect_bound},
     {"impostors", "blame never names the wrong person without saying that an edit was passed on", 3,
@@ -731,24 +754,36 @@ static bool run_scenario(const struct scenario *scenario, uint32_t shards, uint6
     return passed;
 }
 
+struct selection {
+    const char *name; // "": all
+    uint64_t seed;
+    bool verbose;
+    uint32_t count;
+    uint32_t failed;
+};
+
+static void run_selected(struct selection *selection, const struct scenario *scenario,
+                         uint32_t shards)
+{
+    if (*selection->name != '\0' && strcmp(selection->name, scenario->name) != 0)
+        return;
+    selection->count++;
+    selection->failed += !run_scenario(scenario, shards, selection->seed, selection->verbose);
+}
+
 int scenarios_run(const char *name, uint64_t seed, bool verbose)
 {
-    uint32_t count = 0;
-    uint32_t failed = 0;
-    size_t own_count = sizeof(scenarios) / sizeof(scenarios[0]);
-    for (size_t i = 0; i < own_count + shard_scenario_count; i++) {
-        const struct scenario *scenario =
-            i < own_count ? &scenarios[i] : &shard_scenarios[i - own_count].scenario;
-        uint32_t shards = i < own_count ? 0 : shard_scenarios[i - own_count].shards;
-        if (*name != '\0' && strcmp(name, scenario->name) != 0)
-            continue;
-        count++;
-        failed += run_scenario(scenario, shards, seed, verbose) ? 0 : 1;
-    }
-    if (count == 0) {
+    struct selection selection = {.name = name, .seed = seed, .verbose = verbose};
+    for (size_t i = 0; i < sizeof(scenarios) / sizeof(scenarios[0]); i++)
+        run_selected(&selection, &scenarios[i], 0);
+    for (size_t i = 0; i < unsaved_scenario_count; i++)
+        run_selected(&selection, &unsaved_scenarios[i], 0);
+    for (size_t i = 0; i < shard_scenario_count; i++)
+        run_selected(&selection, &shard_scenarios[i].scenario, shard_scenarios[i].shards);
+    if (selection.count == 0) {
         fprintf(stderr, "sim: there is no scenario %s\n", name);
         return 2;
     }
-    printf("sim: %u scenarios, %u failed\n", count, failed);
-    return failed == 0 ? 0 : 1;
+    printf("sim: %u scenarios, %u failed\n", selection.count, selection.failed);
+    return selection.failed == 0 ? 0 : 1;
 }

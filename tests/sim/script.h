@@ -28,6 +28,8 @@ struct shard_scenario {
 
 extern const struct shard_scenario shard_scenarios[];
 extern const size_t shard_scenario_count;
+extern const struct scenario unsaved_scenarios[];
+extern const size_t unsaved_scenario_count;
 
 static inline void run(struct cluster *cluster, uint64_t length_us)
 {

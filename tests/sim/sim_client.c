@@ -46,7 +46,8 @@ struct sim_client *sim_client_create(struct cluster *cluster, uint32_t index)
     for (uint32_t d = 0; d < cluster->document_count; d++)
         if (d == index % cluster->document_count || world_chance(world, 400))
             sim_room_init(&client->rooms[client->room_count++], client, d);
-    client->remakes = cluster->plan.renews && world_chance(world, 700);
+    client->only_reads = cluster->plan.stalls && index % 3 == 1;
+    client->remakes = cluster->plan.renews && !client->only_reads && world_chance(world, 700);
     return client;
 }
 
@@ -107,6 +108,15 @@ void sim_client_end(struct sim_client *client)
     sim_client_drop_rooms(client);
 }
 
+void sim_client_replace(struct sim_client *client)
+{
+    if (client->cluster->client_count >= SIM_CLIENTS_MAX)
+        return;
+    struct sim_client *heir = cluster_add_client(client->cluster);
+    sim_client_end(client);
+    sim_client_start(heir);
+}
+
 /// Returns the client that the same program has for a shard. It is created on first use.
 static struct sim_client *get_sibling(const struct sim_client *client, uint32_t shard)
 {
@@ -122,6 +132,7 @@ static struct sim_client *get_sibling(const struct sim_client *client, uint32_t 
     sibling->person = client->person;
     sibling->shard = shard;
     sibling->home = client->home;
+    sibling->only_reads = client->only_reads;
     sibling->remakes = client->remakes;
     sibling->scripted = client->scripted;
     sibling->replicas = client->replicas;
@@ -355,17 +366,16 @@ static void misbehave(struct sim_client *client)
         renew(client);
         for (uint32_t i = 0; i < client->room_count; i++)
             sim_room_adopt(&client->rooms[i]);
-    } else if (draw < 15 && client->cluster->client_count < SIM_CLIENTS_MAX) {
-        struct sim_client *heir = cluster_add_client(client->cluster);
-        sim_client_end(client);
-        sim_client_start(heir);
+    } else if (draw < 15) {
+        sim_client_replace(client);
     }
 }
 
 static void edit(struct sim_client *client)
 {
     struct world *world = &client->cluster->world;
-    if (client->cluster->quiet || client->scripted || client->room_count == 0 ||
+    if (client->cluster->quiet || client->scripted || client->only_reads ||
+        client->room_count == 0 ||
         !world_chance(world, (uint32_t)(WORK_US * 1000 / client->think_us_max) + 1))
         return;
     struct sim_room *room = &client->rooms[world_random(world, client->room_count)];

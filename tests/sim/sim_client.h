@@ -47,6 +47,7 @@ struct sim_client {
     uint32_t connections;             // that it has had with this secret
     uint32_t says;                    // what it says of itself; 0: nothing
     bool typist;                      // else a fuzzer
+    bool only_reads;                  // sends no edits, not even those of others
     bool remakes;                     // its edits that a renewed document lacks
     bool scripted;                    // does only what a scenario tells it
     bool pinned;                      // connects to no other node than that of `slot`
@@ -66,6 +67,8 @@ void sim_client_go_offline(struct sim_client *client, uint64_t online_at_us);
 void sim_client_drop_rooms(struct sim_client *client);
 /// Closes for good.
 void sim_client_end(struct sim_client *client);
+/// Closes for good, and another person comes instead. Does nothing if there have been too many.
+void sim_client_replace(struct sim_client *client);
 /// From now on it connects to this node only; it moves there if it is elsewhere.
 void sim_client_pin(struct sim_client *client, uint32_t slot);
 /// Follows `moved`: hands a room over to the client that the same program has for a shard. Pointers

@@ -21,6 +21,7 @@ struct sim_disk {
     bool syncing;
     bool broken; // or about to be: nothing reaches the disk any more
     bool full;
+    bool stalled;
 };
 
 static struct world *world_of(const struct sim_disk *disk)
@@ -72,6 +73,8 @@ static void sync_group(void *context, uint64_t serial, uint64_t b, void *owned)
     if (disk == NULL || sim_node_defer(node, sync_group, context, serial, 0, NULL))
         return;
     disk->syncing = false;
+    if (disk->stalled)
+        return;
     bool there = sim_store_sync(disk->store);
     assert(there);
     (void)there;
@@ -138,13 +141,14 @@ struct store *sim_disk_port(struct sim_disk *disk)
 void sim_disk_crash(struct sim_disk *disk)
 {
     struct world *world = world_of(disk);
-    while (sim_store_pending(disk->store) > 0 && !disk->broken && !disk->full &&
+    while (sim_store_pending(disk->store) > 0 && !disk->broken && !disk->full && !disk->stalled &&
            world_chance(world, 400))
         sim_store_sync(disk->store);
     sim_store_crash(disk->store);
     disk->serial = world_random(world, UINT64_MAX);
     disk->syncing = false;
     disk->broken = false;
+    disk->stalled = false;
 }
 
 void sim_disk_break(struct sim_disk *disk)
@@ -157,6 +161,13 @@ void sim_disk_set_full(struct sim_disk *disk, bool full)
 {
     disk->full = full;
     sim_store_set_full(disk->store, full);
+}
+
+void sim_disk_set_stalled(struct sim_disk *disk, bool stalled)
+{
+    disk->stalled = stalled;
+    if (!stalled && !disk->syncing && sim_store_pending(disk->store) > 0)
+        plan_sync(disk);
 }
 
 void sim_disk_set_latency(struct sim_disk *disk, uint64_t latency_us_max)

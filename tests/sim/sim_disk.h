@@ -39,6 +39,8 @@ void sim_disk_break(struct sim_disk *disk);
 bool sim_disk_damage(struct sim_disk *disk, enum store_table table, struct span key);
 /// There is no space, or there is again.
 void sim_disk_set_full(struct sim_disk *disk, bool full);
+/// Commits hang, or go on again. A crash loses the ones that hang.
+void sim_disk_set_stalled(struct sim_disk *disk, bool stalled);
 /// How long commits take at most.
 void sim_disk_set_latency(struct sim_disk *disk, uint64_t latency_us_max);
 

@@ -17,6 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -35,7 +36,7 @@
 #define SANITIZED 0
 #endif
 
-#define SEED_SECONDS_MAX (SANITIZED ? 300u : 60u) // of real time; a seed takes about half of one
+#define SEED_SECONDS_MAX (SANITIZED ? 300u : 60u) // of CPU time; a seed takes about half of one
 #define TWICE_EVERY 10     // every so many seeds run twice, to see that one seed is one history
 #define KEPT_MAX 1000      // seeds in a file
 #define SANITIZED_EVERY 16 // of a range, under a sanitizer only every so many seeds run
@@ -104,7 +105,7 @@ static void run_apart(struct totals *totals, uint64_t seed, const struct simulat
     pid_t child = fork();
     if (child == 0) {
         close(ends[0]);
-        alarm(SEED_SECONDS_MAX);
+        setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = SEED_SECONDS_MAX}, NULL);
         struct simulation_options options = *mode;
         options.seed = seed;
         result = run_seed(&options, seed % TWICE_EVERY == 0);

@@ -73,6 +73,7 @@ void sim_room_create_document(struct sim_room *room, const struct weft_epoch *ep
     room->op_count = 0;
     room->op_markers.count = 0;
     room->token.size = 0;
+    room->saved.size = 0;
     room->synced = false;
 }
 
@@ -88,6 +89,8 @@ void sim_room_init(struct sim_room *room, struct sim_client *client, uint32_t do
     *room = (struct sim_room){.client = client, .document = document};
     weft_buffer_init(&room->node_version, NULL);
     weft_buffer_init(&room->token, NULL);
+    weft_buffer_init(&room->saved, NULL);
+    weft_buffer_init(&room->overdue, NULL);
     weft_buffer_init(&room->token_version, NULL);
     sim_former_init(&room->former);
     sim_room_create_document(room, &(struct weft_epoch){0});
@@ -103,6 +106,8 @@ void sim_room_finish(struct sim_room *room)
     marker_list_finish(&room->mirror);
     weft_buffer_finish(&room->node_version);
     weft_buffer_finish(&room->token);
+    weft_buffer_finish(&room->saved);
+    weft_buffer_finish(&room->overdue);
     weft_buffer_finish(&room->token_version);
     sim_former_finish(&room->former);
     *room = (struct sim_room){0};
@@ -132,7 +137,7 @@ void sim_room_fork(struct sim_room *room, const struct sim_room *from)
     struct span name = cluster_document_name(room->document);
     struct weft_doc_options options = {.name = name.data, .name_size = name.size};
     if (room->client->state == CLIENT_ENDED || from->client->state == CLIENT_ENDED ||
-        from->next_seq == 0 || weft_doc_stats(from->doc).atoms == 0)
+        room->client->only_reads || from->next_seq == 0 || weft_doc_stats(from->doc).atoms == 0)
         return;
     for (int i = 0; i < 3; i++)
         weft_buffer_init(&parts[i], NULL);
@@ -383,6 +388,7 @@ void sim_room_disconnect(struct sim_room *room)
     room->sent_end = 0;
     room->refused = false;
     room->asked = false;
+    room->overdue_us = 0;
     room->synced = false;
     room->node_version.size = 0;
     memset(room->acked_end, 0, sizeof(room->acked_end));
@@ -406,7 +412,8 @@ void sim_room_work(struct sim_room *room)
     } else if (room->state == ROOM_JOINING) {
         if (world->now_us - room->since_us > JOIN_TIMEOUT_US)
             sim_client_go_offline(room->client, world->now_us + 100000);
-    } else if (room->refused && !room->asked) {
+    } else if ((room->refused || (room->overdue_us > 0 && world->now_us >= room->overdue_us)) &&
+               !room->asked) {
         room->asked = true;
         sim_room_sync(room);
     } else if (!room->refused && room->sent_end < room->next_seq) {
@@ -416,7 +423,7 @@ void sim_room_work(struct sim_room *room)
 
 bool sim_room_knows_unsaved(const struct sim_room *room)
 {
-    return room->client->index % 3 != 0;
+    return room->client->only_reads || room->client->index % 3 != 0;
 }
 
 bool sim_room_is_settled(const struct sim_room *room)

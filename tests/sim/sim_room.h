@@ -21,6 +21,7 @@
 
 struct sim_client;
 
+#define ROOM_LOST_US 10000000  // until a reader gives up edits that the node lacks
 #define ROOM_PIECE_BYTES 40000 // of a long delta; with its envelope it fits a frame
 
 enum room_state { ROOM_OUT, ROOM_JOINING, ROOM_IN };
@@ -74,11 +75,14 @@ struct sim_room {
     bool node_unsaved;               // that version had edits which were not on the node's disk
     struct weft_buffer token;
     struct weft_buffer token_version; // what the node held at the SYNC_POINT that the token is of
-    bool synced;                      // it may show so
-    uint32_t epochs_lost;             // how often
-    struct weft_digest digest;        // when synced
-    struct sim_people people;         // who is here, too
-    struct sim_former former;         // its epoch ended, and what it lacks may be made again
+    struct weft_buffer saved;         // a reader's: the most that any node has called saved
+    struct weft_buffer overdue;       // a reader's version when it found that the node has less
+    uint64_t overdue_us;       // when it asks whether that is still so; 0: it has not found so
+    bool synced;               // it may show so
+    uint32_t epochs_lost;      // how often
+    struct weft_digest digest; // when synced
+    struct sim_people people;  // who is here, too
+    struct sim_former former;  // its epoch ended, and what it lacks may be made again
 };
 
 void sim_room_init(struct sim_room *room, struct sim_client *client, uint32_t document);
