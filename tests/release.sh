@@ -119,12 +119,17 @@ in_root() {
     exit $? # stays process 1, which collects the orphans' "$@"
 }
 
-# Debian has no Helm. Unless it is installed, this takes it from conda-forge.
-need_helm() {
-  PATH=$PATH:$PWD/build/helm/bin
-  command -v helm >/dev/null && return 0
-  command -v micromamba >/dev/null || fail "the release test needs helm, or micromamba to install it"
-  micromamba create --yes --quiet --prefix "$PWD/build/helm" --channel conda-forge kubernetes-helm >&2
+# Debian has neither Helm nor Kubernetes, so they come from conda-forge. Without micromamba, Helm must be installed, and
+# the test on Kubernetes is skipped.
+need_kubernetes() {
+  local prefix=$PWD/build/kubernetes
+  PATH=$prefix/bin:$PATH
+  if [ ! -d "$prefix" ] && command -v micromamba >/dev/null; then
+    micromamba create --yes --quiet --prefix "$prefix" --channel conda-forge --override-channels \
+      kubernetes-{server,node,client}=1.34 kubernetes-helm etcd coredns traefik >&2
+  fi
+  command -v helm >/dev/null || fail "the release test needs helm, or micromamba to install it"
+  [ ! -d "$prefix" ] || need containerd runc containernetworking-plugins conntrack docker-registry skopeo
 }
 
 # What continuous integration never runs comes first, because it is the most likely to fail.
@@ -137,7 +142,7 @@ test_release() {
   torture_suites
   phase "installing the packages, upgrading a cluster"
   need mmdebstrap systemd-container prometheus qemu-user
-  need_helm
+  need_kubernetes
   if (package >/dev/null); then run_suites build --setup long --suite release; else check "./dev package" 1; fi
   phase "building from subprojects/ without network"
   if packagecache && fallback_build; then check fallback 0; else check "subprojects/ fallback" 1; fi

@@ -52,3 +52,11 @@ foreach each : installable ? packaged_tests : []
     },
     suite: 'release', timeout: 120, protocol: 'tap')
 endforeach
+test('release_kubernetes', import('python').find_installation('python3'), args: files('kubernetes.py'),
+  env: {
+    'WEFT_PACKAGES': meson.project_build_root() / 'package',
+    'WEFT_SOURCE': meson.project_source_root(),
+    'PYTHONDONTWRITEBYTECODE': '1',
+    'PYTHONPATH': meson.project_source_root() / 'tests/integration',
+  },
+  suite: 'release', is_parallel: false, timeout: 1800, protocol: 'tap')
