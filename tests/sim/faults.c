@@ -264,7 +264,7 @@ static void slow_disk(struct cluster *cluster, struct sim_node *node)
     sim_disk_set_latency(node->disk, latency_us);
 }
 
-/// Ends a stall. The commits that hang fail, or the node dies, and often its writers leave for good.
+/// Ends a stall: the commits fail, or the node dies. Often its writers leave for good.
 static void end_stall(void *context, uint64_t boot, uint64_t b, void *owned)
 {
     struct sim_node *node = context;
