@@ -132,25 +132,99 @@ need_kubernetes() {
   [ ! -d "$prefix" ] || need containerd runc containernetworking-plugins conntrack docker-registry skopeo
 }
 
-# What continuous integration never runs comes first, because it is the most likely to fail.
-test_release() {
+# ----------------------------------------------------------------------------------------------- parts
+
+# Each part has a function release_NAME. What continuous integration never runs comes first, because it is the most
+# likely to fail.
+release_parts=(
+  'torture   the long tests of crashes, partitions and attacks'
+  'upgrade   upgrade a running cluster of the last release'
+  'packages  build the packages, install them, and deploy on Kubernetes'
+  'fallback  build from subprojects/ without network access'
+  'fuzz      fuzz each target for 30 s'
+  'browsers  the full Chromium, Firefox, WebKitGTK and a small screen'
+  'debian    ./dev up and ./dev test on a fresh Debian 13'
+  'default   ./dev test'
+  'rest      ./dev test rest'
+)
+
+release_torture() { torture_suites; }
+release_default() { test_default; }
+release_rest() { test_rest; }
+
+build_everything() {
   build_tests
   phase "building (optimised)"
   ninja_in build "${everything[@]}"
+}
+
+release_upgrade() {
+  build_everything
   phase "building the last release"
-  if (build_last_release); then check "last release" 0; else check "last release" 1; fi
-  torture_suites
-  phase "installing the packages, upgrading a cluster"
+  if (build_last_release); then
+    phase "upgrading a cluster"
+    run_suites build --setup long --suite upgrade
+  else
+    check "last release" 1
+  fi
+}
+
+release_packages() {
+  build_everything
+  phase "building and installing the packages"
   need mmdebstrap systemd-container prometheus qemu-user
   need_kubernetes
-  if (package >/dev/null); then run_suites build --setup long --suite release; else check "./dev package" 1; fi
+  if (package >/dev/null); then
+    run_suites build --setup long --suite release --no-suite upgrade
+  else
+    check "./dev package" 1
+  fi
+}
+
+release_fallback() {
   phase "building from subprojects/ without network"
   if packagecache && fallback_build; then check fallback 0; else check "subprojects/ fallback" 1; fi
+}
+
+release_fuzz() {
   phase "fuzzing"
   if fuzz 30; then check fuzz 0; else check fuzz 1; fi
+}
+
+release_browsers() {
+  build_everything
   other_browsers
+}
+
+release_debian() {
   phase "./dev up and ./dev test on Debian 13"
   if test_on_debian trixie; then check "Debian 13" 0; else check "Debian 13" 1; fi
-  test_default
-  test_rest
+}
+
+release_usage() {
+  printf './dev test release [PART...]\n\nRuns these parts, or only those that are named:\n\n'
+  printf '  %s\n' "${release_parts[@]}"
+  printf '\nAfter each part, it prints the result and the commit, and appends that line to build/release.log.\n'
+}
+
+# Runs the named parts, or all of them: test_release [PART...].
+test_release() {
+  local all=("${release_parts[@]%% *}") part commit failed_before result results=()
+  [[ ${1:-} != -h && ${1:-} != --help ]] || { release_usage; exit 0; }
+  for part in "$@"; do
+    [[ " ${all[*]} " == *" $part "* ]] || fail "test release has no part $part; see ./dev test release -h"
+  done
+  [ $# != 0 ] || set -- "${all[@]}"
+  mkdir -p build
+  for part in "$@"; do
+    commit=$(git rev-parse --short=12 HEAD)$([ -z "$(git status --porcelain)" ] || echo ' with uncommitted changes')
+    failed_before=$failed
+    "release_$part"
+    phase ''
+    [ $failed = "$failed_before" ] && result=passed || result=FAILED
+    results+=("$part: $result on commit $commit")
+    say "${results[-1]}"
+    echo "$(date -u +%FT%RZ) ${results[-1]}" >>build/release.log
+  done
+  [ $# = 1 ] || printf '%s\n' "${results[@]}"
 }

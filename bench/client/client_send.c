@@ -12,6 +12,8 @@
 #include <weft/fork.h>
 #include <weft/version.h>
 
+#include "codec/format_level.h"
+
 // At most 32 bytes each, so a delta of own edits is below every frame limit.
 #define OWN_ATOMS_MAX 1024
 #define READER_BYTES_MIN (32U << 10)
@@ -331,6 +333,7 @@ static enum weft_status fill_control(struct client *client, struct wire_message 
         client->want_hello = false;
         message->type = WIRE_HELLO;
         message->version = WIRE_VERSION;
+        message->format_level = format_level_known();
         message->name = span_of_text(client->options.program);
         message->credentials[0] = client->options.credential;
         message->credential_count = client->options.credential.size > 0;

@@ -13,6 +13,7 @@ codec_sources = files(
 # The service's messages and records. libweft is built without them, and so without msgpack.
 message_sources = files(
   'cluster_ids.c',
+  'format_level.c',
   'pack.c',
   'peer.c',
   'record.c',

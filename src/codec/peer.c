@@ -57,6 +57,15 @@ static void read_shard(struct pack_reader *reader, void *value)
 
 static const struct pack_kind shard = {read_shard, write_str};
 
+static void read_shard_or_empty(struct pack_reader *reader, void *value)
+{
+    struct span text = pack_read_str(reader);
+    reader->failed |= text.size > 0 && !shard_name_valid(text);
+    *(struct span *)value = text;
+}
+
+static const struct pack_kind shard_or_empty = {read_shard_or_empty, write_str};
+
 static const struct pack_field feed_fields[] = {FIELD(feed, incarnation, pack_kind_u64),
                                                 FIELD(feed, prefix, pack_kind_u64),
                                                 FIELD(feed, continues, pack_kind_u64),
@@ -319,7 +328,7 @@ static const struct pack_kind response = {read_status, write_status};
 /// A message is an array: the version, its type and these fields.
 static const struct layout {
     enum peer_type type;
-    uint32_t least; // required fields; older nodes omit the others
+    uint32_t least; // required fields
     struct pack_field fields[22];
 } layouts[] = {
     {PEER_ENTRIES,
@@ -339,15 +348,16 @@ static const struct layout {
       MESSAGE(digests, digests),
       MESSAGE(cluster, cluster_ids_kind),
       MESSAGE(build, name),
-      MESSAGE(journal, pack_kind_later_u64),
-      MESSAGE(documents_fetched, pack_kind_later_u64),
-      MESSAGE(entries_received, pack_kind_later_u64),
-      MESSAGE(adoptions, pack_kind_later_u64),
+      MESSAGE(journal, pack_kind_u64),
+      MESSAGE(documents_fetched, pack_kind_u64),
+      MESSAGE(entries_received, pack_kind_u64),
+      MESSAGE(adoptions, pack_kind_u64),
       MESSAGE(notices, notices),
-      MESSAGE(shard, shard),
+      MESSAGE(shard, shard_or_empty),
       MESSAGE(stamp, pack_kind_u64),
       MESSAGE(slots, record_kind_slots),
-      MESSAGE(foreign, record_kind_slots)}},
+      MESSAGE(foreign, record_kind_slots),
+      MESSAGE(level, pack_kind_u32)}},
     {PEER_SYNCED,
      3,
      {MESSAGE(self.incarnation, pack_kind_u64), MESSAGE(adoptions, pack_kind_u64),
@@ -364,8 +374,8 @@ static const struct layout {
      5,
      {MESSAGE(self.incarnation, pack_kind_u64), MESSAGE(checkpoint_incarnation, pack_kind_u64),
       MESSAGE(checkpoint, pack_kind_u64), MESSAGE(cursor, pack_kind_bin),
-      MESSAGE(count_max, pack_kind_u32), MESSAGE(followed_incarnation, pack_kind_later_u64),
-      MESSAGE(followed, pack_kind_later_u64)}},
+      MESSAGE(count_max, pack_kind_u32), MESSAGE(followed_incarnation, pack_kind_u64),
+      MESSAGE(followed, pack_kind_u64)}},
     {PEER_PULL_DOCUMENT,
      5,
      {MESSAGE(self.incarnation, pack_kind_u64), MESSAGE(document, document),
@@ -410,8 +420,8 @@ static const struct layout {
     {PEER_DOCUMENT,
      4,
      {MESSAGE(response, response), MESSAGE(more, pack_kind_bool), MESSAGE(epoch, wire_kind_epoch),
-      MESSAGE(entries, entries), MESSAGE(times, pack_kind_later_bin),
-      MESSAGE(version, pack_kind_later_bin), MESSAGE(wall_ms, pack_kind_later_u64)}},
+      MESSAGE(entries, entries), MESSAGE(times, pack_kind_bin), MESSAGE(version, pack_kind_bin),
+      MESSAGE(wall_ms, pack_kind_u64)}},
     {PEER_CHAINS,
      4,
      {MESSAGE(response, response), MESSAGE(epoch, wire_kind_epoch), MESSAGE(cuts, cuts),
@@ -422,11 +432,11 @@ static const struct layout {
      {MESSAGE(response, response), MESSAGE(cursor, wire_kind_bin_or_nil),
       MESSAGE(entries, entries)}},
     {PEER_SHARD,
-     8,
+     9,
      {MESSAGE(response, response), MESSAGE(cluster, cluster_ids_kind), MESSAGE(shard, shard),
       MESSAGE(flags, pack_kind_u32), MESSAGE(stamp, pack_kind_u64),
       MESSAGE(slots, record_kind_slots), MESSAGE(foreign, record_kind_slots),
-      MESSAGE(members, members)}},
+      MESSAGE(members, members), MESSAGE(level, pack_kind_u32)}},
     {PEER_OFFERED,
      4,
      {MESSAGE(response, response), MESSAGE(flags, pack_kind_u32), MESSAGE(roster, pack_kind_u64),
@@ -458,8 +468,6 @@ enum weft_status peer_decode(struct peer_message *message_out, struct span bytes
     memset(message_out, 0, sizeof(*message_out));
     message_out->type = (enum peer_type)type;
     pack_read_fields(&reader, message_out, layout->fields, elements - 2);
-    if (type == PEER_HEARTBEAT)
-        reader.failed |= !(message_out->flags & PEER_SHARDED) != (message_out->shard.size == 0);
     return reader.failed || pack_left(&reader) > 0 ? WEFT_MALFORMED : WEFT_OK;
 }
 
@@ -470,7 +478,7 @@ static uint32_t count_optional(const struct peer_message *message)
     case PEER_ENTRIES:
         return message->shard.size > 0;
     case PEER_HEARTBEAT:
-        return message->flags & PEER_SHARDED ? 11U : 7U;
+        return 12;
     case PEER_PULL_CHANGED:
         return message->followed_incarnation != 0 ? 2U : 0U;
     case PEER_DOCUMENT:
@@ -505,11 +513,12 @@ void peer_put_heartbeat_end(struct pack_writer *writer, const struct peer_messag
 
 void peer_put_shard(struct pack_writer *writer, const struct peer_message *message)
 {
-    if (message->shard.size > 0)
+    if (message->shard.size > 0 || message->type == PEER_HEARTBEAT)
         pack_str(writer, message->shard);
-    if (message->flags & PEER_SHARDED) {
+    if (message->type == PEER_HEARTBEAT) {
         pack_u64(writer, message->stamp);
         record_kind_slots.write(writer, &message->slots);
         record_kind_slots.write(writer, &message->foreign);
+        pack_u64(writer, message->level);
     }
 }

@@ -20,8 +20,6 @@
 #include "codec/pack.h"
 
 #define PEER_VERSION 0
-#define PEER_OUTDATED_TEXT                                                                         \
-    "a version of weft that cannot join this cluster; upgrade all nodes together"
 #define PEER_NAME_BYTES_MAX 255   // of a node's name or an address
 #define PEER_MEMBERS_MAX 256      // in one heartbeat
 #define PEER_FEEDS_MAX 16384      // in one list
@@ -123,11 +121,10 @@ enum peer_heartbeat_flag {
     PEER_DRAINING = 1,    // shuts down soon
     PEER_CATCHING_UP = 2, // does not have everything yet
     PEER_READ_ONLY = 4,
-    PEER_LEAVING = 8,    // leaves for good: do not dial or count it any more
-    PEER_SEEKING = 16,   // knows no cluster yet, and has not heard all members that it should join
-    PEER_GUARDED = 32,   // has access control
-    PEER_COPYING = 64,   // has never had everything, and knows of a member that has or had more
-    PEER_SHARDED = 1024, // its heartbeat names its shard and the slots that it holds
+    PEER_LEAVING = 8,  // leaves for good: do not dial or count it any more
+    PEER_SEEKING = 16, // knows no cluster yet, and has not heard all members that it should join
+    PEER_GUARDED = 32, // has access control
+    PEER_COPYING = 64, // has never had everything, and knows of a member that has or had more
 };
 
 enum peer_presence_flag {
@@ -159,6 +156,7 @@ struct peer_message {
     struct peer_list digests;   // HEARTBEAT, CHANGED
     struct cluster_ids cluster; // HEARTBEAT; none: unknown there
     struct span build;          // HEARTBEAT: version of the program
+    uint32_t level; // HEARTBEAT: the highest format level that it knows; SHARD: that its shard does
     // ENTRIES, RANGE: journal values; DOCUMENT, PULL_ACCESS: deltas; PULL_BATCH, BATCH: messages;
     // COPIES: keys and values in turn
     struct peer_list entries;
@@ -184,7 +182,7 @@ struct peer_message {
     struct span version;       // PULL_DOCUMENT, PULL_ACCESS; PULL_CHAINS: where each chain ends
     struct span cuts;          // PULL_CHAINS, CHAINS (weft/fork.h)
     struct span delta;         // PART; empty: the document ends here
-    struct span shard;         // ENTRIES, HEARTBEAT, SHARD, PULL_OFFER; empty: SHARD_FIRST
+    struct span shard;         // ENTRIES, HEARTBEAT, SHARD, PULL_OFFER; empty: none was given
     uint64_t stamp;            // HEARTBEAT, SHARD, PULL_OFFER: of the sender's map; 0: it has none
     struct slot_set slots;     // the same three: that the sender holds
     struct slot_set foreign;   // HEARTBEAT, SHARD: of other shards, of which it may have something
@@ -219,7 +217,7 @@ void peer_put_encoded(struct pack_writer *writer, const struct weft_buffer *elem
 /// Writes the single fields of a HEARTBEAT that follow its digests. The list of notices must come
 /// next.
 void peer_put_heartbeat_end(struct pack_writer *writer, const struct peer_message *message);
-/// Writes the fields that end an ENTRIES or a HEARTBEAT of a sharded cluster; otherwise nothing.
+/// Writes the fields that follow the last list of an ENTRIES or a HEARTBEAT.
 void peer_put_shard(struct pack_writer *writer, const struct peer_message *message);
 // Write the head of any other list with pack_array().
 

@@ -193,11 +193,9 @@ enum weft_status record_entry_encode(struct weft_buffer *out, const struct recor
 enum weft_status record_entry_decode(struct record_entry *entry_out, struct span value)
 {
     struct record_entry entry = {0};
-    if (pack_decode_struct(&entry, value, entry_fields, 6) ||
+    if (pack_decode_struct(&entry, value, entry_fields, 6) || entry.kind < RECORD_DELTA ||
         !record_stored_name_valid(entry.document))
         return WEFT_MALFORMED;
-    if (entry.kind < RECORD_DELTA || entry.kind > RECORD_TIMES)
-        return WEFT_UNSUPPORTED;
     *entry_out = entry;
     return WEFT_OK;
 }

@@ -34,7 +34,6 @@
 #include "codec/cluster_ids.h"
 #include "codec/pack.h"
 
-#define RECORD_FORMAT 2           // of everything in this file; weft 0.10 wrote 0 or 1
 #define RECORD_KEY_BYTES_MAX 511  // LMDB's limit
 #define RECORD_NAME_BYTES_MAX 400 // for document names; leaves room for epoch and part in a key
 
@@ -82,7 +81,6 @@ bool record_key_recovery_decode(struct span *document_out, struct weft_epoch *ep
 bool record_key_recent_decode(uint64_t *wall_ms_out, struct span *document_out, struct span key);
 
 // Keys in META, as literals.
-#define RECORD_META_FORMAT "format"           // u64
 #define RECORD_META_NAME "name"               // str: the node's name
 #define RECORD_META_INCARNATION "incarnation" // u64: of the last start
 // u64: where the journal begins. Earlier entries belong to damaged documents.
@@ -118,9 +116,14 @@ struct record_entry {
 WEFT_MUST_USE enum weft_status record_entry_encode(struct weft_buffer *out,
                                                    const struct record_entry *entry);
 /// Decodes an entry.
-/// @return WEFT_OK, WEFT_MALFORMED, or WEFT_UNSUPPORTED for an unknown kind.
+/// @return WEFT_OK, also for a kind of a later format level, or WEFT_MALFORMED.
 WEFT_MUST_USE enum weft_status record_entry_decode(struct record_entry *entry_out,
                                                    struct span value);
+/// Returns whether an entry has a kind of a later format level.
+static inline bool record_entry_is_newer(const struct record_entry *entry)
+{
+    return entry->kind > RECORD_TIMES;
+}
 
 /// What is known about a document without loading it. Current as of its last merge, and the last
 /// four members as of its last pause.

@@ -145,7 +145,7 @@ static bool line_ends(struct rga *rga, uint32_t index, struct tree_at at)
 }
 
 // Returns whether new text goes behind text that others insert there at the same time:
-// docs/internals/crdt.md, *Text keeps its line*. @param at After visible `index`.
+// docs/reference/text-model.md, *Text keeps its line*. @param at After visible `index`.
 static bool goes_behind(struct rga *rga, uint32_t index, struct tree_at at, struct span text)
 {
     bool line = has_line_end(text);

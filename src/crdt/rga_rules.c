@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Defines the rules that make a run *invalid*. Each is a pure function of the run and of the
 // operations that it names or follows. So every replica rejects the same runs.
-// docs/internals/crdt.md numbers the rules.
+// docs/reference/text-model.md numbers the rules.
 #include "crdt/rga_impl.h"
 
 // -------------------------------------------------------------------------- rules without the past

@@ -38,9 +38,10 @@ struct node_metrics {
     uint64_t subscriptions;
     uint64_t documents_loaded;
     uint64_t documents_quarantined;
-    uint64_t clock_skew_ms; // the greatest difference to a member's clock; 0: none that matters
-    uint64_t slots_moving;  // that this node's shard copies or drains
-    uint64_t slots_lost;    // that its shard serves, although no node holds them
+    uint64_t documents_newer; // in a format that this version cannot read
+    uint64_t clock_skew_ms;   // the greatest difference to a member's clock; 0: none that matters
+    uint64_t slots_moving;    // that this node's shard copies or drains
+    uint64_t slots_lost;      // that its shard serves, although no node holds them
     uint64_t documents_incomplete; // found since the start
     uint64_t documents_bytes;      // memory of loaded documents
     uint64_t requests;             // active, including streams

@@ -19,6 +19,7 @@
 #include "node/commit.h"
 #include "node/members/cluster_id.h"
 #include "node/members/gossip.h"
+#include "node/members/level.h"
 #include "node/members/members.h"
 #include "node/members/replicas.h"
 #include "node/requests/request.h"
@@ -180,25 +181,6 @@ static void init(struct node *node, const struct node_config *config)
     authors_forget(node);
 }
 
-/// Checks the format of the stored records. An older one is raised, so that the version that wrote
-/// it refuses the directory instead of misreading what this one adds.
-/// @return WEFT_OK, WEFT_UNSUPPORTED (a newer version wrote the store) or an error of the store.
-static enum weft_status load_format(struct node *node)
-{
-    struct span value;
-    uint64_t format = 0;
-    enum weft_status status =
-        node->store->get(node->store, &value, STORE_META, span_of_text(RECORD_META_FORMAT));
-    if (status == WEFT_OK)
-        status = record_u64_decode(&format, value);
-    if (status && status != WEFT_NOT_FOUND)
-        return status;
-    if (format > RECORD_FORMAT)
-        return WEFT_UNSUPPORTED;
-    return format < RECORD_FORMAT ? journal_put_meta(node, RECORD_META_FORMAT, RECORD_FORMAT)
-                                  : WEFT_OK;
-}
-
 static enum weft_status open_store(struct node *node, const struct node_config *config)
 {
     if (!take_name(node->gossip_address, config->gossip_address) ||
@@ -206,7 +188,7 @@ static enum weft_status open_store(struct node *node, const struct node_config *
         !take_name(node->client_address, config->client_address) ||
         !take_name(node->build, config->build))
         return WEFT_MALFORMED;
-    enum weft_status status = load_format(node);
+    enum weft_status status = level_load(node);
     if (status)
         return status;
     status = set_shard(node, config->shard);

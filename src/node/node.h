@@ -237,7 +237,7 @@ struct node_event {
 
 /// Creates a node from its store: reads the format record, the feeds and the journal, and starts a
 /// new incarnation. The incarnation is committed before the node sends anything.
-/// @return WEFT_OK, WEFT_UNSUPPORTED (a newer format), WEFT_MALFORMED, WEFT_STORAGE or
+/// @return WEFT_OK, WEFT_MALFORMED, WEFT_STORAGE or
 /// WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status node_create(struct node **node_out,
                                            const struct node_config *config);

@@ -59,6 +59,9 @@ enum store_table {
 /// A key in STORE_META. Writing any value to it asks the store to wipe all removed records from its
 /// files soon. The store removes the key when it has done so.
 #define STORE_META_ERASED "erased"
+/// A key in STORE_META. Its value is the format level of the store, as one byte below 128. A store
+/// whose level is too high for this build does not open.
+#define STORE_META_LEVEL "level"
 
 /// Whether a store accepts writes.
 enum store_health {

@@ -2,14 +2,16 @@
 # The browser client in Node.js, against real nodes. These tests mostly wait: a node sends its digest, which `synced`
 # needs, only after a second without edits. So the two longest programs run in two halves each.
 if web_found
-  client_env = {'WEFT_BINARY': weft_binary.full_path(), 'WEFT_CORE': core_modules['weft_core'].full_path()}
+  client_env = {'WEFT_BINARY': weft_binary.full_path(), 'WEFT_CORE': core_modules['weft_core'].full_path(),
+    'WEFT_NEXT': weft_next.full_path()}
   foreach name : ['parts', 'types', 'client', 'offline', 'listeners', 'storage', 'access', 'authors', 'clusters',
       'apps', 'backend', 'random', 'files', 'rich_document', 'rich_editors', 'rich_random', 'suggestions',
-      'meaning', 'rich_merges', 'programs', 'shards', 'unsaved']
+      'meaning', 'rich_merges', 'programs', 'shards', 'unsaved', 'levels']
     foreach suffix, part : name in ['client', 'offline'] ? {'_1': '0/2', '_2': '1/2'} : {'': '0/1'}
       test('client_' + name + suffix, web_node, args: [files(name + '.mjs'), meson.current_source_dir() / '../golden'],
         env: client_env + size_tolerance + {'WEFT_PART': part, 'WEFT_RECORDER': weft_recorder.full_path()},
-        depends: [weft_binary, core_modules['weft_core'], weft_recorder] + (name == 'types' ? [web_package] : []),
+        depends: [weft_binary, core_modules['weft_core'], weft_recorder, weft_next] +
+          (name == 'types' ? [web_package] : []),
         suite: name in ['programs', 'backend', 'rich_random', 'shards'] ? ['client', 'full'] : ['client'],
         timeout: 600, protocol: 'tap', priority: 10)
     endforeach

@@ -78,14 +78,16 @@ async function clientMessagesEncodeAsInTheGoldenVectors() {
     const [, ...values] = decode(bytes);
     fields.forEach(([name, text], index) => assert(isWritten(values.flat()[index], text), `${title}: ${name}`));
     const message = Object.fromEntries(fields.map(([name], index) => [name, values[index]]));
-    if (Array.isArray(values.at(-1))) message.credentials = values.at(-1);
+    const credentials = values.find(Array.isArray);
+    if (credentials) message.credentials = credentials;
+    if ("level" in message) message.level = values.at(-1);
     assert.equal(hex(encodeMessage({ type, ...message })), hex(bytes), title);
   }
 }
 
 async function hostileBytesDecodeOrFailWithoutUsingMuchMemory() {
   const seeds = ["ddff000000", "dfffffffff", "c6ffffffff", "dbffffffff", "dcffff", "91".repeat(70000),
-    "81a0".repeat(5000), "a2c328", "cf", "c1", "d4", "82c0c0c0", ""];
+    "81a0".repeat(5000), "cf", "c1", "d4", "82c0c0c0", ""];
   for (const seed of seeds) assert.throws(() => decode(unhex(seed)), MalformedError, seed.slice(0, 20));
   const random = seeded(7), messages = goldenMessages();
   let read = 0;
@@ -109,6 +111,7 @@ async function valuesOfALaterVersionAreSkipped() {
     assert.deepEqual(decode(unhex(`92${value}07`)), [undefined, 7], value);
     assert.throws(() => decodeMessage(unhex(`924a${value}`)), MalformedError, `${value} as a room`);
   }
+  for (const value of ["a2c328", `${"91".repeat(14)}00`]) assert.equal(decode(unhex(`92${value}07`))[1], 7, value);
 }
 
 async function valuesRoundTrip() {

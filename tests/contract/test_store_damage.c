@@ -597,22 +597,27 @@ static uint64_t read_format(const char *path)
     return format;
 }
 
-Test(store_damage, the_format_of_the_store_follows_that_of_its_records)
+Test(store_damage, the_level_of_the_port_is_the_format_record)
 {
     char path[64];
     temporary_directory(path);
     store_lmdb_close(open_bounded(path, MAP_BYTES_MAX));
     uint8_t frame[STORE_LMDB_FORMAT_FRAME_BYTES];
-    store_lmdb_format_encode(frame, 1);
+    store_lmdb_format_encode(frame, 0);
     write_raw(path, STORE_LMDB_FORMAT_TABLE, frame, sizeof(frame));
     store_lmdb_close(open_bounded(path, MAP_BYTES_MAX));
     cr_expect_eq(read_format(path), 1, "opening alone changes nothing");
     struct store_lmdb *store = open_bounded(path, MAP_BYTES_MAX);
     struct store *port = store_lmdb_port(store);
-    cr_assert_eq(port->put(port, STORE_META, text_span("format"), text_span("\x02")), WEFT_OK);
+    struct span level;
+    cr_assert_eq(port->get(port, &level, STORE_META, text_span(STORE_META_LEVEL)), WEFT_OK);
+    cr_expect(level.size == 1 && level.data[0] == 0);
+    port->release(port);
+    cr_assert_eq(port->put(port, STORE_META, text_span(STORE_META_LEVEL), text_span("\x01")),
+                 WEFT_OK);
     cr_assert_eq(commit(store), WEFT_OK);
     store_lmdb_close(store);
-    cr_expect_eq(read_format(path), STORE_LMDB_FORMAT);
+    cr_expect_eq(read_format(path), 2);
     store_lmdb_close(open_bounded(path, MAP_BYTES_MAX));
     expect_sound(path);
     remove_directory(path);
@@ -630,12 +635,13 @@ Test(store_damage, a_newer_format_is_refused_with_both_numbers)
     for (unsigned read_only = 0; read_only < 2; read_only++) {
         cr_expect_eq(open_store(&store, path, read_only), WEFT_UNSUPPORTED);
         cr_expect_not_null(
-            strstr(store_error, "has storage format 7, and this weft reads formats up to 2"), "%s",
-            store_error);
+            strstr(store_error,
+                   "has format level 7 and needs a newer weft; this one reads up to level 1"),
+            "%s", store_error);
     }
     struct content content;
     cr_expect_eq(verify(path, &content), WEFT_UNSUPPORTED);
-    cr_expect_not_null(strstr(store_error, "format 7"), "%s", store_error);
+    cr_expect_not_null(strstr(store_error, "level 7"), "%s", store_error);
 
     frame[0] ^= 1;
     write_raw(path, STORE_LMDB_FORMAT_TABLE, frame, sizeof(frame));

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Version vectors, deltas, snapshots and initial texts: tests/golden/version.txt, delta.txt,
-// snapshot.txt, initial.txt.
+// documents.txt, edits.txt, snapshot.txt, initial.txt.
 #include <string.h>
 
 #include <criterion/criterion.h>
 
 #include "codec/version.h"
+#include "codec/wire.h"
 #include "tests/golden/golden.h"
 
 typedef unsigned long long number;
@@ -79,14 +80,12 @@ static bool say_span(void *context, const struct weft_span *span)
     return true;
 }
 
-/// Says the runs, the sequence, text, version and digest of a document.
-static void say_document(struct golden *golden, struct weft_doc *doc)
+/// Says the text, version and digest of a document.
+static void say_state(struct golden *golden, struct weft_doc *doc)
 {
     struct weft_buffer buffer;
     struct weft_digest digest;
     weft_buffer_init(&buffer, NULL);
-    weft_doc_visit_runs(doc, say_run, golden);
-    weft_doc_visit_spans(doc, say_span, golden);
     cr_assert_eq(weft_doc_text(&buffer, doc), WEFT_OK);
     golden_say_text(golden, "text", span_of_buffer(&buffer));
     buffer.size = 0;
@@ -95,6 +94,13 @@ static void say_document(struct golden *golden, struct weft_doc *doc)
     cr_assert_eq(weft_doc_digest(&digest, doc), WEFT_OK);
     golden_say_hex(golden, "digest", (struct span){digest.bytes, sizeof digest.bytes});
     weft_buffer_finish(&buffer);
+}
+
+static void say_document(struct golden *golden, struct weft_doc *doc)
+{
+    weft_doc_visit_runs(doc, say_run, golden);
+    weft_doc_visit_spans(doc, say_span, golden);
+    say_state(golden, doc);
 }
 
 static void check_delta(const struct golden *golden, const char *key, const struct weft_doc *doc)
@@ -121,6 +127,51 @@ Test(golden, deltas)
         say_document(&golden, doc);
         golden_check_said(&golden);
         check_delta(&golden, "bytes", doc);
+        weft_doc_destroy(doc);
+    }
+    golden_close(&golden, 5);
+}
+
+Test(golden, documents_that_tell_implementations_apart)
+{
+    struct golden golden;
+    golden_open(&golden, "documents.txt");
+    while (golden_next(&golden)) {
+        struct weft_doc *doc;
+        struct weft_apply_result result;
+        struct weft_doc_options options = {0};
+        struct span bytes = golden_bytes(&golden, "bytes");
+        if (golden_has(&golden, "epoch"))
+            options.epoch = wire_epoch_decode(golden_bytes(&golden, "epoch").data);
+        cr_assert_eq(weft_doc_create(&doc, &options), WEFT_OK);
+        cr_assert_eq(weft_doc_apply(&result, doc, WEFT_APPLY_STRICT, bytes.data, bytes.size),
+                     WEFT_OK, "%s", golden.name);
+        weft_doc_visit_runs(doc, say_run, &golden);
+        if (result.runs_invalid > 0)
+            golden_say(&golden, "invalid runs %u", result.runs_invalid);
+        say_state(&golden, doc);
+        golden_check_said(&golden);
+        weft_doc_destroy(doc);
+    }
+    golden_close(&golden, 10);
+}
+
+Test(golden, replacing_a_text_gives_these_operations)
+{
+    struct golden golden;
+    golden_open(&golden, "edits.txt");
+    while (golden_next(&golden)) {
+        struct weft_doc *doc;
+        struct span before = golden_bytes(&golden, "before");
+        struct span after = golden_bytes(&golden, "after");
+        cr_assert_eq(weft_doc_create(&doc, NULL), WEFT_OK);
+        cr_assert_eq(weft_doc_set_agent(doc, 1), WEFT_OK);
+        cr_assert_eq(weft_doc_insert(doc, WEFT_UTF8, 0, before.data, before.size), WEFT_OK);
+        cr_assert_eq(weft_doc_set_agent(doc, 2), WEFT_OK);
+        cr_assert_eq(weft_doc_replace_text(doc, after.data, after.size), WEFT_OK);
+        weft_doc_visit_runs(doc, say_run, &golden);
+        say_state(&golden, doc);
+        golden_check_said(&golden);
         weft_doc_destroy(doc);
     }
     golden_close(&golden, 5);

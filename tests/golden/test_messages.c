@@ -29,7 +29,7 @@ static const struct shape *shape_of(const struct shape *shapes, size_t count, ui
 // ---------------------------------------------------------------------------------------- clients
 
 static const struct shape wire_shapes[] = {
-    {WIRE_HELLO, "HELLO", "vcRSCU"},
+    {WIRE_HELLO, "HELLO", "vcRSCUf"},
     {WIRE_JOIN, "JOIN", "rdEV?F"},
     {WIRE_LEAVE, "LEAVE", "m"},
     {WIRE_DELTA, "DELTA", "m#D"},
@@ -73,13 +73,15 @@ static void say_flags(struct golden *golden, const struct wire_message *message)
 
 static void say_limits(struct golden *golden, const struct wire_limits *limits)
 {
-    char newer[80] = "";
+    char newer[120] = "";
     if (limits->version_bytes > 0)
         snprintf(newer, sizeof newer, " version_bytes %llu",
                  (unsigned long long)limits->version_bytes);
     if (limits->kinds > 0)
-        snprintf(newer + strlen(newer), sizeof newer / 2, " kinds %llu",
+        snprintf(newer + strlen(newer), sizeof newer / 4, " kinds %llu",
                  (unsigned long long)limits->kinds);
+    if (limits->level > 0)
+        snprintf(newer + strlen(newer), sizeof newer / 4, " level %u", (unsigned)limits->level);
     golden_say(golden,
                "limits frame_bytes %llu document_bytes %llu document_atoms %llu name_bytes %llu "
                "rooms %llu gather_bytes %llu presence_bytes %llu%s",
@@ -95,6 +97,10 @@ static bool say_wire_number(struct golden *golden, char field, const struct wire
     switch (field) {
     case 'v':
         return say_u32(golden, "version", message->version), true;
+    case 'f':
+        if (message->format_level > 0)
+            say_u32(golden, "level", message->format_level);
+        return true;
     case 'R':
         return say_u32(golden, "replicas", message->replicas), true;
     case 'r':
@@ -516,6 +522,10 @@ Test(golden, messages_between_nodes)
             if (*field == 'T')
                 peer_put_shard(&writer, &message);
         }
+        if (message.level > 0)
+            golden_say(&golden, "level %u", message.level);
+        if (message.type == PEER_SHARD)
+            pack_u64(&writer, message.level);
         golden_check_said(&golden);
         cr_assert_eq(pack_writer_end(&writer), WEFT_OK);
         golden_check_bytes(&golden, "bytes", (struct span){encoded.data, encoded.size});

@@ -171,3 +171,29 @@ Test(golden, notes)
     }
     golden_close(&golden, 17);
 }
+
+Test(golden, trees)
+{
+    struct golden golden;
+    golden_open(&golden, "trees.txt");
+    while (golden_next(&golden)) {
+        struct weft_doc *doc;
+        struct weft_apply_result result;
+        struct weft_buffer out;
+        struct span bytes = golden_bytes(&golden, "bytes");
+        weft_buffer_init(&out, NULL);
+        cr_assert_eq(weft_doc_create(&doc, NULL), WEFT_OK);
+        cr_assert_eq(weft_doc_apply(&result, doc, WEFT_APPLY_STRICT, bytes.data, bytes.size),
+                     WEFT_OK);
+        cr_assert_eq(weft_doc_text(&out, doc), WEFT_OK);
+        golden_say_text(&golden, "text", span_of_buffer(&out));
+        cr_assert_eq(weft_rich_notes(doc, say_note, &golden), WEFT_OK);
+        out.size = 0;
+        cr_assert_eq(weft_rich_json(&out, doc), WEFT_OK);
+        golden_say(&golden, "tree %.*s", (int)out.size, (const char *)out.data);
+        golden_check_said(&golden);
+        weft_buffer_finish(&out);
+        weft_doc_destroy(doc);
+    }
+    golden_close(&golden, 15);
+}

@@ -64,6 +64,8 @@ static enum weft_status document(struct golden *golden, struct weft_buffer *out,
         golden_say_text(golden, "title", d.title);
         golden_say(golden, "trashed %d rich %d comments %u", d.trashed, d.rich, d.comments);
     }
+    if (d.folder.size > 0)
+        golden_say_text(golden, "folder", d.folder);
     return record_document_encode(out, &d);
 }
 

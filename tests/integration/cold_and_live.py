@@ -2,10 +2,7 @@
 # SPDX-License-Identifier: MIT
 """weft dump and weft cat give the same output for a data directory, live or stopped, as over the network."""
 import json
-import socket
-import struct
 
-from support import msgpack
 from support.client import Editor
 from support.cluster import Cluster, Failed, wait_until, weft
 from support.tap import run, sanitized
@@ -112,55 +109,6 @@ def peers_see_the_same():
         wait_until(lambda: len(on_disk()) == 1, 20, lambda: f"equal digests on disk: {on_disk()}")
 
 
-# The golden delta of "a", an operation of kind 9 with three bytes, one that does nothing, and "b".
-KINDS = bytes.fromhex("00000101000000000000000405030105a008092420020300006100ff1062")
-
-
-def send_as_member(node, name, delta):
-    """Sends a node the first entry of a new feed, as a member of a later version would. Returns the connection."""
-    feed = 0x1234
-    message = msgpack.encode([0, 1, [feed, 1, 0, 0], False, [msgpack.encode([1, feed, 1, name, None, delta, 1])]])
-    envelope = b"wft\x10" + bytes(16) + struct.pack("<QI", 1, len(message)) + message
-    connection = socket.create_connection((node.address, 9339), 10)
-    connection.sendall(b"\0SP\0\0\x70\0\0") # the greeting of nng's bus
-    connection.recv(8)
-    connection.sendall(struct.pack(">Q", len(envelope)) + envelope)
-    return connection
-
-
-def unknown_kinds():
-    """operations of an unknown kind from a member are forwarded, stored and shown unchanged"""
-    with Cluster(2) as cluster:
-        cluster.start()
-        with send_as_member(cluster[0], "later", KINDS):
-            cluster.wait_stored("later", holds=lambda text: text == "ab")
-        writer = Editor("later").connect(cluster[0].address)
-        writer.wait(lambda: writer.replica.text() == "ab", 10, "the document")
-        writer.insert(1, "-")
-        writer.wait_acked()
-        writer.disconnect()
-        cluster.wait_stored("later", holds=lambda text: text == "a-b")
-        shown = {weft("dump", node.url, "later", "--runs", "-o", "ndjson").stdout for node in cluster}
-        if len(shown) != 1 or b'"kind-9"' not in next(iter(shown)):
-            raise Failed(f"dump: {shown}")
-        reader = Editor("later").connect(cluster[1].address)
-        reader.wait(lambda: reader.replica.text() == "a-b", 10, "the document")
-        if reader.replica.digest() != writer.replica.digest():
-            raise Failed("a client that joined has another digest")
-        reader.disconnect()
-        for node in cluster: # from the journal, then, ended well, from a snapshot
-            node.kill()
-            if weft("dump", node.data, "later", "--runs", "-o", "ndjson").stdout not in shown:
-                raise Failed(f"{node.name}: the directory of a killed node holds something else")
-        cluster.start()
-        cluster.verify()
-        for node in cluster:
-            node.stop()
-            weft("check", node.data)
-            if weft("dump", node.data, "later", "--runs", "-o", "ndjson").stdout not in shown:
-                raise Failed(f"{node.name}: the directory of an ended node holds something else")
-
-
 def flip(node, old, new):
     """Changes bytes in the data file of a node that is down."""
     with open(f"{node.data}/data.mdb", "r+b") as file:
@@ -212,4 +160,4 @@ def directories_are_verified():
 
 
 run(damage_is_named, directories_are_verified, same_live_and_stopped, same_after_a_crash, backups,
-    peers_see_the_same, unknown_kinds)
+    peers_see_the_same)

@@ -11,6 +11,8 @@ weft_other_system = shared_module('weft_other_system', 'recorder/other_system.c'
   c_args: '-U_FILE_OFFSET_BITS',
   link_args: shared,
   override_options: ['b_sanitize=none', 'b_lundef=false'])
+# The linker finds the functions of next_level.c first, and so leaves out those in the libraries.
+weft_next = executable('weft-next', cli_main, 'next_level.c', dependencies: cli_dep)
 committer = executable('committer', 'recorder/committer.c',
   include_directories: root_inc,
   dependencies: io_dep)
@@ -29,6 +31,7 @@ sanitized = get_option('b_sanitize') != 'none'
 asan_runtime = sanitized ? run_command(cc, '-print-file-name=libasan.so', check: true).stdout().strip() : ''
 scenario_env = {
   'WEFT_BINARY': weft_binary.full_path(),
+  'WEFT_NEXT': weft_next.full_path(),
   'WEFT_LIBRARY': libweft.full_path(),
   'WEFT_RECORDER': weft_recorder.full_path(),
   'WEFT_OTHER_SYSTEM': weft_other_system.full_path(),
@@ -47,6 +50,7 @@ scenarios = [
   ['sick_disk', 'sick_disk.py', {}, {}],
   ['backups', 'backups.py', {}, {}],
   ['cold_and_live', 'cold_and_live.py', {}, {}],
+  ['levels', 'levels.py', {}, {}],
   ['surroundings', 'surroundings.py', {}, {}],
   ['tls', 'tls.py', {}, {}],
   ['partition', 'partition.py', {}, {'WEFT_CUTS': '8,60,300'}],
@@ -77,7 +81,7 @@ scenarios = [
 long_scenarios = ['handover', 'shard_commands', 'sync', 'programs', 'files', 'kills', 'resharding']
 foreach scenario : scenarios
   test(scenario[0], python, args: files(scenario[1]), env: scenario_env + scenario[2],
-    depends: [weft_binary, libweft, weft_recorder, weft_other_system],
+    depends: [weft_binary, libweft, weft_recorder, weft_other_system, weft_next],
     suite: scenario[0] in long_scenarios ? ['integration', 'full'] : 'integration',
     timeout: scenario[0] == 'resharding' ? 900 : 300, protocol: 'tap', priority: 5)
   if scenario[3] != {}

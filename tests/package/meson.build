@@ -32,7 +32,7 @@ test('release_upgrade', import('python').find_installation('python3'), args: fil
     'PYTHONPATH': meson.project_source_root() / 'tests/integration',
     'WEFT_RELEASE': meson.project_build_root() / 'last/build/weft',
   },
-  depends: [weft_binary, libweft], suite: 'release', timeout: 600, protocol: 'tap')
+  depends: [weft_binary, libweft], suite: ['release', 'upgrade'], timeout: 600, protocol: 'tap')
 test('release_helm_shards', import('python').find_installation('python3'), args: files('helm_shards.py'),
   env: scenario_env + {'PYTHONPATH': meson.project_source_root() / 'tests/integration'},
   depends: weft_binary, suite: 'release', timeout: 600, protocol: 'tap')

@@ -301,7 +301,8 @@ static bool take_mark(struct query *query, uint32_t at)
     const struct rich_index *index = query->index;
     uint32_t number = mark_at(index, at)->note;
     const struct rich_note *note = rich_note_at(index, number);
-    if (note->refs[1] < RICH_NOTHING && note->refs[1] - note->refs[0] < RICH_EXACT_LENGTH_MAX &&
+    if (note->refs[0] <= note->refs[1] && note->refs[1] < RICH_NOTHING &&
+        note->refs[1] - note->refs[0] < RICH_EXACT_LENGTH_MAX &&
         rich_index_note_pair(index, number, NOTES_EXACT, WEFT_RICH_JSON))
         return take_exact(query, note);
     const struct rich_pair *last = rich_index_note_pair(index, number, NOTES_LAST, WEFT_RICH_REF);

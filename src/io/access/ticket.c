@@ -24,6 +24,7 @@ enum {
     FLAG_LASTING = 4,
     FLAG_SHARES = 8,
     FLAG_ONLY_VIEWS = 16,
+    FLAGS_KNOWN = 31,
     SERIAL_SHIFT = 8
 };
 
@@ -184,8 +185,8 @@ static struct span open_body(struct weft_buffer *bytes, struct span text,
 static bool read_grants(struct claims *claims, struct claims_lists *lists,
                         struct pack_reader *reader)
 {
-    size_t count = pack_read_array(reader) / 2;
-    if (!claims_lists_reserve(lists, 0, count))
+    size_t items = pack_read_array(reader), count = items / 2;
+    if (items % 2 != 0 || !claims_lists_reserve(lists, 0, count))
         return false;
     for (size_t i = 0; i < count; i++) {
         if (!right_of_number(&lists->grants[i].right, pack_read_u32(reader)))
@@ -258,7 +259,12 @@ bool ticket_read(struct ticket *ticket_out, struct weft_buffer *bytes, struct cl
         claims->stamp = pack_read_u64(&reader);
     if (valid && pack_left(&reader) > 0)
         ticket.signer = pack_read_u64(&reader);
-    if (!valid || reader.failed)
+    // Anything from a later format level may be a restriction, except for a map of optional items.
+    for (uint32_t pairs = pack_left(&reader) > 0 ? pack_read_map(&reader) : 0;
+         pairs > 0 && !reader.failed; pairs--)
+        pack_skip(&reader, 2);
+    uint64_t known = FLAGS_KNOWN | (uint64_t)TICKET_SERIAL_MAX << SERIAL_SHIFT;
+    if (!valid || reader.failed || pack_left(&reader) > 0 || (flags & ~known))
         return false;
     identify(&ticket, text);
     *ticket_out = ticket;

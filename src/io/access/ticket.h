@@ -5,11 +5,9 @@
 //                      `- msgpack without empty items at the end, so a link to "notes" has only 52
 //                         characters
 //
-// The last items are the guest, the groups, a link's stamp and a token's signer. weft 0.9 ignores
-// the last two, and the serial number above the lowest byte of the flags.
-//
-// All nodes with the same key accept them. Times are whole seconds. Long lists of groups are
-// compressed. May include: base/, codec/pack.h, node/ports.h, io/access/claims.h.
+// docs/reference/access-format.md is normative. All nodes with the same key accept them. Times are
+// whole seconds. Long lists of groups are compressed. May include: base/, codec/pack.h,
+// node/ports.h, io/access/claims.h.
 #ifndef WEFT_IO_ACCESS_TICKET_H
 #define WEFT_IO_ACCESS_TICKET_H
 
@@ -52,7 +50,7 @@ bool ticket_write(char *text_out, const struct ticket *ticket, const struct tick
 
 /// Reads a ticket that was signed with `key`. Does not check whether it has expired.
 /// @param ticket_out Borrows from `bytes` and `lists`.
-/// @return false if it is not signed or memory runs out.
+/// @return false if it is not signed, has an unknown item or flag, or memory runs out.
 bool ticket_read(struct ticket *ticket_out, struct weft_buffer *bytes, struct claims_lists *lists,
                  struct span text, const struct ticket_key *key);
 

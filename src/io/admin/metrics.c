@@ -146,6 +146,7 @@ static void write_documents(struct page *page, const struct admin_sample *sample
     head(page, "weft_documents", "gauge", "Documents by state.");
     labelled(page, "weft_documents", "state", "loaded", node->documents_loaded);
     labelled(page, "weft_documents", "state", "quarantined", node->documents_quarantined);
+    labelled(page, "weft_documents", "state", "newer", node->documents_newer);
     counter(page, "weft_documents_incomplete_total", node->documents_incomplete,
             "Times another node had edits of a document that can never be applied here.");
     gauge(page, "weft_documents_memory_bytes", node->documents_bytes,
@@ -264,7 +265,7 @@ static void write_cluster(struct page *page, const struct admin_sample *sample)
     counter(page, "weft_gossip_malformed_total", node->gossip_malformed,
             "Malformed gossip messages.");
     counter(page, "weft_peer_refused_total", peers->refused,
-            "Messages refused because they were not sealed with the cluster key.");
+            "Messages refused because they lacked the cluster key, or came from weft 0.10.");
     counter(page, "weft_peer_redials_total", peers->redials,
             "Times a connection to another node was started over.");
     counter(page, "weft_peer_sent_bytes_total", peers->bytes_sent, "Bytes sent to other nodes.");

@@ -13,7 +13,6 @@
 #include <sodium.h>
 
 #include "base/endian.h"
-#include "codec/peer.h"
 
 #define VERSION 1 // weft 0.10 refuses it
 #define FORM_SEALED 0x08
@@ -213,8 +212,10 @@ static enum seal_verdict inspect(const struct seal_keys *keys, enum seal_kind ki
     if (size < SEAL_HEADER_BYTES || memcmp(envelope, magic, sizeof(magic)) != 0)
         return SEAL_FOREIGN;
     uint8_t form = envelope[FORM_AT];
-    bool is_plain_0 = form >> 4 == 0 && !(form & FORM_SEALED); // it has the same layout
-    if (form >> 4 != VERSION && !is_plain_0)
+    // A tool that sends a single message may use version 0, which has the same layout. The first
+    // message of weft 0.10 has no edits.
+    bool is_single = form == SEAL_BUS && endian_get_u64(envelope + NUMBER_AT) == 1;
+    if (form >> 4 != VERSION && !is_single)
         return SEAL_VERSION;
     bool sealed = (form & FORM_SEALED) != 0;
     if (sealed != (keys->count > 0))
@@ -275,7 +276,7 @@ const char *seal_verdict_text(enum seal_verdict verdict)
     case SEAL_FOREIGN:
         return "not a message of weft";
     case SEAL_VERSION:
-        return PEER_OUTDATED_TEXT;
+        return "a version of weft that cannot join this cluster; upgrade all nodes together";
     case SEAL_MISPLACED:
         return "message of another kind";
     case SEAL_UNSEALED:

@@ -245,7 +245,7 @@ static int repeat_batch(struct store_lmdb *store, struct store_lmdb_batch *batch
     if (code != 0)
         return code;
     for (size_t cursor = 0; code == 0 && store_lmdb_batch_next(batch, &cursor, &edit);)
-        if (is_copied(&store->compaction, &edit))
+        if (is_copied(&store->compaction, &edit) && !store_lmdb_is_level(edit.table, edit.key))
             code = store_lmdb_edit_write(txn, store->compaction.tables[edit.table], &edit);
     return end_write(txn, code);
 }

@@ -86,6 +86,7 @@ struct store_lmdb {
     // Constant while open, except that a compaction replaces the environment and the witness.
     MDB_env *env;
     MDB_dbi tables[STORE_TABLE_COUNT];
+    uint8_t level; // the value of STORE_META_LEVEL that was last read
     MDB_dbi format_table;
     bool table_there[STORE_TABLE_COUNT]; // false only in a read-only store
     bool read_only;
@@ -266,10 +267,15 @@ WEFT_MUST_USE enum weft_status store_lmdb_dir_clear(const char *path, char *erro
 // format.c: the format record.
 #define STORE_LMDB_FORMAT_FRAME_BYTES (STORE_LMDB_CHECKSUM_BYTES + 4)
 struct span store_lmdb_format_key(void);
-void store_lmdb_format_encode(uint8_t frame[STORE_LMDB_FORMAT_FRAME_BYTES], uint32_t format);
+/// Returns whether a key of the port stands for the format record.
+static inline bool store_lmdb_is_level(enum store_table table, struct span key)
+{
+    return table == STORE_META && span_equal(key, span_of_text(STORE_META_LEVEL));
+}
+void store_lmdb_format_encode(uint8_t frame[STORE_LMDB_FORMAT_FRAME_BYTES], uint32_t level);
 /// Reads the number from the record's frame.
 /// @return WEFT_OK, WEFT_MALFORMED or WEFT_UNSUPPORTED.
-WEFT_MUST_USE enum weft_status store_lmdb_format_decode(uint64_t *format_out, struct span frame,
+WEFT_MUST_USE enum weft_status store_lmdb_format_decode(uint64_t *level_out, struct span frame,
                                                         const char *path, char *error);
 
 // backup.c

@@ -11,8 +11,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "codec/format_level.h"
 #include "io/store/file.h"
 #include "io/store/impl.h"
+
+static_assert(MDB_VERSION_FULL >= MDB_VERINT(0, 9, 0) && MDB_VERSION_FULL < MDB_VERINT(0, 9, 70),
+              "weft needs LMDB 0.9; later versions have another file format");
 
 static const uint64_t map_bytes_initial_default = (uint64_t)256 << 20;
 static const uint64_t map_bytes_max_default = (uint64_t)1 << 40;
@@ -108,7 +112,7 @@ static enum weft_status format_check(struct store_lmdb *store, MDB_txn *txn, boo
     MDB_val value;
     if (fresh) {
         uint8_t frame[STORE_LMDB_FORMAT_FRAME_BYTES];
-        store_lmdb_format_encode(frame, STORE_LMDB_FORMAT);
+        store_lmdb_format_encode(frame, FORMAT_LEVEL_FIRST);
         value = (MDB_val){sizeof(frame), frame};
         code = mdb_put(txn, dbi, &key, &value, 0);
         return code == 0 ? WEFT_OK : env_failed(code, store->path, error);
@@ -119,8 +123,8 @@ static enum weft_status format_check(struct store_lmdb *store, MDB_txn *txn, boo
     struct span frame = {NULL, 0};
     if (code == 0)
         frame = (struct span){value.mv_data, value.mv_size};
-    uint64_t format;
-    return store_lmdb_format_decode(&format, frame, store->path, error);
+    uint64_t level;
+    return store_lmdb_format_decode(&level, frame, store->path, error);
 }
 
 static enum weft_status tables_open_in(struct store_lmdb *store, MDB_txn *txn, char *error)
@@ -169,6 +173,22 @@ static enum weft_status thread_start(struct store_lmdb *store, char *error)
     return WEFT_STORAGE;
 }
 
+/// Checks a new file as the next start will, since the library may not be the one of the build.
+static enum weft_status check_created(const struct store_lmdb *store, char *error)
+{
+    bool fresh;
+    uint64_t map_bytes;
+    if (store_lmdb_dir_check(&fresh, &map_bytes, store->path, true, error) != WEFT_MALFORMED)
+        return WEFT_OK;
+    if (store_lmdb_dir_clear(store->path, error))
+        return WEFT_STORAGE;
+    snprintf(
+        error, STORE_LMDB_ERROR_BYTES,
+        "weft cannot read the file that it has just created; it needs LMDB 0.9, and has %.100s",
+        mdb_version(NULL, NULL, NULL));
+    return WEFT_STORAGE;
+}
+
 /// Opens directory, environment and tables.
 /// @return as store_lmdb_open().
 static enum weft_status open_all(struct store_lmdb *store, const struct store_lmdb_options *options,
@@ -196,6 +216,8 @@ static enum weft_status open_all(struct store_lmdb *store, const struct store_lm
         status = witness_open(store, error);
     if (status == WEFT_OK)
         status = tables_open(store, fresh, error);
+    if (status == WEFT_OK && fresh)
+        status = check_created(store, error);
     int code = 0;
     if (status == WEFT_OK && fresh)
         code = store_lmdb_dir_sync(store->path);

@@ -14,11 +14,8 @@
 #include "base/bytes.h"
 #include "node/ports.h"
 
-/// The format that this version writes. Every command checks this number before anything else, and
-/// refuses greater ones. Smaller ones have the same layout.
-#define STORE_LMDB_FORMAT 2
-
-/// The table and the key of the format record. Its value is the number, 4 bytes little-endian.
+/// The table and the key of the format record, which every command checks before anything else. Its
+/// value is the format level plus one, as 4 bytes little-endian; weft 0.10 wrote 0 or 1.
 #define STORE_LMDB_FORMAT_TABLE "weft"
 #define STORE_LMDB_FORMAT_TABLE_NUMBER 0
 #define STORE_LMDB_FORMAT_KEY "format"

@@ -251,11 +251,30 @@ static enum weft_status get(struct span *value_out, const struct store_lmdb *sto
                                                                           : WEFT_MALFORMED;
 }
 
+static enum weft_status get_level(struct span *value_out, struct store_lmdb *store)
+{
+    char error[STORE_LMDB_ERROR_BYTES];
+    MDB_val key = val_of(store_lmdb_format_key());
+    MDB_val frame;
+    uint64_t level;
+    if (mdb_get(store->view, store->format_table, &key, &frame) != 0)
+        return WEFT_STORAGE;
+    enum weft_status status = store_lmdb_format_decode(&level, span_of(frame), store->path, error);
+    if (status)
+        return status;
+    store->level = (uint8_t)level;
+    *value_out = (struct span){&store->level, 1};
+    return WEFT_OK;
+}
+
 static enum weft_status port_get(struct store *port, struct span *value_out, enum store_table table,
                                  struct span key)
 {
     struct store_lmdb *store = self_of(port);
-    return view_open(store) ? get(value_out, store, store->view, table, key) : WEFT_STORAGE;
+    if (!view_open(store))
+        return WEFT_STORAGE;
+    return store_lmdb_is_level(table, key) ? get_level(value_out, store)
+                                           : get(value_out, store, store->view, table, key);
 }
 
 static enum weft_status port_scan(struct store *port, enum store_table table, struct span from,

@@ -188,7 +188,7 @@ bool store_lmdb_next_compacted(struct store_lmdb *store, struct store_lmdb_compa
 // ---------------------------------------------------------------------------------------- checking
 
 struct store_lmdb_report {
-    uint64_t format;
+    uint64_t level;
     uint64_t transaction; // of the checked state
     uint64_t pages;       // pages that this state uses
     uint64_t pages_free;

@@ -109,7 +109,7 @@ static bool visit_format(void *context, const struct store_lmdb_leaf *leaf)
     }
     char text[STORE_LMDB_ERROR_BYTES];
     enum weft_status status =
-        store_lmdb_format_decode(&v->report.format, leaf->inline_value, v->path, text);
+        store_lmdb_format_decode(&v->report.level, leaf->inline_value, v->path, text);
     v->format_seen = true;
     if (status == WEFT_UNSUPPORTED) {
         snprintf(v->error, STORE_LMDB_ERROR_BYTES, "%s", text);

@@ -21,7 +21,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "codec/record.h"
 #include "io/store/impl.h"
 #include "io/system/clock.h"
 
@@ -66,18 +65,13 @@ int store_lmdb_edit_write(MDB_txn *txn, MDB_dbi dbi, struct store_lmdb_edit *edi
     return 0;
 }
 
-/// Raises the format of the store if an edit raises that of the records.
-static int follow_format(const struct store_lmdb *store, MDB_txn *txn,
-                         const struct store_lmdb_edit *edit)
+static int write_level(const struct store_lmdb *store, MDB_txn *txn, uint32_t level)
 {
-    if (edit->table != STORE_META || edit->removes ||
-        !span_equal(edit->key, span_of_text(RECORD_META_FORMAT)))
-        return 0;
     uint8_t frame[STORE_LMDB_FORMAT_FRAME_BYTES];
     struct span key_bytes = store_lmdb_format_key();
     MDB_val key = {key_bytes.size, (void *)(uintptr_t)key_bytes.data};
     MDB_val value = {sizeof(frame), frame};
-    store_lmdb_format_encode(frame, STORE_LMDB_FORMAT);
+    store_lmdb_format_encode(frame, level);
     return mdb_put(txn, store->format_table, &key, &value, 0);
 }
 
@@ -92,9 +86,9 @@ static int batch_write(struct store_lmdb *store, struct store_lmdb_batch *batch)
     size_t cursor = 0;
     struct store_lmdb_edit edit;
     while (code == 0 && store_lmdb_batch_next(batch, &cursor, &edit)) {
-        code = store_lmdb_edit_write(txn, store->tables[edit.table], &edit);
-        if (code == 0)
-            code = follow_format(store, txn, &edit);
+        code = store_lmdb_is_level(edit.table, edit.key)
+                   ? write_level(store, txn, edit.value.data[0])
+                   : store_lmdb_edit_write(txn, store->tables[edit.table], &edit);
     }
     if (code != 0) {
         mdb_txn_abort(txn);

@@ -37,6 +37,7 @@ struct allowance {
 
 struct access {
     struct room *list; // pinned; NULL: not opened yet, or not needed
+    bool is_loaded;    // the last refresh has read the rules
     bool readable;     // if false, only the control socket may do anything
     bool is_absent;    // there was no list when storage.documents_created was `absent_at`
     uint64_t absent_at;

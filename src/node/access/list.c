@@ -48,10 +48,9 @@ static void observe(void *context, uint64_t index, uint64_t deleted, const uint8
     access->stale |= access->spliced > SPLICED_LINES_MAX || access->loads != access->list->loads;
     if (access->stale)
         return;
-    if (rules_splice(node, &access->rules, index, deleted, inserted)) {
-        access->stale = true;
-        access->readable = false; // a revocation may be missing until the next refresh
-    }
+    access->stale = rules_splice(node, &access->rules, index, deleted, inserted) != WEFT_OK;
+    if (access->stale || access->rules.unknown_count > 0)
+        access->readable = false; // a restriction may be missing until the next refresh
     access->spliced += before > access->rules.line_count ? before - access->rules.line_count : 0;
 }
 
@@ -77,7 +76,7 @@ static enum weft_status read_list(struct node *node, struct access *access)
     if (status)
         return status;
     const struct weft_doc *doc = access->list->doc;
-    if (access->readable && !access->stale && access->loads == access->list->loads &&
+    if (access->is_loaded && !access->stale && access->loads == access->list->loads &&
         rules_length(&access->rules) == weft_doc_length(doc, WEFT_SCALARS))
         return WEFT_OK;
     struct weft_buffer text;
@@ -129,14 +128,21 @@ void access_list_refresh(struct node *node)
         status = read_map(node, &access->rules);
     struct rule_range ended = rules_ended(&access->rules, node->clock->wall_ms(node->clock));
     uint32_t ended_count = (uint32_t)(ended.end - ended.first);
-    access->readable = status == WEFT_OK;
+    access->is_loaded = status == WEFT_OK;
+    bool is_newer = status == WEFT_OK && access->rules.unknown_count > 0;
+    if (is_newer && access->changed)
+        node_log(
+            node, NODE_LOG_ERROR, "access_list_unreadable",
+            "reason=newer_format help=\"upgrade this node; until then, only the control socket "
+            "may do anything\"");
+    access->readable = status == WEFT_OK && !is_newer;
     if (node->guard &&
         (access->changed || access->readable != was_readable || access->ended_count != ended_count))
         node->pending_flags |= NODE_ACCESS_CHANGED;
     access->changed = false;
     access->spliced = 0;
     access->ended_count = ended_count;
-    if (was_readable && !access->readable) {
+    if (was_readable && status) {
         node_log(node, NODE_LOG_ERROR, "access_list_unreadable",
                  "reason=\"%s; until it is healed, only the control socket may do anything\"",
                  weft_status_text(status));

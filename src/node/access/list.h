@@ -2,23 +2,9 @@
 // The access list: a document in which each line is a rule. Only the API changes it, by whole
 // lines.
 //
-//   grant anna@example.org manage *
-//   grant group:docs write handbook/*
-//   grant anyone view public/*
-//   until 1797778805000 0 by 17 grant 18 read notes/7       ends with 17's temporary right: at that
-//                                                           time, or when the stamp (0) changes
-//   until 18446744073709551615 0 by Berta by link:9f04c27d11e6a83b invite Berta write *
-//                                                only for lists: Berta has this link until it ends
-//   revoke 17 before 01797778805120              17 is locked out; earlier credentials are void
-//   admit 17 9127364512093847561                 ends the lockout by exactly these revocations
-//   revoke link:9f04c27d11e6a83b before 01797778805120      ends one link
-//   links before 01797778805120 notes/7          ends the links to notes/7
-//
-// A revocation's id is the hash of its line. Its time starts with a zero, which weft 0.9 reads but
-// never writes; without the zero, a revocation only ends what was issued before that time. Spaces
-// and percent signs in a name are written as %20 and %25. Unreadable lines are ignored. See
-// docs/decisions/0031-revocations-have-ids.md, and shard_map.h for the lines about shards. Private
-// to node/. May include: node/state.h.
+// docs/reference/access-format.md is normative, and shard_map.h has the lines about shards. If a
+// line is unknown and not optional, the whole list counts as unreadable. Private to node/. May
+// include: node/state.h.
 #ifndef WEFT_NODE_LIST_H
 #define WEFT_NODE_LIST_H
 

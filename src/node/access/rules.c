@@ -171,8 +171,10 @@ static enum rule_kind parse(struct rule *rule)
     if (rule->key.whom != WHOM_PERSON)
         return RULE_UNREADABLE;
     if (span_is(verb, "revoke"))
-        return read_revocation(rule, &line) ? RULE_REVOKE : RULE_UNREADABLE;
-    return span_is(verb, "admit") && read_number(&rule->id, &line) ? RULE_ADMIT : RULE_UNREADABLE;
+        return read_revocation(rule, &line) && line.size == 0 ? RULE_REVOKE : RULE_UNREADABLE;
+    return span_is(verb, "admit") && read_number(&rule->id, &line) && line.size == 0
+               ? RULE_ADMIT
+               : RULE_UNREADABLE;
 }
 
 /// Returns how much memory a rule takes. Its names are no longer than its line.
@@ -301,6 +303,12 @@ static bool is_public_read(const struct rule *rule)
            right_includes(rule->right, RIGHT_READ);
 }
 
+static bool is_unknown(const struct rule *rule)
+{
+    return rule->key.kind == RULE_UNREADABLE && rule_is_finished(rule) &&
+           rule->line.data[0] != '?' && rule->line.data[0] != '\n';
+}
+
 /// Returns how much of `grant_bytes` a rule takes. Revocations have no limit, and take nothing.
 static size_t limited_size(const struct rule *rule)
 {
@@ -326,6 +334,7 @@ static void index_add(struct rules *rules, struct rule *rule, bool sorted)
     }
     rules->map_changed |= rule->key.kind == RULE_SHARD;
     rules->public_reads += is_public_read(rule);
+    rules->unknown_count += is_unknown(rule);
     rules->grant_bytes += limited_size(rule);
 }
 
@@ -345,6 +354,7 @@ static void index_remove(struct rules *rules, struct rule *rule)
     }
     rules->map_changed |= rule->key.kind == RULE_SHARD;
     rules->public_reads -= is_public_read(rule);
+    rules->unknown_count -= is_unknown(rule);
     rules->grant_bytes -= limited_size(rule);
 }
 

@@ -21,7 +21,7 @@
 #define RULE_FOREVER UINT64_MAX
 
 enum rule_kind {
-    RULE_UNREADABLE, // ignored
+    RULE_UNREADABLE, // ignored if it is unfinished or optional; see `unknown_count`
     RULE_GRANT,      // a right to documents
     RULE_OPERATE,    // the right to operate nodes
     RULE_REVOKE,     // of a person or of one link
@@ -82,9 +82,10 @@ struct rules {
     uint32_t line_count;
     uint32_t line_capacity;
     struct rule_index indexes[RULE_ORDERS];
-    uint32_t public_reads; // grants that let anyone read or more
-    bool map_changed;      // a RULE_SHARD was added or removed; the reader resets this
-    uint64_t grant_bytes;  // of the lines of all grants and invitations
+    uint32_t public_reads;  // grants that let anyone read or more
+    uint32_t unknown_count; // lines of a later format level, which may restrict access
+    bool map_changed;       // a RULE_SHARD was added or removed; the reader resets this
+    uint64_t grant_bytes;   // of the lines of all grants and invitations
 };
 
 /// Consecutive rules of an index. Valid until the list changes.

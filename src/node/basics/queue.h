@@ -43,6 +43,7 @@ struct queue_item {
     uint64_t subscription;   // serial of the subscription that sent it
     struct request *request; // QUEUE_REQUEST: taken
     struct pull_id pull;     // QUEUE_PULL
+    uint32_t level;          // the format level of the sender of the edit
     enum right right;        // of the sender of the edit
     struct sender sender;    // of the edit
     uint64_t arrived_ms;

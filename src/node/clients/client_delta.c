@@ -7,6 +7,7 @@
 
 #include "base/endian.h"
 #include "codec/delta.h"
+#include "codec/format_level.h"
 #include "codec/notes.h"
 #include "node/access/principal.h"
 #include "node/access/sender.h"
@@ -60,8 +61,8 @@ static struct refusal check_room(uint32_t *kinds_out, struct node *node, struct 
     if (!journal_writable(node, &code))
         return (struct refusal){.code = code, .reason = METRICS_REJECT_STORAGE};
     if (room_load(node, room)) {
-        return (struct refusal){.code =
-                                    room->health == ROOM_DAMAGED ? WIRE_QUARANTINED : WIRE_INTERNAL,
+        return (struct refusal){.code = room->health == ROOM_DAMAGED ? room_damage_code(room)
+                                                                     : WIRE_INTERNAL,
                                 .reason = METRICS_REJECT_STORAGE};
     }
     struct weft_delta_extent extent;
@@ -109,6 +110,12 @@ static struct refusal invalid(const char *detail)
         .code = WIRE_INVALID_EDIT, .reason = METRICS_REJECT_INVALID, .detail = detail};
 }
 
+static struct refusal newer(const char *detail)
+{
+    return (struct refusal){
+        .code = WIRE_NEWER_FORMAT, .reason = METRICS_REJECT_INVALID, .detail = detail};
+}
+
 /// Adds a run to the news, or says why it is refused.
 static struct refusal survey_run(struct news *news, struct node *node,
                                  const struct queue_item *item, const struct weft_run *run)
@@ -118,8 +125,10 @@ static struct refusal survey_run(struct news *news, struct node *node,
     struct notes_extent extent;
     if (item->right < RIGHT_WRITE && !may_comment(item, run))
         return forbidden;
-    if (!(CLIENT_KINDS >> run->kind & 1))
-        return invalid("this node does not know that kind of operation");
+    if (!(format_level_kinds(node->cluster.level) >> run->kind & 1))
+        return newer("this cluster does not write that kind of operation");
+    if (room_is_newer(item->room, item->level))
+        return newer("a newer version of weft has edited this document; upgrade to edit it");
     if (run->kind >= WEFT_RUN_LABEL && run->kind <= WEFT_RUN_RECEIPT && run->length != 1)
         return invalid("a label, a name or a receipt must be one operation");
     news->passed_on |= item->sender.recorded && run->kind == WEFT_RUN_RECEIPT;
@@ -193,7 +202,7 @@ struct refusal client_delta_admit(struct node *node, const struct queue_item *it
     struct news news;
     uint32_t kinds = 0;
     struct refusal refusal = check_room(&kinds, node, item->room, delta);
-    bool only_text = kinds < 1U << WEFT_RUN_NOTES;
+    bool only_text = kinds < 1U << WEFT_RUN_NOTES && !room_is_newer(item->room, item->level);
     if (refusal.code || (only_text && !item->sender.recorded && item->right >= RIGHT_WRITE))
         return refusal;
     if (item->right < RIGHT_WRITE && weft_doc_stats(item->room->doc).atoms == 0)

@@ -113,7 +113,7 @@ static uint32_t take_orphans(struct node *node, struct client_id client,
         return code;
     enum weft_status status = room_open(node, message->name, &room);
     if (status)
-        return status == WEFT_MALFORMED ? WIRE_QUARANTINED : WIRE_INTERNAL;
+        return status == WEFT_MALFORMED ? room_damage_code(room) : WIRE_INTERNAL;
     int order = weft_epoch_compare(&message->epoch, &room->head.epoch);
     if (order > 0)
         return WIRE_BAD_REQUEST;             // that epoch has not ended
@@ -121,6 +121,7 @@ static uint32_t take_orphans(struct node *node, struct client_id client,
         struct queue_item item = {.client = client,
                                   .room = room,
                                   .right = RIGHT_WRITE,
+                                  .level = client_find(node, client)->level,
                                   .sender = sender_of(node, client_find(node, client)->principal)};
         return apply_orphan(node, &item, message->deltas[0]);
     }

@@ -37,8 +37,10 @@ struct member {
     char client_address[PEER_NAME_BYTES_MAX + 1];
     char build[PEER_NAME_BYTES_MAX + 1]; // the version it last announced
     struct cluster_ids cluster;          // the ids it last announced; none: it did not announce any
+    uint32_t level;                      // the highest format level that both know; 0: not heard
     uint32_t flags;                      // enum peer_heartbeat_flag, from its last heartbeat
     uint64_t last_seen_ms; // last message that it sent itself; 0: only known from others
+    bool is_sharded;       // its last heartbeat named a shard
     bool met;              // it has sent a heartbeat itself
     uint64_t met_ms;       // when it sent the first one
     bool near;             // it is heard at present, so people connected there are shown
@@ -297,8 +299,10 @@ struct handover {
 
 struct cluster {
     struct cluster_identity identity;
-    uint64_t spread_ms; // when the access list was last changed here; 0: never
-    bool access_ready;  // the list was compared with a member, or none is needed
+    uint32_t level;        // of the formats that are written (level.h)
+    uint32_t stored_level; // the highest that has ever been written here
+    uint64_t spread_ms;    // when the access list was last changed here; 0: never
+    bool access_ready;     // the list was compared with a member, or none is needed
     struct member *members[MEMBERS_MAX];
     uint32_t member_count;
     bool members_dirty;           // must be stored

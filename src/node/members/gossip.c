@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/spans.h"
+#include "codec/format_level.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/members/cluster_id.h"
@@ -156,13 +157,13 @@ void gossip_beat(struct node *node, bool now)
         .documents_fetched = node->metrics.documents_fetched,
         .entries_received = node->metrics.entries_received,
         .adoptions = node->cluster.adoptions,
+        .level = format_level_known(),
     };
     message.flags =
         (node->draining ? PEER_DRAINING : 0U) | catch_up_flags(node) |
         (disk_is_well(node) ? 0U : PEER_READ_ONLY) | (node->leaving ? PEER_LEAVING : 0U) |
         (node->cluster.identity.seeking ? PEER_SEEKING : 0U) | (node->guard ? PEER_GUARDED : 0U);
     if (held_is_sharded(node)) {
-        message.flags |= PEER_SHARDED;
         message.shard = span_of_text(node->shard);
         message.stamp = node->cluster.handover.stamp;
         message.slots = node->cluster.handover.complete;
@@ -260,7 +261,7 @@ static void take_heartbeat(struct node *node, const struct peer_message *message
         // The member continues an incarnation of which this node knows more, so part of its history
         // was lost. And what other shards have handed over is in no feed.
         member->must_compare =
-            node->storage.damaged || (message->flags & PEER_SHARDED) ||
+            node->storage.damaged || message->shard.size > 0 ||
             feeds_prefix(node, message->self.continues) > message->self.continued_to;
         node->cluster.beat_soon = true;
     }
@@ -286,8 +287,8 @@ bool gossip_message(struct node *node, struct pipe_id pipe, struct span bytes,
         node->metrics.gossip_malformed++;
         return false;
     }
-    if (span_begins(message.build, span_of_text("0."))) { // with a key, its envelope is refused
-        node_log(node, NODE_LOG_WARNING, "peer-refused", "reason=\"%s\"", PEER_OUTDATED_TEXT);
+    // Only the first message of weft 0.10 gets here. Later ones are refused in their envelopes.
+    if (span_begins(message.build, span_of_text("0."))) {
         node->transport->drop(node->transport, pipe);
         return false;
     }

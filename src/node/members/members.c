@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/spans.h"
+#include "codec/format_level.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/members/cluster_id.h"
@@ -246,6 +247,8 @@ static void update(struct node *node, struct member *member, const struct peer_m
     span_copy_text(member->client_address, sizeof(member->client_address), message->client_address);
     span_copy_text(member->build, sizeof(member->build), message->build);
     member->flags = message->flags;
+    member->level = format_level_shared(message->level);
+    member->is_sharded = message->shard.size > 0;
     member->documents_fetched = message->documents_fetched;
     member->entries_received = message->entries_received;
     member->last_seen_ms = node->now_ms;

@@ -2,6 +2,7 @@
 node_sources += files(
   'cluster_id.c',
   'gossip.c',
+  'level.c',
   'members.c',
   'members_dial.c',
   'replicas.c',

@@ -145,7 +145,7 @@ struct room *request_open_document(struct node *node, struct request_id id, stru
     enum weft_status status = room_open(node, name, &room);
     if (status) {
         if (status == WEFT_MALFORMED)
-            request_refuse(node, id, WIRE_QUARANTINED, room_damage_detail(room));
+            request_refuse(node, id, room_damage_code(room), NULL);
         else
             request_refuse(node, id, WIRE_INTERNAL, NULL);
         return NULL;

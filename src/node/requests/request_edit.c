@@ -7,6 +7,7 @@
 #include <assert.h>
 #include <stdio.h>
 
+#include "codec/format_level.h"
 #include "node/access/principal.h"
 #include "node/access/sender.h"
 #include "node/members/members.h"
@@ -15,6 +16,7 @@
 #include "node/rooms/authors.h"
 #include "node/rooms/edit.h"
 #include "node/rooms/heal.h"
+#include "node/rooms/room.h"
 #include "node/storage/journal.h"
 
 static bool matches(struct room *room, struct span if_match)
@@ -132,6 +134,10 @@ static bool refuse_unfit(struct node *node, struct request *request, struct room
 {
     uint32_t code;
     bool grows = !(request->params.endpoint->flags & ENDPOINT_ENDS_EPOCH);
+    if (grows && room_is_newer(room, format_level_known())) {
+        request_fail(node, request, WIRE_NEWER_FORMAT, NULL);
+        return true;
+    }
     // The access list has limits of its own, which always leave room to lock somebody out.
     if (grows && !request_edits_list(&request->params) &&
         !edit_fits(node, room, growth_of(&request->params, room), &code)) {

@@ -21,6 +21,8 @@ static void stage_snapshot(struct node *node, struct room *room,
                            uint64_t tail_bytes)
 {
     assert(through > room->head.through);
+    if (room->unsupported)
+        return; // the snapshot lacks an entry that this version cannot read
     // A partly staged record would be worse than none, so give up the batch.
     if (doc_store_save_snapshot(&node->storage.doc_store, document_name(room->document), snapshot,
                                 room->doc, &room->head, &room->times, through,

@@ -47,6 +47,10 @@ static enum edit_admission apply_logged(struct node *node, struct room *room,
     node->metrics.atoms_from_peers += result.atoms_applied;
     if (status == WEFT_NO_MEMORY || status == WEFT_BEHIND)
         return status == WEFT_BEHIND ? EDIT_STALLED : EDIT_REFUSED;
+    if (status == WEFT_UNSUPPORTED) {
+        room->unsupported = true;
+        return EDIT_ADMITTED;
+    }
     if (status) {
         // The other node accepted it. So either two halves of this document exceed the limits
         // together, or the other node runs another build, or it lies. Keep the entry, so that the
@@ -66,8 +70,15 @@ static enum edit_admission admit_to_room(struct node *node, struct room *room, s
                                          const struct record_entry *entry, struct span value)
 {
     assert(entry->sequence == feed->prefix + 1); // a feed has no gaps
-    if (room->health == ROOM_DAMAGED) {
-        // Journal it anyway: the feed then holds it, and so will the document once it is repaired.
+    if (room->doc && record_entry_is_newer(entry) &&
+        weft_epoch_compare(&entry->epoch, &room->head.epoch) >= 0) {
+        if (stage_foreign(node, room, feed, value))
+            return EDIT_REFUSED;
+        room->unsupported = true;
+        return EDIT_ADMITTED;
+    }
+    if (room->health == ROOM_DAMAGED || room->unsupported) {
+        // Journal it anyway: the feed then holds it, and so will the document once it can be read.
         struct weft_epoch now;
         if (entry->kind == RECORD_DELTA &&
             doc_store_epoch(&now, &node->storage.doc_store, entry->document) == WEFT_OK &&
@@ -161,6 +172,12 @@ enum edit_admission edit_admit_loose(struct node *node, struct room *room, struc
         edit_stage_new(node, room, EDIT_FETCHED, 0);
     if (status == WEFT_NO_MEMORY || status == WEFT_BEHIND)
         return EDIT_REFUSED;
+    if (status == WEFT_UNSUPPORTED) {
+        if (stage_loose(node, room, RECORD_DELTA, delta))
+            return EDIT_REFUSED;
+        room->unsupported = true;
+        return EDIT_LEFT_OUT;
+    }
     if (held && (status || differs || runs_cut > 0 ||
                  (result.runs_missing > 0 && room->health == ROOM_INCOMPLETE)))
         heal_save_late(node, room, delta);

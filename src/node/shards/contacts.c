@@ -3,9 +3,11 @@
 #include "node/shards/contacts.h"
 
 #include "base/spans.h"
+#include "codec/format_level.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/members/cluster_id.h"
+#include "node/members/level.h"
 #include "node/members/members.h"
 #include "node/members/members_dial.h"
 #include "node/shards/handover.h"
@@ -239,6 +241,7 @@ void contacts_status(struct node *node, struct contact *contact, const struct pe
     if (contact->is_unreachable)
         node_log(node, NODE_LOG_NOTICE, "shard_reachable", "shard=%s", contact->shard);
     contact->member.met = true;
+    contact->member.level = format_level_shared(message->level);
     contact->inflight = contact->is_unreachable = false;
     contact->stamp = message->stamp;
     contact->complete = message->slots;
@@ -280,6 +283,7 @@ void contacts_put_status(struct pack_writer *writer, struct node *node)
                                                           .gossip_address =
                                                               span_of_text(member->pull_address)});
     }
+    pack_u64(writer, level_of_shard(node));
 }
 
 void contacts_run(struct node *node)
@@ -304,9 +308,11 @@ void contacts_run(struct node *node)
         if (contact->failed)
             replace(node, contact);
         // The other shard may get access control at any time, so an insecure node asks again.
+        // So does a node that waits for the other shard to be upgraded.
+        bool may_change = node->insecure || member->level < format_level_known();
         uint64_t pause_ms = !member->met                    ? 0
                             : offers_concern(node, contact) ? SHARD_STATUS_MS
-                            : node->insecure                ? SHARD_EXCHANGE_MS
+                            : may_change                    ? SHARD_EXCHANGE_MS
                                                             : UINT64_MAX;
         if (!contact->inflight && node->now_ms >= member->pull_after_ms &&
             (contact->status_ms == 0 || node->now_ms - contact->status_ms >= pause_ms))

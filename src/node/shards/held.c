@@ -112,7 +112,7 @@ void held_heartbeat(struct node *node, struct member *member, const struct peer_
 {
     const struct shard_map *map = node->access.map;
     struct member_slots *slots = &member->slots;
-    if (heartbeat->flags & PEER_SHARDED)
+    if (heartbeat->shard.size > 0)
         held_join(node);
     if (!map || heartbeat->stamp != map->stamp) {
         *slots = (struct member_slots){0};

@@ -167,7 +167,9 @@ static void replay_entry(struct replay *replay, uint64_t number, const struct re
     if (number <= replay->head->through)
         return;
     int order = weft_epoch_compare(&entry->epoch, &replay->head->epoch);
-    if (order > 0)
+    if (order >= 0 && record_entry_is_newer(entry))
+        replay->status = WEFT_UNSUPPORTED;
+    else if (order > 0)
         replay->status = WEFT_MALFORMED;
     if (order == 0 && replay->times && !replay->again && note_times(replay->times, entry)) {
         replay->status = WEFT_NO_MEMORY;

@@ -87,7 +87,7 @@ bool compare_begin(struct node *node, struct member *member)
     if (!node->cluster.unsure) // otherwise any document may have lost an edit
         comparison->compared =
             compare_checkpoint_load(node, CHECKPOINT_COMPARED, member->incarnation);
-    if (!node->cluster.unsure && !(member->flags & PEER_SHARDED)) // offers are in no feed
+    if (!node->cluster.unsure && !member->is_sharded) // offers are in no feed
         comparison->followed =
             compare_checkpoint_load(node, CHECKPOINT_FOLLOWED, member->incarnation);
     node->metrics.comparisons++;

@@ -289,12 +289,33 @@ static bool has_nothing(const struct weft_doc *doc)
     return weft_doc_stats(doc).atoms == 0 && weft_epoch_compare(&epoch, &first) == 0;
 }
 
-/// Returns whether a peer's document has less than the stored one, which is intact but in an
-/// unsupported format. Replacing it would lose edits that another version can read.
+/// Returns whether the journal has an entry that only another version can read, in this epoch of
+/// the document or a later one.
+static bool has_newer_entry(struct node *node, const struct document *document,
+                            const struct weft_epoch *epoch)
+{
+    struct record_entry entry;
+    struct weft_delta_extent extent;
+    for (uint32_t i = 0; i < document->tail_count; i++) {
+        if (read_entry(node, document_numbers(document)[i], &entry) ||
+            weft_epoch_compare(&entry.epoch, epoch) < 0)
+            continue;
+        if (record_entry_is_newer(&entry) ||
+            (entry.kind == RECORD_DELTA &&
+             weft_delta_measure(&extent, entry.delta.data, entry.delta.size) == WEFT_UNSUPPORTED))
+            return true;
+    }
+    return false;
+}
+
+/// Returns whether replacing the stored document with a peer's would lose edits that another
+/// version can read.
 static bool would_lose_edits(struct node *node, const struct weft_doc *doc, const struct room *room)
 {
     struct weft_epoch epoch = weft_doc_epoch(doc);
     struct doc_store_head head;
+    if (has_newer_entry(node, room->document, &epoch))
+        return true;
     return room->unsupported &&
            doc_store_head(&head, &node->storage.doc_store, document_name(room->document)) ==
                WEFT_OK &&
@@ -325,7 +346,9 @@ bool rebuild_install(struct node *node, struct fetch *fetch, struct room *room)
     }
     stage_room(node, room);
     room->health = ROOM_WHOLE;
-    node->metrics.documents_quarantined--;
+    node->metrics.documents_newer -= room->unsupported;
+    node->metrics.documents_quarantined -= !room->unsupported;
+    room->unsupported = false;
     room->document->through = room->head.through;
     checkpoint_drop_retained(node, room);
     room->changed_number = room->head.through;

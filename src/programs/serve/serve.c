@@ -336,8 +336,7 @@ static int open_node(struct serve *serve)
     }
     if (status == WEFT_CONFLICT)
         return refuse(SERVE_REFUSED, options->data_path, "it belongs to another shard");
-    bool damaged = status == WEFT_MALFORMED || status == WEFT_UNSUPPORTED;
-    return refuse(damaged ? SERVE_DAMAGED : SERVE_REFUSED, options->data_path,
+    return refuse(status == WEFT_MALFORMED ? SERVE_DAMAGED : SERVE_REFUSED, options->data_path,
                   weft_status_text(status));
 }
 

@@ -21,6 +21,7 @@ export const SLOW_CONSUMER = 4508;
 export const MISSING = 4510;
 export const QUARANTINED = 4511;
 export const MOVED = 4521;
+export const NEWER_RECORD = 4523;
 export const TOO_MANY = 4529;
 
 export const isPermanent = (code) => code >= 4400 && code < 4500;

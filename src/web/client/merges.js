@@ -8,7 +8,7 @@
 //
 // Whoever made the late edit does this as soon as they learn of the move. They may have left by then, so the mover
 // looks once more, a moment after a node has the move. If both do it, the first rule removes the double.
-// docs/internals/rich-text.md has the notes.
+// docs/reference/rich-text-model.md has the notes.
 import { holdLater } from "./emitter.js";
 import { idAfter, joinMoves } from "./moves.js";
 

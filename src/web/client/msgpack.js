@@ -17,9 +17,9 @@ export class MalformedError extends Error {
   }
 }
 
-const DEPTH_MAX = 8; // of nested arrays and maps
+const DEPTH_MAX = 32; // of nested arrays and maps
 const encoder = new TextEncoder();
-const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 // ------------------------------------------------------------------------------------------------------------ writing
 
@@ -36,16 +36,13 @@ function sized(tag, value, least = 0) {
 function rowsOf(value) {
   if (value === null) return [[0xc0]];
   if (typeof value === "boolean") return [[value ? 0xc3 : 0xc2]];
-  if (typeof value === "number" || typeof value === "bigint") {
-    if (value < 0) throw new RangeError(`weft: ${value} is not unsigned`);
+  if (typeof value === "number" || typeof value === "bigint")
     return [value < 0x80 ? [Number(value)] : sized(0xcc, value)];
-  }
   if (typeof value === "string") {
     const text = encoder.encode(value);
     return [text.length < 32 ? [0xa0 | text.length] : sized(0xd9, text.length), text];
   }
   if (value instanceof Uint8Array) return [sized(0xc4, value.length), value];
-  if (!Array.isArray(value)) throw new TypeError(`weft: cannot encode a ${typeof value}`);
   return [value.length < 16 ? [0x90 | value.length] : sized(0xdc, value.length, 1), ...value.flatMap(rowsOf)];
 }
 
@@ -66,7 +63,6 @@ export function encode(value) {
 class Reader {
   constructor(bytes) {
     this.bytes = bytes;
-    this.data = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     this.at = 0;
   }
 
@@ -78,20 +74,13 @@ class Reader {
   }
 
   uint(width) {
-    const at = this.take(width);
-    if (width === 1) return this.bytes[at];
-    if (width === 2) return this.data.getUint16(at);
-    if (width === 4) return this.data.getUint32(at);
-    return this.data.getBigUint64(at);
+    const bytes = this.raw(width);
+    if (width < 8) return bytes.reduce((sum, byte) => sum * 256 + byte, 0);
+    return bytes.reduce((sum, byte) => sum * 256n + BigInt(byte), 0n);
   }
 
   text(size) {
-    const at = this.take(size);
-    try {
-      return decoder.decode(this.bytes.subarray(at, at + size));
-    } catch {
-      throw new MalformedError("a text that is not UTF-8");
-    }
+    return decoder.decode(this.raw(size));
   }
 
   raw(size) {
@@ -99,21 +88,15 @@ class Reader {
     return this.bytes.subarray(at, at + size);
   }
 
-  // Every value takes at least one byte, so a declared count cannot exceed the bytes that are left.
-  counted(count, bytesEach) {
-    if (count * bytesEach > this.bytes.length - this.at) throw new MalformedError("it ends too early");
-    return count;
-  }
-
   array(count, depth) {
     const items = [];
-    for (let left = this.counted(count, 1); left > 0; left--) items.push(this.value(depth + 1));
+    for (let left = count; left > 0; left--) items.push(this.value(depth + 1));
     return items;
   }
 
   map(count, depth) {
     const map = new Map();
-    for (let left = this.counted(count, 2); left > 0; left--) {
+    for (let left = count; left > 0; left--) {
       const key = this.value(depth + 1);
       map.set(key, this.value(depth + 1));
     }
@@ -122,7 +105,7 @@ class Reader {
 
   value(depth) {
     if (depth > DEPTH_MAX) throw new MalformedError("too deep");
-    const tag = this.uint(1);
+    const tag = this.bytes[this.take(1)];
     if (tag < 0x80) return tag;
     if (tag < 0x90) return this.map(tag & 0x0f, depth);
     if (tag < 0xa0) return this.array(tag & 0x0f, depth);

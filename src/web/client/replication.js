@@ -20,7 +20,7 @@ import { applyBeginning, changesUpon, makeChanges } from "./renewal.js";
 import { Room } from "./room.js";
 import { Tabs } from "./tabs.js";
 import { readVersion, writeVersion } from "./versions.js";
-import { DURABLE, mayWrite, NONE, UNKNOWN } from "./wire.js";
+import { DURABLE, mayWrite, NONE, READ, UNKNOWN } from "./wire.js";
 
 /** @import { Core } from "../core/core.js" */
 /** @import { ErrorDetails } from "./document.js" */
@@ -101,6 +101,7 @@ export class Replication {
   #incoming = null; // changes by others that listeners do not know yet; null if nothing came
   #filling = false; // the node sends the whole text to an empty document
   #comparing = false; // #gather() finds the changes by comparing texts
+  #isNewer = false; // the replica has operations of a later format level, so it is read-only
   #equal = false; // the node has the same operations
   isSynced = false; // and all files, too
   #opened = Date.now();
@@ -197,6 +198,7 @@ export class Replication {
     for (const { epoch } of over) this.persistence.archive({ epoch, clusters }, { reason: "epoch" });
     hold(() => {
       if (this.right !== UNKNOWN) this.#document.emit("access", this.#document.access);
+      this.#checkFormat();
       if (error) this.persistence.refused(error);
       if (skipped) this.#on.failed({ reason: "copy_skipped", detail: "another version of weft saved this copy" });
       if (!this.#document.destroyed) this.#startSyncing();
@@ -226,7 +228,16 @@ export class Replication {
 
   /** What the user may do. */
   get right() {
-    return this.room?.right ?? UNKNOWN;
+    return this.#isNewer ? READ : (this.room?.right ?? UNKNOWN);
+  }
+
+  // Call this when the replica has got operations, or was replaced.
+  #checkFormat() {
+    const { isNewer } = this.replica.doc;
+    if (isNewer === this.#isNewer) return;
+    this.#isNewer = isNewer;
+    this.#document.emit("access", this.#document.access);
+    if (isNewer) this.#on.failed({ reason: "newer_format", detail: "read-only", permanent: true });
   }
 
   // --------------------------------------------------------------------------------------------------------- replicas
@@ -291,6 +302,7 @@ export class Replication {
     const reapplies = changes !== null && (late !== null || changes.length > 0);
     this.#next = null;
     this.#begin(next);
+    this.#checkFormat();
     this.persistence.archive(replica, copy ?? { reason });
     this.#forgetErased();
     this.persistence.touch();
@@ -459,6 +471,7 @@ export class Replication {
       if (changes !== null) {
         if (before !== null) this.#on.rich()?.notes.reset(); // a comparison does not see that equal text has new ids
         this.#merged?.note(changes, true);
+        this.#checkFormat();
         this.#on.changed(changes);
         this.#setSynced(false);
       }

@@ -10,7 +10,7 @@
 import * as CODE from "./codes.js";
 import { Credentials } from "./credentials.js";
 import { hold } from "./emitter.js";
-import { decodeMessage, encodeMessage, inflateMessage, PROTOCOL, VERSION } from "./wire.js";
+import { decodeMessage, encodeMessage, FORMAT_LEVEL, inflateMessage, PROTOCOL, VERSION } from "./wire.js";
 import { MalformedError } from "./msgpack.js";
 
 /** @import { ErrorDetails } from "./document.js" */
@@ -234,6 +234,7 @@ export class Session {
         secret: this.secret,
         connection: ++this.greetings,
         credentials: texts,
+        level: FORMAT_LEVEL,
       });
       this.#sentTokens = String(texts);
       const link = { send: (message) => this.send(message), ref: nextRef };
@@ -381,8 +382,8 @@ export class Session {
         return isDue;
       },
       frameBytes: this.#limits.frame_bytes,
-      versionBytes: this.#limits.version_bytes ?? Infinity,
-      gatherBytes: this.#limits.gather_bytes ?? this.#limits.frame_bytes,
+      versionBytes: this.#limits.version_bytes,
+      gatherBytes: this.#limits.gather_bytes,
     });
   }
 

@@ -310,6 +310,11 @@ export class Document {
     return this.exports.doc_length(this.handle);
   }
 
+  /** Whether it has operations of a later format level. */
+  get isNewer() {
+    return this.exports.doc_is_newer(this.handle) > 0;
+  }
+
   text() {
     check(this.exports.doc_text(this.handle), "text");
     return this.core.text(0);

@@ -80,6 +80,13 @@ uint32_t doc_length(const struct weft_doc *doc)
     return (uint32_t)weft_doc_length(doc, WEFT_UTF16);
 }
 
+/// Returns whether the document has a run of a kind that this version does not know.
+bool CORE_EXPORT(doc_is_newer)(const struct weft_doc *doc);
+bool doc_is_newer(const struct weft_doc *doc)
+{
+    return weft_doc_stats(doc).payload_kinds >> WEFT_RUN_COMMENTS > 1;
+}
+
 /// Answer: the whole text as UTF-8.
 enum weft_status CORE_EXPORT(doc_text)(const struct weft_doc *doc);
 enum weft_status doc_text(const struct weft_doc *doc)

@@ -67,6 +67,8 @@ let next = 9338;
 const ports = (count) => Array.from({ length: count }, () => next++);
 
 class Node {
+  binary = binary; // for its next start
+
   constructor(cluster, number, shard = cluster.shard) {
     Object.assign(this, { cluster, number, shard, ports: ports(4), name: `node-${number + 1}`, process: null });
     this.data = join(cluster.folder, this.name);
@@ -79,7 +81,8 @@ class Node {
     const [client, gossip, admin, pull] = this.ports;
     const { nodes } = this.cluster, firsts = new Set([nodes[0], nodes.find(({ shard }) => shard === this.shard)]);
     const log = await open(join(this.cluster.folder, `${this.name}.log`), "a");
-    this.process = spawn(binary, ["serve", "--data", this.data, "--node", this.name, "--listen", `${HOST}:${client}`,
+    this.process = spawn(this.binary, ["serve", "--data", this.data, "--node", this.name,
+      "--listen", `${HOST}:${client}`,
       "--gossip", `tcp://${HOST}:${gossip}`, "--admin", `${HOST}:${admin}`, "--pull", `tcp://${HOST}:${pull}`,
       ...this.cluster.options, ...(this.cluster.named ? ["--public-url", this.url, "--insecure"] : []),
       ...(this.shard ? ["--shard", this.shard] : []),

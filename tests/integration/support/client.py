@@ -47,7 +47,8 @@ class Ledger:
 class Editor:
     """One editing session of one document. Not connected until connect()."""
 
-    def __init__(self, document, replicas=0, agent=None, tls=None, credentials=()):
+    def __init__(self, document, replicas=0, agent=None, tls=None, credentials=(), level=1):
+        self.level = level  # of the formats that it knows
         self.document = document
         self.tls = tls  # an ssl.SSLContext, for nodes with a certificate
         self.credentials = list(credentials)  # tokens, passes or keys of links
@@ -83,8 +84,8 @@ class Editor:
         self.disconnect()
         self.socket = WebSocket(address, port, timeout * slow(), self.tls)
         self.connections += 1
-        self._send([HELLO, 0, "integration", self.replicas, self.secret, self.connections,
-                    *([self.credentials] if self.credentials else [])])
+        self._send([HELLO, 0, "integration", self.replicas, self.secret, self.connections, self.credentials,
+                    self.level])
         self.limits = self._expect(NODE_HELLO, timeout)[5]
 
     def connect(self, address, port=9338, timeout=10):

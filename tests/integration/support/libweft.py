@@ -110,6 +110,9 @@ class Document:
     def text(self):
         return self._collect(_lib.weft_doc_text).decode()
 
+    def tree(self):
+        return self._collect(_lib.weft_rich_json).decode()
+
     def version(self):
         return self._collect(_lib.weft_doc_version)
 

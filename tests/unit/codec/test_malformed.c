@@ -118,29 +118,23 @@ static void change(decoder *decode_bytes, struct span bytes)
     free(changed);
 }
 
-/// Returns whether a message between nodes ends just before its optional shard.
-static bool ends_before_shard(struct span bytes)
+/// Returns whether a message between nodes ends just before an optional field.
+static bool ends_early(struct span bytes)
 {
     struct peer_message message;
     cr_assert_eq(peer_decode(&message, bytes), WEFT_OK);
-    switch (message.type) {
-    case PEER_ENTRIES:
-        return message.shard.size == 0;
-    case PEER_HEARTBEAT:
-        return !(message.flags & PEER_SHARDED);
-    default:
-        return false;
-    }
+    return (message.type == PEER_ENTRIES && message.shard.size == 0) ||
+           (message.type == PEER_PULL_CHANGED && message.followed_incarnation == 0) ||
+           (message.type == PEER_DOCUMENT && message.wall_ms == 0);
 }
 
-/// What a later version may say: one element more at the end of the outermost array. Where a
-/// shard comes next, anything else must be refused.
+/// What a later version may say: one element more at the end of the outermost array. Where an
+/// optional field comes next, anything else must be refused.
 static void extend(decoder *decode_bytes, const char *name, struct span bytes)
 {
     static const uint8_t extras[][3] = {{0xc0}, {0x93, 0x01, 0xa0}, {0x81, 0x01, 0xc3}};
     static const size_t sizes[] = {1, 3, 3};
-    enum weft_status wanted =
-        decode_bytes == peer && ends_before_shard(bytes) ? WEFT_MALFORMED : WEFT_OK;
+    enum weft_status wanted = decode_bytes == peer && ends_early(bytes) ? WEFT_MALFORMED : WEFT_OK;
     uint8_t longer[4096];
     memcpy(longer, bytes.data, bytes.size);
     bool is_array16 = longer[0] == 0xdc; // followed by a big-endian count

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Text keeps its line when someone else presses Enter there: docs/internals/crdt.md.
+// Text keeps its line when someone else presses Enter there: docs/reference/text-model.md.
 #include <criterion/criterion.h>
 #include <string.h>
 

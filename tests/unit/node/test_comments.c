@@ -126,7 +126,7 @@ Test(comments, malformed_notes_and_unknown_kinds_are_refused_from_everybody)
     cr_expect_eq(send_run(rig, CLEO, 5, WEFT_RUN_COMMENTS, 1 << 24, COMMENT), WIRE_INVALID_EDIT);
     cr_expect_eq(send_run(rig, CLEO, 5, WEFT_RUN_AUTHOR, 1 << 24, BYTES("\5\0\0\0\0\0\0\0Cleo")),
                  WIRE_INVALID_EDIT);
-    cr_expect_eq(send_run(rig, MANAGER, 5, 9, 1, BYTES("\0")), WIRE_INVALID_EDIT);
+    cr_expect_eq(send_run(rig, MANAGER, 5, 9, 1, BYTES("\0")), WIRE_NEWER_FORMAT);
     cr_expect_eq(weft_doc_stats(doc_at(rig)).atoms, atoms);
     cr_expect_eq(send_run(rig, CLEO, 5, WEFT_RUN_COMMENTS, 1, COMMENT), 0);
     cr_expect_eq(send_run(rig, CLEO, 5, WEFT_RUN_AUTHOR, 1, BYTES("\5\0\0\0\0\0\0\0Cleo")),

@@ -252,6 +252,7 @@ static void hear_beat(struct rig *rig, const char *name, uint64_t incarnation, u
     pack_array(&writer, 0);
     peer_put_heartbeat_end(&writer, &beat);
     pack_array(&writer, 0);
+    peer_put_shard(&writer, &beat);
     cr_assert_eq(pack_writer_end(&writer), WEFT_OK);
     rig_step(rig, &(struct node_event){
                       .kind = NODE_PEER_MESSAGE, .pipe = {99}, .bytes = {bytes.data, bytes.size}});

@@ -94,17 +94,6 @@ static void check_content(struct rig *rig, uint32_t slot)
     weft_doc_destroy(doc);
 }
 
-static uint64_t stored_format(const struct rig *rig)
-{
-    struct store *store = rig->node->store;
-    struct span value;
-    uint64_t format;
-    cr_assert_eq(store->get(store, &value, STORE_META, rig_text(RECORD_META_FORMAT)), WEFT_OK);
-    cr_assert_eq(record_u64_decode(&format, value), WEFT_OK);
-    store->release(store);
-    return format;
-}
-
 Test(notes, renewing_keeps_formatting_data_and_comments_on_all_nodes)
 {
     struct rig *a = rig_start("a", NULL, NULL);
@@ -146,15 +135,4 @@ Test(notes, a_node_announces_the_kinds_that_it_knows)
     struct rig *a = rig_start("a", NULL, NULL);
     rig_greet(a, 0, 0);
     cr_assert_eq(a->message.limits.kinds, 0x1ff);
-}
-
-Test(notes, a_node_raises_an_older_format_when_it_starts)
-{
-    struct rig *a = rig_start("a", NULL, NULL);
-    cr_assert_eq(journal_put_meta(a->node, RECORD_META_FORMAT, 1), WEFT_OK);
-    rig_put(a, "plain", "text");
-    cr_assert_eq(stored_format(a), 1);
-    rig_restart(a);
-    cr_assert_eq(stored_format(a), RECORD_FORMAT);
-    cr_assert(rig_shows(a, "plain", "text"));
 }

@@ -188,6 +188,7 @@ static void say_ahead(struct weft_buffer *bytes_out, const struct rig *rig)
         pack_array(&writer, 0);
         peer_put_heartbeat_end(&writer, &message);
         pack_array(&writer, 0);
+        peer_put_shard(&writer, &message);
         cr_assert_eq(pack_writer_end(&writer), WEFT_OK);
     }
     cr_assert_gt(bytes_out->size, 0);

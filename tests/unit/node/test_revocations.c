@@ -162,6 +162,7 @@ Test(revocations, deleting_needs_no_room_in_the_list_and_takes_none_from_invitat
 
     struct weft_doc *list = rig->node->access.list->doc;
     memset(lines, 'x', sizeof(lines)); // instead of so many revocations
+    lines[0] = '?';
     lines[sizeof(lines) - 1] = '\n';
     cr_assert_eq(weft_doc_insert(list, WEFT_SCALARS, 0, (const uint8_t *)lines, sizeof(lines)),
                  WEFT_OK);

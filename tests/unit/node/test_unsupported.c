@@ -6,10 +6,12 @@
 
 #include "base/hex.h"
 #include "codec/record.h"
+#include "node/access/list.h"
 #include "node/rooms/checkpoint.h"
 #include "node/rooms/edit.h"
 #include "node/rooms/room.h"
 #include "node/state.h"
+#include "node/storage/journal.h"
 #include "rig.h"
 #include "tests/support/deltas.h"
 
@@ -129,10 +131,94 @@ Test(unsupported, renewing_drops_operations_of_a_later_version_only_if_it_is_for
     cr_assert_eq(edit_admit_loose(rig->node, open_room(rig), span_of_buffer(&delta), true),
                  EDIT_ADMITTED);
     weft_buffer_finish(&delta);
-    cr_assert_eq(rig_request(rig, &endpoint_renew_document, document, ""), 422);
+    cr_assert_eq(rig_request(rig, &endpoint_renew_document, document, ""), 423);
+    cr_assert_eq(rig_request(rig, &endpoint_put_text, document, "more"), 423);
     rig_submit(rig, &(struct request_params){.endpoint = &endpoint_renew_document,
                                              .document = rig_text(document),
                                              .force = true});
     cr_assert_eq(rig->response.status, 200);
     cr_assert(rig_shows(rig, document, "text"));
+}
+
+/// Gives a node the next entry of a feed whose node is of a later version.
+static void admit(struct rig *rig, uint64_t sequence, uint32_t kind, const char *name,
+                  struct span delta)
+{
+    struct record_entry entry = {.kind = (enum record_entry_kind)kind,
+                                 .incarnation = 77,
+                                 .sequence = sequence,
+                                 .document = rig_text(name),
+                                 .delta = delta};
+    struct weft_buffer value;
+    weft_buffer_init(&value, NULL);
+    cr_assert_eq(record_entry_encode(&value, &entry), WEFT_OK);
+    cr_assert_eq(
+        edit_admit(rig->node, &(struct peer_feed){.incarnation = 77}, span_of_buffer(&value)),
+        EDIT_ADMITTED);
+    weft_buffer_finish(&value);
+}
+
+static void expect_newer(struct rig *rig)
+{
+    cr_assert_eq(rig_request(rig, &endpoint_get_text, document, ""), 503);
+    cr_assert_not_null(strstr(rig->response.body, "newer_format"), "%s", rig->response.body);
+    cr_assert_eq(node_metrics(rig->node)->documents_newer, 1);
+    cr_assert_eq(node_metrics(rig->node)->documents_quarantined, 0);
+    cr_assert(rig_shows(rig, "other", "x"));
+}
+
+Test(unsupported, a_newer_entry_is_kept_and_passed_on_and_holds_up_no_other_document)
+{
+    uint8_t bytes[128];
+    for (uint32_t kind = RECORD_DELTA; kind <= 9; kind += 8) {
+        struct rig *a = rig_start("a", NULL, NULL);
+        struct rig *b = rig_start("b", NULL, "a");
+        rig_put(a, document, "text");
+        rig_mesh(3000);
+        rig_greet(a, 0, 0);
+        rig_join(a, 0, document);
+        admit(a, 1, kind, document, rig_text("\x7f a delta of version 127"));
+        admit(a, 2, RECORD_DELTA, "other", decode(bytes, "9001000000000000000078"));
+        checkpoint_room(a->node, open_room(a), true);
+        rig_settle(a);
+        cr_assert_not_null(rig_find(a, 0, WIRE_ERROR), "its clients must leave");
+        expect_newer(a);
+        rig_mesh(5000); // b still has the old text, which must not replace the document
+        expect_newer(a);
+        expect_newer(b);
+        journal_prune_all(a->node);
+        rig_mesh(1000);
+        rig_restart(a);
+        expect_newer(a);
+        rig_finish_all();
+    }
+}
+
+static uint16_t read_as_manager(struct rig *rig)
+{
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_text,
+                                             .document = rig_text(document),
+                                             .credential = rig_text("anna manage:*")});
+    return rig->response.status;
+}
+
+Test(unsupported, an_unknown_line_in_the_access_list_lets_nobody_in_unless_it_is_optional)
+{
+    static const char *const lines[] = {"?colour anna red\n", "deny anna *\n",
+                                        "revoke ben before 01 except notes\n",
+                                        "grant ben translate *\n"};
+    for (size_t i = 0; i < sizeof(lines) / sizeof(*lines); i++) {
+        struct rig *rig = rig_start_guarded("a", NULL);
+        struct list_edit edit;
+        cr_assert_eq(read_as_manager(rig), 404);
+        cr_assert(list_edit_begin(&edit, rig->node));
+        list_edit_printf(&edit, "%s", lines[i]);
+        cr_assert_eq(list_edit_end(&edit, rig->node, 7), WEFT_OK);
+        edit_stage_new(rig->node, rig->node->access.list, EDIT_MADE_HERE, 0);
+        rig_settle(rig);
+        cr_assert_eq(read_as_manager(rig), i == 0 ? 404 : 503, "%s", lines[i]);
+        rig_restart(rig);
+        cr_assert_eq(read_as_manager(rig), i == 0 ? 404 : 503, "%s", lines[i]);
+        rig_finish_all();
+    }
 }

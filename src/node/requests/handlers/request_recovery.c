@@ -13,6 +13,7 @@
 
 #include "base/endian.h"
 #include "base/spans.h"
+#include "codec/format_level.h"
 #include "node/access/sender.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
@@ -348,6 +349,8 @@ static enum weft_status check_size(struct node *node, struct room *room, const s
     enum weft_status status = weft_delta_measure(&extent, missing.data, missing.size);
     if (status)
         return status;
+    if (extent.kinds & ~format_level_kinds(node->cluster.level))
+        return WEFT_UNSUPPORTED;
     bool fits = edit_fits(node, room, bytes, &code) && edit_extent_fits(node, room->doc, &extent);
     return fits ? WEFT_OK : WEFT_LIMIT;
 }
@@ -431,8 +434,11 @@ void request_refuse_recovery(struct node *node, struct request_id id, enum weft_
         request_refuse(node, id, WIRE_AGENT_CONFLICT,
                        "the copy conflicts with edits in the document");
         break;
-    case WEFT_MALFORMED:
     case WEFT_UNSUPPORTED:
+        request_refuse(node, id, WIRE_BAD_REQUEST,
+                       "the body is not a delta in a format that this cluster writes");
+        break;
+    case WEFT_MALFORMED:
         request_refuse(node, id, WIRE_BAD_REQUEST,
                        "the body is not a valid delta, or the copy is damaged");
         break;
@@ -516,7 +522,7 @@ void request_refuse_import(struct node *node, struct request_id id, enum weft_st
                                  "the document exists already; choose another name");
     else if (status == WEFT_RANGE)
         request_refuse(node, id, WIRE_EPOCH_MISMATCH, "a document of this name was erased here");
-    else if (status == WEFT_MALFORMED || status == WEFT_UNSUPPORTED)
+    else if (status == WEFT_MALFORMED)
         request_refuse(node, id, WIRE_BAD_REQUEST, "the body is not a document's whole history");
     else
         request_refuse_recovery(node, id, status);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Edits the text, and ends epochs.
 
+#include "codec/format_level.h"
 #include "doc/merge/merge_doc.h"
 #include "node/access/list.h"
 #include "node/requests/request.h"
@@ -8,6 +9,7 @@
 #include "node/rooms/edit.h"
 #include "node/rooms/epoch.h"
 #include "node/rooms/heal.h"
+#include "node/rooms/room.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/journal.h"
 #include "node/sync/spread.h"
@@ -191,11 +193,12 @@ enum weft_status handle_renew_document(struct node *node, const struct request_p
     (void)agent; // belongs to the epoch that ends
     if (weft_doc_stats(room->doc).atoms == 0)
         return WEFT_NOT_FOUND;
-    if ((weft_doc_stats(room->doc).payload_kinds & ~CLIENT_KINDS) && !params->force) {
+    if (room_is_newer(room, format_level_known()) && !params->force) {
+        node->requests.outcome.code = WIRE_NEWER_FORMAT;
         node->requests.outcome.problem =
-            "a later version of weft has written in this document, and renewing would drop that; "
-            "upgrade this node, or force it";
-        return WEFT_RANGE;
+            "a newer version of weft has edited this document, and renewing would drop those "
+            "edits; upgrade this node, or force it";
+        return WEFT_UNSUPPORTED;
     }
     enum weft_status status = epoch_renew(&node->requests.outcome.left_out, node, room, room->doc);
     if (status || weft_doc_stats(room->doc).atoms > 0)

@@ -151,9 +151,9 @@ static int run_check(const struct arguments *arguments)
                            "%s: %" PRIu64 " damaged records, %" PRIu64 " of %" PRIu64
                            " documents damaged",
                            path, report.records_bad, checking.damaged, checking.documents);
-    printf("%s: format %" PRIu64 ", %" PRIu64 " pages, %" PRIu64
+    printf("%s: format level %" PRIu64 ", %" PRIu64 " pages, %" PRIu64
            " documents, all checksums and invariants hold\n",
-           path, report.format, report.pages, checking.documents);
+           path, report.level, report.pages, checking.documents);
     return EXIT_FINE;
 }
 

@@ -156,7 +156,7 @@ static bool is_absent(const struct sync_job *job)
 static bool is_verdict(long status)
 {
     return status == 400 || status == 409 || status == 410 || status == 412 || status == 413 ||
-           status == 415 || status == 422;
+           status == 415 || status == 422 || status == 423;
 }
 
 bool sync_job_set_data(struct sync_job *job, const char *key, const char *value)

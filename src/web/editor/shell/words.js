@@ -229,6 +229,7 @@ export function describeSaving(state, now = Date.now()) {
 const ADVICE = {
   bad_request: "Something went wrong. Reload the page to continue.",
   upgrade_required: "A new version is available. Reload the page.",
+  newer_format: "This document needs a newer version of weft. Reload the page, or ask for an upgrade.",
   unauthorized: "You don't have access to this document. Ask for a new link, or sign in again.",
   forbidden: null, // the page shows this in place of the text
   too_large: "This document has reached its size limit. Delete some text, or continue in a new document.",
@@ -256,7 +257,14 @@ export function adviceOn({ reason, detail, permanent }) {
     : null;
 }
 
-const RELOADS = new Set(["bad_request", "upgrade_required", "unauthorized", "not_loaded", "not_applied"]);
+const RELOADS = new Set([
+  "bad_request",
+  "upgrade_required",
+  "newer_format",
+  "unauthorized",
+  "not_loaded",
+  "not_applied",
+]);
 const PASSES = new Set(["quarantined", "too_many", "name"]);
 
 /**

@@ -1,0 +1,488 @@
+# SPDX-License-Identifier: MIT
+"""A second implementation of docs/reference/text-model.md, delta-format.md and rich-text-model.md. It only reads.
+
+It shares no code with weft, and is written to be checked against the specification, not to be fast. `mistake` makes it
+wrong in one of the ways in MISTAKES, so that check_reader.py can show that the vectors notice.
+"""
+import hashlib
+import itertools
+import json
+import struct
+from collections import defaultdict, namedtuple
+
+MISTAKES = ("outer left siblings by time", "outer right siblings by time", "no form 04", "no form 05", "no form 09",
+            "forms 0b and 0c as 02 and 03", "no chunks", "no blocks", "form 08 in each chunk", "big-endian epoch",
+            "any character in an undelete", "no $gone", "no $last", "no $exact", "cancelled $gone: false",
+            "hidden marks are shown")
+INSERT, DELETE, UNDELETE, NOTES = range(4)
+ROOT = (0, 2**64 - 1)
+Run = namedtuple("Run", "kind agent seq lamport length target flag behind data")  # flag: left, or descending
+Atom = namedtuple("Atom", "id lamport target left behind character run")
+
+
+def blake(data, size=32):
+    return hashlib.blake2b(data, digest_size=size).digest()
+
+
+def u64(*numbers):
+    return struct.pack(f"<{len(numbers)}Q", *numbers)
+
+
+class Bytes:
+    def __init__(self, data):
+        self.rest = data
+
+    def take(self, size):
+        if size > len(self.rest):
+            raise ValueError("too short")
+        taken, self.rest = self.rest[:size], self.rest[size:]
+        return taken
+
+    def varint(self):
+        byte = self.take(1)[0]
+        return byte if byte < 128 else byte - 128 + (self.varint() << 7)
+
+    def difference(self, predicted):
+        code = self.varint()
+        return (predicted + (code >> 1 ^ -(code & 1))) % 2**64
+
+    def u64(self):
+        return int.from_bytes(self.take(8), "little")
+
+    def characters(self, count):
+        text = self.rest.decode(errors="surrogateescape")[:count]
+        self.take(len(text.encode()))
+        return text
+
+
+def short_run(source):
+    bits, agent, seq = source.take(1)[0], source.u64(), source.varint()
+    lamport = seq + 1 + (source.varint() if bits & 8 else 0)
+    length = source.varint() if bits & 4 else 1
+    target = ROOT if bits & 16 else (agent, source.difference(seq - 1) if bits & 32 else seq - 1)
+    text = None if bits & 1 else source.characters(length)
+    return Run(bits & 1, agent, seq, lamport, length, target, bool(bits & 2), bool(bits & 64), text)
+
+
+def runs_of(delta):
+    source = Bytes(delta)
+    if delta[0] & 128:
+        yield short_run(source)
+        return
+    flags = source.take(2)[1]
+    agents = [source.u64() for _ in range(source.varint())]
+    rows = 1 if flags & 1 else source.varint()
+    fields, lengths, places, texts = [source] * 4 if flags & 1 else \
+        [Bytes(source.take(size)) for size in [source.varint() for _ in range(4)]]
+    agent, lamport_end, ends, touched = agents[0], None, defaultdict(int), {}
+    for _ in range(rows):
+        bits = fields.varint()
+        kind = bits & 15
+        agent = agents[fields.varint()] if bits & 128 else agent
+        seq = fields.difference(ends[agent]) if bits & 256 else ends[agent]
+        lamport = fields.difference(lamport_end or seq + 1) if bits & 512 else lamport_end or seq + 1
+        other = agents[fields.varint()] if bits & 64 else agent
+        length = 1 if bits & 32 else lengths.varint()
+        size = lengths.varint() if kind >= NOTES else 0
+        if not ends[agent]:
+            touched[agent] = max(seq - 1, 0)
+        target = ROOT
+        if kind < NOTES and not bits & 1024:
+            target = (other, places.difference(touched.get(other, 0)))
+            touched[other] = target[1] - (length - 1 if kind == DELETE and bits & 16 else 0)
+        if kind == INSERT:
+            touched[agent] = seq + length - 1
+        data = texts.characters(length) if kind in (INSERT, UNDELETE) else texts.take(size)
+        ends[agent], lamport_end = seq + length, lamport + length
+        yield Run(kind, agent, seq, lamport, length, target, bool(bits & 16), bool(bits & 4096), data)
+
+
+def header_of(run):
+    """The names of a run, with None for nothing, and its body. A bad header has neither."""
+    source, names = Bytes(run.data), []
+    try:
+        for _ in range(source.varint()):
+            code = source.varint()
+            names.append([lambda: ROOT, lambda: (run.agent, run.seq - source.varint()),
+                          lambda: (source.u64(), source.varint()),
+                          lambda: (names[-1][0], source.difference(names[-1][1])), lambda: None][code]())
+    except (ValueError, IndexError, TypeError):
+        return [], b""
+    if any(not 0 <= seq < min(run.lamport - 1, run.seq if agent == run.agent else 2**64)
+           for agent, seq in filter(None, names) if (agent, seq) != ROOT):
+        return [], b""
+    return names, source.rest
+
+
+class Document:
+    """The result of a delta whose agents are not reserved."""
+
+    def __init__(self, delta, epoch=bytes(24), mistake=None):
+        self.epoch, self.mistake, self.atoms, self.runs, self.next = epoch, mistake, {}, [], {}
+        for run in runs_of(delta):
+            atoms = list(self.atoms_of(run))
+            if run.seq == self.next.get(run.agent, 0) and self.has_names(run) and self.is_valid(run, atoms):
+                self.atoms.update((atom.id, atom) for atom in atoms)
+                self.runs.append(run)
+                self.next[run.agent] = run.seq + run.length
+        cancelled = {atom.target for atom in self.of_kind(UNDELETE)}
+        self.deleted = {atom.target for atom in self.of_kind(DELETE) if atom.id not in cancelled}
+        self.order = self.walk()
+
+    @staticmethod
+    def atoms_of(run):
+        for i in range(run.length):
+            target = (run.target[0], run.target[1] + (-i if run.flag else i))
+            if run.kind == INSERT and i > 0:
+                target = (run.agent, run.seq + i - 1)
+            yield Atom((run.agent, run.seq + i), run.lamport + i, target, run.flag and i == 0, run.behind and i == 0,
+                       run.data[i] if run.kind in (INSERT, UNDELETE) else None, run)
+
+    def of_kind(self, kind):
+        return [atom for atom in self.atoms.values() if atom.run.kind == kind]
+
+    def is_kind(self, name, kind):
+        return name in self.atoms and self.atoms[name].run.kind == kind
+
+    def has_names(self, run):
+        return run.kind < NOTES or 4 <= run.kind <= 6 or \
+            all(name in (ROOT, None) or name in self.atoms for name in header_of(run)[0])
+
+    def is_valid(self, run, atoms):
+        if run.lamport <= (self.atoms[run.agent, run.seq - 1].lamport if run.seq else 0):
+            return False
+        if run.kind >= NOTES or run.target == ROOT:
+            return run.kind != 4 or not run.data
+        for atom in atoms[:1] if run.kind == INSERT else atoms:
+            if not self.is_kind(atom.target, DELETE if run.kind == UNDELETE else INSERT) or \
+                    atom.lamport <= self.atoms[atom.target].lamport:
+                return False
+            if run.kind == UNDELETE and self.mistake != "any character in an undelete" and \
+                    atom.character != self.atoms[self.atoms[atom.target].target].character:
+                return False
+        return True
+
+    def age(self, name):
+        return self.atoms[name].lamport, name[0]
+
+    def walk(self):
+        groups = defaultdict(list)
+        for atom in self.of_kind(INSERT):
+            groups[atom.target, atom.left, atom.behind].append(atom.id)
+        order, stack = [], [(ROOT, True)]
+        outer_left = self.age if self.mistake == "outer left siblings by time" else None
+        outer_right = self.age if self.mistake == "outer right siblings by time" else None
+        while stack:
+            name, is_subtree = stack.pop()
+            if not is_subtree:
+                order.append(name)
+                continue
+            left = sorted(groups[name, True, False], key=outer_left) + sorted(groups[name, True, True], key=self.age)
+            right = sorted(groups[name, False, False], key=self.age, reverse=True) + \
+                sorted(groups[name, False, True], key=outer_right, reverse=True)
+            stack += reversed([*((child, True) for child in left), (name, False), *((child, True) for child in right)])
+        return order[1:]
+
+    def text(self):
+        return "".join(self.atoms[name].character for name in self.order if name not in self.deleted)
+
+    def form_of(self, atom, before):
+        """The form of an atom; just one byte if a count follows."""
+        run = atom.run
+        if run.kind >= NOTES:
+            if atom.id[1] > run.seq and (before or self.mistake != "form 08 in each chunk"):
+                return b"\x07"
+            return bytes([8, run.kind]) + u64(run.lamport, run.length, len(run.data)) + blake(run.data)
+        follows = before and before.run.kind == run.kind and before.lamport + 1 == atom.lamport
+        if run.kind == INSERT:
+            if follows and atom.target == before.id and not atom.left and not atom.behind:
+                return b"\x01"
+            behind = atom.behind and self.mistake != "forms 0b and 0c as 02 and 03"
+            return bytes([2 + atom.left + 9 * behind]) + u64(atom.lamport, *atom.target)
+        if follows and atom.target[0] == before.target[0]:
+            form = {(DELETE, 1): 4, (DELETE, -1): 5, (UNDELETE, 1): 9}.get((run.kind, atom.target[1] - before.target[1]))
+            if form and self.mistake != f"no form 0{form}":
+                return bytes([form])
+        return bytes([6 if run.kind == DELETE else 10]) + u64(atom.lamport, *atom.target)
+
+    def chain(self, agent):
+        atoms = [self.atoms[agent, seq] for seq in range(self.next[agent])]
+        chain = bytes(32)
+        size = 2**16 if self.mistake == "no chunks" else 1024
+        block = 1024 if self.mistake == "no blocks" else 128
+        for chunk in (atoms[start:start + size] for start in range(0, len(atoms), size)):
+            forms = b"".join(form + struct.pack("<H", len(list(same))) if len(form) == 1 else form
+                             for form, same in itertools.groupby(map(self.form_of, chunk, [None, *chunk])))
+            texts = ["".join(atom.character for atom in chunk[i * block:(i + 1) * block] if atom.run.kind == INSERT)
+                     for i in range(8)]
+            text = blake(b"".join(blake(each.encode()) if each else bytes(32) for each in texts))
+            chain = blake(chain + blake(forms + (text if any(texts) else bytes(32))))
+        return chain
+
+    def digest(self):
+        counter = self.epoch[:8] if self.mistake == "big-endian epoch" else self.epoch[7::-1]
+        chains = b"".join(u64(agent, end) + self.chain(agent) for agent, end in sorted(self.next.items()))
+        return blake(counter + self.epoch[8:] + chains, 16)
+
+
+# ----------------------------------------------------------------------------------------------------------- rich text
+
+WORDS = """$type $parent $shape $order $shown $column $marks $content $from $to $person $author "pre" "leaf" "table"
+"row" "column" "cell" body resolved removed colspan rowspan true false "paragraph" "heading" "codeBlock" "blockquote"
+"bulletList" "orderedList" "listItem" "taskList" "taskItem" "horizontalRule" "tableRow" "tableCell" "tableHeader"
+"image" "hardBreak" level language start checked src alt title href bold italic strike underline code link strong em {}
+null "" 0 1 2 3 4""".split()
+NEW, SET, MARK, CANCEL = range(4)
+NOTHING = (0, 0)
+Note = namedtuple("Note", "id form refs after pairs")  # a value is None, an id, or JSON as a string
+
+
+def notes_of(document, run):
+    """The notes of a run, up to the first one that does not follow the grammar."""
+    names, body = header_of(run)
+    names = [name if name == ROOT or name and document.atoms[name].lamport < run.lamport else NOTHING for name in names]
+    source, strings = Bytes(body), WORDS[:]
+
+    def ref(index):
+        code = source.varint()
+        if code & 1 and not 1 <= code >> 1 <= index:
+            raise ValueError("no such note")
+        return (run.agent, run.seq + index - (code >> 1)) if code & 1 else names[code >> 1]
+
+    def string():
+        code = source.varint()
+        if not code & 1:
+            strings.append(source.take(code >> 1).decode())
+        return strings[code >> 1 if code & 1 else -1]
+
+    try:
+        for index in range(run.length):
+            bits = source.take(1)[0]
+            refs = [ref(index) for _ in range(min(bits & 3, 2))]
+            pairs = {"$type": WORDS[24 + (bits >> 4)]} if bits >> 4 else {}
+            for _ in range(0 if bits & 3 == CANCEL else source.varint()):
+                key = string()
+                pairs[key] = [lambda: None, lambda index=index: ref(index), string][source.varint()]()
+            yield Note((run.agent, run.seq + index), bits & 3, refs, (bool(bits & 4), bool(bits & 8)), pairs)
+    except (ValueError, IndexError):
+        return
+
+
+class Node:
+    """The root, a box, or a line with its elements."""
+
+    def __init__(self, subject, shape, parent=None, elements=None):
+        self.subject, self.shape, self.parent, self.elements = subject, shape, parent, elements
+        self.children, self.spans = [], None
+        if parent:
+            parent.children.append(self)
+
+    def is_full(self):
+        return bool(self.elements) or self.shape == "leaf" or any(child.is_full() for child in self.children)
+
+
+class Tree:
+    """The tree of a document whose JSON values are valid. It leaves out the limits of depth and size."""
+
+    def __init__(self, document):
+        self.document, self.mistake = document, document.mistake
+        self.place = {name: index for index, name in enumerate(document.order)}
+        notes = sorted((note for run in document.runs if run.kind == NOTES for note in notes_of(document, run)
+                        if NOTHING not in [*note.refs, *note.pairs.values()]), key=lambda note: document.age(note.id))
+        self.boxes = [note.id for note in notes if note.form == NEW]
+        self.cancelled = set()
+        for note in reversed(notes):
+            if note.form == CANCEL and note.id not in self.cancelled:
+                self.cancelled |= {each.id for each in notes
+                                   if each.form != NEW and note.refs[0] <= each.id <= note.refs[1]}
+        self.values, self.gone_by, self.added = defaultdict(dict), {}, set()
+        for note in (note for note in notes if note.form <= SET):
+            subject = note.refs[0] if note.refs else note.id
+            adds = note.pairs.get("$gone") == "false" and subject in self.place
+            self.added |= {subject} if adds else set()
+            if note.id not in self.cancelled or (adds and self.mistake != "cancelled $gone: false"):
+                self.values[subject].update(note.pairs)
+                self.gone_by.update({subject: note.id} if "$gone" in note.pairs else {})
+        self.lines = list(self.find_lines())
+        self.marks = defaultdict(dict)
+        for note in notes:
+            if note.form == MARK and note.id not in self.cancelled:
+                for element in self.covered(note):
+                    self.marks[element].update(note.pairs)
+
+    def is_typed(self, name):
+        return str(self.values[name].get("$type")).startswith('"')
+
+    def shape(self, name, shapes=("table", "row", "column", "cell")):
+        return next((shape for shape in shapes if self.values[name].get("$shape") == f'"{shape}"'), None)
+
+    def parent(self, name):
+        return self.values[name].get("$parent") if self.values[name].get("$parent") in self.boxes else None
+
+    def find_gone(self, start):
+        order, atoms, deleted = self.document.order, self.document.atoms, self.document.deleted
+        at = start - 1
+        while at >= 0 and order[at] in deleted and self.mistake != "no $gone":
+            name, gone = order[at], self.values[order[at]].get("$gone")
+            if atoms[name].character != "\n" or (gone is None and not self.is_typed(name)):
+                at -= 1
+            elif gone is None or (isinstance(gone, tuple) and self.place.get(gone, at) >= at):
+                return None
+            elif isinstance(gone, tuple):
+                start = next(i for i in itertools.count(self.place[gone] + 1)
+                             if atoms[order[i]].lamport < atoms[self.gone_by[name]].lamport)
+                if not deleted.issuperset(order[start:at]):
+                    return None
+                at = start - 1
+            elif name in self.added and any(atoms[x].lamport < atoms[name].lamport for x in order[at + 1:start + 1]):
+                at -= 1
+            else:
+                is_removed = gone == "true" or self.gone_by[name] in self.cancelled
+                return name if is_removed and not self.shape(name, ["leaf"]) else None
+        return None
+
+    def find_lines(self):
+        """Yields each line as its node, its box, and the place of its line break."""
+        line, box, start, has_break = Node(None, None, elements=[]), None, -1, False
+        for place, name in enumerate(self.document.order):
+            if name in self.document.deleted:
+                continue
+            begins = name if self.document.atoms[name].character == "\n" else self.find_gone(place)
+            if begins and (self.is_typed(begins) or line.shape != "pre"):
+                if has_break or line.elements:
+                    yield line, box, start
+                typed = self.is_typed(begins)
+                line = Node(begins if typed else None, typed and self.shape(begins, ("pre", "leaf")), elements=[])
+                box, start, has_break = self.parent(begins) if typed else box, self.place[begins], True
+                if begins == name:
+                    continue
+            if line.shape == "leaf":
+                yield line, box, start
+                line, start, has_break = Node(None, None, elements=[]), place, False
+            line.elements.append(name)
+        if has_break or line.elements:
+            yield line, box, start
+
+    def covered(self, note):
+        (first, last), pairs, order = note.refs, note.pairs, self.document.order
+        if any(ref != ROOT and ref not in self.place for ref in note.refs) or isinstance(pairs.get("$moved"), tuple):
+            return []
+        if isinstance(pairs.get("$exact"), str) and first[0] == last[0] != 0 and 0 <= last[1] - first[1] < 64 and \
+                self.mistake != "no $exact":
+            return [(first[0], seq) for seq in range(first[1], last[1] + 1)]
+        start, end = ((0 if after else len(order)) if ref == ROOT else self.place[ref] + after
+                      for ref, after in zip(note.refs, note.after))
+        if isinstance(pairs.get("$last"), tuple) and self.mistake != "no $last":
+            end = min([end, *(begins for _, _, begins in self.lines if begins > self.place[pairs["$last"]])])
+        return order[start:end]
+
+    def build(self):
+        root, placed = Node(ROOT, None), {}
+        for line, box, _ in self.lines:
+            path, at = [], root
+            while box and box not in path:
+                path, box = [box, *path], self.parent(box)
+            first = max((i for i, box in enumerate(path) if box in placed and self.shape(box) == "table"), default=0)
+            for i, box in enumerate(path[first:], first):
+                if self.shape(box) == "table":
+                    table = placed[box] = placed.get(box) or Node(box, "table", at)
+                    at = table.parent
+                    if [*map(self.shape, path[i + 1:i + 3])] == ["row", "cell"]:
+                        column = self.values[path[i + 2]].get("$column")
+                        if column in self.boxes and self.shape(column) == "column" and self.parent(column) == box:
+                            at = placed[path[i + 2]] = placed.get(path[i + 2]) or Node(path[i + 2], "cell", table)
+                elif not self.shape(box):
+                    at = at.children[-1] if at.children and at.children[-1].subject == box else Node(box, None, at)
+            at.children.append(line)
+        return root
+
+    def number(self, name, key):
+        value = json.loads(self.values[name][key]) if isinstance(self.values[name].get(key), str) else 0
+        return value if type(value) in (int, float) else 0
+
+    def rows_of(self, table):
+        def where(cell):
+            return self.parent(cell.subject), self.values[cell.subject]["$column"]
+
+        full = [cell for cell in table.children if cell.is_full()]
+        rows, columns = (sorted((box for box in self.boxes if self.shape(box) == shape and
+                                 self.parent(box) == table.subject and
+                                 (self.values[box].get("$shown") == "true" or any(box in where(x) for x in full))),
+                                key=lambda box: self.number(box, "$order")) for shape in ("row", "column"))
+        grid, last = dict.fromkeys(itertools.product(rows, columns)), None
+        for cell in full + [cell for cell in table.children if cell not in full]:
+            if grid.get(where(cell), "no place") is None:
+                grid[where(cell)] = last = cell
+            elif cell in full:
+                grid[where(cell)].children += cell.children
+        for y, row in enumerate(rows if last else []):
+            node = Node(row, "row")
+            model = [last, *(grid[row, x] for x in columns if isinstance(grid[row, x], Node))][-1]
+            for x, column in enumerate(columns):
+                cell = grid[row, column]
+                if cell is None:
+                    self.values[row, column] = {"$type": self.values[model.subject].get("$type"), "colspan": "1",
+                                                "rowspan": "1"}
+                    Node((row, column), "cell", node)
+                elif cell != "spanned":
+                    width, height = 1, 1
+                    while width + 1 <= min(self.number(cell.subject, "colspan"), len(columns) - x) and \
+                            grid[row, columns[x + width]] is None:
+                        width += 1
+                    while height + 1 <= min(self.number(cell.subject, "rowspan"), len(rows) - y) and \
+                            all(grid[rows[y + height], each] is None for each in columns[x:x + width]):
+                        height += 1
+                    grid.update(dict.fromkeys(itertools.product(rows[y:y + height], columns[x:x + width]), "spanned"))
+                    cell.spans = {"colspan": width, "rowspan": height}
+                    node.children.append(cell)
+            yield node
+
+    def describe(self, subject, default, marks):
+        values = self.values[subject]
+        return {"type": json.loads(values["$type"]) if self.is_typed(subject) and subject != ROOT else default,
+                "attrs": {key: json.loads(value) for key, value in values.items()
+                          if isinstance(value, str) and not key.startswith("$")},
+                "marks": [{"type": key.split("/")[0], "attrs": attrs if isinstance(attrs, dict) else None}
+                          for key, attrs in marks]}
+
+    def inline(self, elements):
+        def marks_of(name):
+            return sorted((key, value) for key, value in self.marks[name].items() if value is not None and
+                          (not key.startswith("$") or self.mistake == "hidden marks are shown"))
+
+        def key_of(name):
+            return marks_of(name), self.document.atoms[name].character == "\ufffc" and self.is_typed(name) and name
+
+        stack = [[]]
+        for (marks, embed), same in itertools.groupby(elements, key_of):
+            node = self.describe(embed, "text", [(key, isinstance(x, str) and json.loads(x)) for key, x in marks])
+            if not embed:
+                node["text"] = "".join(self.document.atoms[name].character for name in same)
+            elif node["type"] == "$end":
+                stack = stack[:-1] or stack
+                continue
+            stack[-1].append(node)
+            if self.values[embed].get("$content") == "true":
+                stack.append(node.setdefault("content", []))
+        return stack[0]
+
+    def json(self, node=None):
+        """A node as JSON, with members that may be empty; None if it is not shown."""
+        node = node or self.build()
+        is_line, marks = node.elements is not None, json.loads(self.values[node.subject].get("$marks") or "{}")
+        default = "doc" if node.subject == ROOT else "paragraph" if is_line else \
+            {"table": "table", "row": "tableRow", "cell": "tableCell"}.get(node.shape, "blockquote")
+        result = self.describe(node.subject, default, marks.items() if node.subject != ROOT else [])
+        result["attrs"].update((key, span) for key, span in (node.spans or {}).items()
+                               if self.values[node.subject].get(key) is not None)
+        children = list(self.rows_of(node)) if node.shape == "table" else node.children
+        result["content"] = self.inline(node.elements) if is_line else list(filter(None, map(self.json, children)))
+        if not result["content"] and (node.subject == ROOT or node.shape == "cell"):
+            result["content"] = [{"type": "paragraph"}]
+        return result if is_line or result["content"] or node.shape == "row" else None
+
+
+def without_empty(node):
+    """Leaves out the empty members of a node, and of those below it."""
+    return {key: [*map(without_empty, value)] if key in ("content", "marks") else value
+            for key, value in node.items() if value}
