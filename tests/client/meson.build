@@ -17,6 +17,9 @@ if web_found
     endforeach
   endforeach
 
+  test('client_releases', web_node, args: files('../releases/open.mjs'), env: client_env,
+    depends: [weft_binary, core_modules['weft_core']], suite: 'client', timeout: 600, protocol: 'tap')
+
   # The same client in virtual time, against the node on a simulated disk.
   stepped_node = executable('stepped_node', 'sim/stepped_node.c',
     '../sim/sim_entropy.c', '../sim/sim_store.c', '../sim/world.c', '../support/guard.c',

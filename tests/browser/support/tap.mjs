@@ -7,7 +7,8 @@ export const diagnostic = (text) => console.log(String(text).replace(/^/gm, "# "
 export const waits = new Set();
 const describeWaits = () => [...waits].map(({ what, last }) => `\nwaiting until ${what} (${last})`).join("");
 
-const titleOf = ({ name }) => name.replace(/[A-Z]|\d+/g, (start) => ` ${start.toLowerCase()}`);
+const titleOf = ({ name }) =>
+  name.includes(" ") ? name : name.replace(/[A-Z]|\d+/g, (start) => ` ${start.toLowerCase()}`);
 
 export async function run(tests, { skip = null, eachMs = 240000 } = {}) {
   const only = process.env.WEFT_ONLY;
