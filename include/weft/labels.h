@@ -145,6 +145,13 @@ struct weft_recorder {
     size_t document_size;
 };
 
+/// What becomes of the receipts that other servers wrote, if a sender passes them on.
+enum weft_sender_role {
+    WEFT_SENDER_EDITS,   // they have no effect
+    WEFT_SENDER_IMPORTS, // the same, but new agents keep their names: "Ada, passed on by Bob"
+    WEFT_SENDER_TRUSTED, // those about new operations stay in force; nothing else is recorded
+};
+
 /// Somebody from whom a server got operations. The names are borrowed.
 struct weft_sender {
     uint8_t person[WEFT_PERSON_BYTES]; // zeros: somebody without a credential
@@ -153,6 +160,7 @@ struct weft_sender {
     const uint8_t *on_behalf; // the author that the sender names instead; size 0: none
     size_t on_behalf_size;
     struct weft_recorder recorder;
+    enum weft_sender_role role;
 };
 
 /// What was recorded. Each field is one of the agents concerned, or 0.

@@ -12,6 +12,7 @@ codec_sources = files(
 )
 # The service's messages and records. libweft is built without them, and so without msgpack.
 message_sources = files(
+  'archive.c',
   'cluster_ids.c',
   'format_level.c',
   'pack.c',

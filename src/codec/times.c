@@ -11,6 +11,7 @@
 #include "base/endian.h"
 #include "base/varint.h"
 #include "codec/delta.h"
+#include "codec/version.h"
 
 enum {
     TIMES_VERSION = 0,
@@ -384,4 +385,28 @@ enum weft_status times_merge(struct times *times, struct span bytes)
     for (uint64_t i = 0; i < agents && status == WEFT_OK; i++)
         status = merge_agent(&sweep, &rest, &second);
     return sweep_end(&sweep, status == WEFT_OK && rest.size > 0 ? WEFT_MALFORMED : status);
+}
+
+enum weft_status times_add_since(struct times *times, const struct times *other,
+                                 struct span version)
+{
+    struct version_reader reader;
+    struct version_entry known = {0};
+    struct sweep sweep;
+    if (version_check(version) || version_reader_init(&reader, version))
+        return WEFT_MALFORMED;
+    enum weft_status status = sweep_begin(&sweep, times);
+    for (size_t i = 0; i < times_count(other) && status == WEFT_OK; i++) {
+        const struct times_step *step = times_at(other, i);
+        bool continues = i > 0 && step[-1].agent == step->agent;
+        uint64_t from = continues ? step[-1].next : 0;
+        while (known.agent < step->agent && version_reader_next(&reader, &known) == WEFT_OK)
+            continue;
+        if (known.agent == step->agent && known.next > from)
+            from = known.next;
+        status = continues ? WEFT_OK : sweep_to(&sweep, step->agent);
+        if (status == WEFT_OK && from < step->next)
+            status = note(sweep.times, step->agent, from, step->next, step->second);
+    }
+    return sweep_end(&sweep, status);
 }

@@ -53,6 +53,11 @@ WEFT_MUST_USE enum weft_status times_note(struct times *times, uint64_t agent, u
 /// @param delta Untrusted; malformed ones are ignored.
 WEFT_MUST_USE enum weft_status times_note_delta(struct times *times, struct span delta,
                                                 uint64_t second);
+/// Adds those times of another table that are about operations after a version.
+/// @param version Untrusted.
+/// @return WEFT_OK, or with the table unchanged: WEFT_MALFORMED or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status times_add_since(struct times *times, const struct times *other,
+                                               struct span version);
 /// Returns when an operation arrived; 0 if unknown.
 uint64_t times_of(const struct times *times, uint64_t agent, uint64_t seq);
 

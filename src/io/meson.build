@@ -76,6 +76,7 @@ io_sources = files(
   'store/compact.c',
   'store/open.c',
   'store/record.c',
+  'store/salvage.c',
   'store/space.c',
   'store/store_lmdb.c',
   'store/verify.c',

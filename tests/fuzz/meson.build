@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: MIT
 # Runs each target on its seeds and a fixed series of mutations, without a fuzzer.
-fuzz_targets = ['apply_empty', 'apply_full', 'load', 'markdown', 'notes', 'rich_json', 'runs', 'version']
+fuzz_targets = ['apply_empty', 'apply_full', 'archive', 'load', 'markdown', 'notes', 'rich_json', 'runs', 'version']
 fuzz_seeds = custom_target('fuzz_seeds',
   output: 'seeds.txt',
   depend_files: files('../golden/delta.txt', '../golden/initial.txt', '../golden/snapshot.txt',
-    '../golden/notes.txt', '../golden/version.txt'),
+    '../golden/archive.txt', '../golden/notes.txt', '../golden/version.txt'),
   command: [files('seeds.py'), meson.project_source_root() / 'tests/golden', '--lines'],
   capture: true,
   build_by_default: true)

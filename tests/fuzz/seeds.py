@@ -75,6 +75,9 @@ def seeds(golden):
             yield "load", sizes + parts["structure"] + parts["text"] + parts["tombs"]
     for i, version in enumerate(versions):
         yield "version", bytes([len(version)]) + version + versions[(i + 1) % len(versions)]
+    for vector in vectors(golden / "archive.txt"):
+        yield "archive", vector["bytes"]
+        yield "archive", b"\1\5notes" + vector["bytes"][66:127]  # the body of its first record
     for row in rows():
         yield "runs", row
     notes = [(v["run"], v.get("payload") or v["read"]) for v in vectors(golden / "notes.txt") if "run" in v]

@@ -3,8 +3,6 @@
 """docs/guides/backup.md with real nodes: streams, volumes, interrupted backups, and what operators are told."""
 import contextlib
 import gzip
-import hashlib
-import json
 import os
 import random
 import re
@@ -182,7 +180,7 @@ def audited_import():
         node.options = ["--audit", audit]
         node.start()
         weft("put", node.url, "notes", stdin=b"text")
-        expect(node.request("POST", f"/v1/docs/none/import?from=a&epoch={'0' * 48}", b"").status, 200, "the check")
+        expect(node.request("POST", "/v1/docs/none/import", b"").status, 200, "the check")
         weft("copy", node.url, "notes", node.url, "copy")
 
         def events():
@@ -206,51 +204,4 @@ def mounted_volume():
         expect(result.stdout, b"text", "text")
 
 
-def describe(place, name):
-    """Everything that people can see of a document's past, without the ids that depend on its name."""
-    log = json.loads(weft("log", place, name, "-o", "json").stdout)
-    return (weft("cat", place, name, "--format", "json").stdout, weft("dump", place, name, "--files").stdout,
-            [(row["author"], row["time"]) for row in log], len(weft("label", place, name).stdout.splitlines()))
-
-
-def one_document():
-    """a document is copied from a backup and from another cluster with its history, times, comments and images"""
-    image = b"\x89PNG\r\n\x1a\n" + random.Random(2).randbytes(100_000)
-    file = "/files/" + hashlib.blake2b(image, digest_size=32).hexdigest()
-    with Cluster(1).start() as old, Cluster(2).start() as new:
-        source, target, backup = old[0], new[0], f"{old.folder}/backup"
-        for author, text in (("Ada", "# Plan\n"), ("Bob", f"# Plan\n\n**Look** ![a]({file[1:]})\n")):
-            source.request("PUT", source.document("a/b", "?rich=1"), text,
-                           {"Content-Type": "text/markdown", "X-Weft-Author": author})
-        source.request("PUT", source.document("a/b", file), image)
-        comment = source.request("POST", source.document("a/b", "/comments"),
-                                 '{"from": 0, "to": 3, "body": "Why?"}')
-        expect(comment.status < 300, True, comment.body)
-        weft("label", source.url, "a/b", "sent")
-        weft("backup", source.url, backup)
-        original, second = describe(source.url, "a/b"), int(time.time())
-        wait_until(lambda: time.time() > second + 1, 10, "the next second, so that wrong times would show")
-
-        weft("copy", backup, "a/b", target.data)
-        weft("copy", source.url, "a/b", target.url, "renamed")
-        new.verify()
-        for name in ("a/b", "renamed"):
-            expect(describe(new[1].url, name), original, name)
-            expect(new[1].get(target.document(name, file)).body, image, "the image")
-            expect(b"Why?" in new[1].get(target.document(name, "/comments")).body, True, "the comment")
-        refused(REFUSED, "exists already", "copy", backup, "a/b", target.url)
-        refused(1, "no document", "copy", backup, "missing", target.url)
-        weft("rm", target.url, "renamed")
-        weft("copy", backup, "a/b", target.url, "renamed")
-        expect(describe(target.url, "renamed"), original, "after deleting")
-        weft("erase", target.url, "a/b")
-        refused(REFUSED, "erased", "copy", backup, "a/b", target.url)
-        expect(weft("dump", target.url, "a/b", "--files").stdout, b"", "files of an erased document")
-        path = f"/import?from=a&epoch={'0' * 48}"
-        for body in (b"x", b"\xff" * 9, bytes(4), b"\1\0\0\0\0junk"):
-            expect(target.request("POST", target.document("bad", path), body).status, 400, body)
-        expect(target.request("POST", target.document("renamed", path), b"x").status, 412, "onto a document")
-
-
-run(one_document, streams, bad_streams, killed, not_a_node, stalled_download, needs_operator, audited_import,
-    mounted_volume)
+run(streams, bad_streams, killed, not_a_node, stalled_download, needs_operator, audited_import, mounted_volume)

@@ -65,6 +65,8 @@ scenarios = [
   ['labels', 'labels.py', {}, {}],
   ['presence', 'presence.py', {}, {}],
   ['why', 'why.py', {}, {}],
+  ['travel', 'travel.py', {}, {}],
+  ['inspect_damage', 'inspect_damage.py', {}, {'WEFT_ROUNDS': '1000'}],
   ['command_line', 'command_line.py', {}, {}],
   ['times', 'times.py', {}, {}],
   ['http_edits', 'http_edits.py', {}, {}],

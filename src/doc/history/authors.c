@@ -309,6 +309,15 @@ static void add_entry(struct authors_index *index, struct entry *entry, struct w
     *entry_at(index, index->entries.count++) = *entry;
 }
 
+bool authors_read_receipt(struct receipt *receipt_out, struct weft_id *first_out,
+                          const struct weft_run *run)
+{
+    struct names_reader names;
+    return names_reader_init(&names, run) && names_reader_next(&names, first_out) &&
+           decode(receipt_out, names.body) && is_name(receipt_out->sender) &&
+           is_name(receipt_out->claim);
+}
+
 static void read_receipt(struct authors_index *index, const struct weft_run *run)
 {
     struct names_reader names;

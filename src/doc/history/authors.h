@@ -44,6 +44,12 @@ struct authors_identity {
     struct span name;   // the name in the receipt of its agent; may be empty
 };
 
+/// Reads a receipt, whether it is trusted or not.
+/// @param first_out The first atom that it is about.
+/// @return false if it is malformed.
+bool authors_read_receipt(struct receipt *receipt_out, struct weft_id *first_out,
+                          const struct weft_run *run);
+
 /// Brings the index of a document up to date.
 /// @param index_out Owned by the document; valid as long as that is.
 /// @return WEFT_OK or WEFT_NO_MEMORY.

@@ -110,8 +110,62 @@ struct recording {
     struct weft_mark since;
     uint32_t end_row;             // the rows from here on are new receipts
     struct weft_buffer stretches; // struct stretch each: the atoms that need a receipt
+    struct ordmap owners;         // agent -> the row of its first owner's receipt from elsewhere
     struct weft_recorded recorded;
 };
+
+static bool read_row(struct receipt *receipt_out, struct weft_id *first_out, const struct rga *rga,
+                     uint32_t row)
+{
+    const struct op *op = oplog_at(&rga->log, row);
+    struct span payload = oplog_payload(&rga->log, op);
+    struct weft_run run = {.kind = WEFT_RUN_RECEIPT,
+                           .agent = agents_id(&rga->agents, op->agent),
+                           .seq = op->seq,
+                           .lamport = op->lamport,
+                           .text = payload.data,
+                           .text_size = payload.size};
+    return authors_read_receipt(receipt_out, first_out, &run);
+}
+
+// Looks at a receipt that no server of this cluster has written.
+// @param covers_out Whether it must lose its effect.
+static enum weft_status judge_foreign(bool *covers_out, struct recording *recording, uint32_t row)
+{
+    struct rga *rga = doc_rga(recording->doc);
+    enum weft_sender_role role = recording->sender->role;
+    struct receipt receipt;
+    struct weft_id first;
+    *covers_out = role != WEFT_SENDER_TRUSTED;
+    if (role == WEFT_SENDER_EDITS || !read_row(&receipt, &first, rga, row) ||
+        first.seq >= weft_doc_next_seq(recording->doc, first.agent))
+        return WEFT_OK;
+    uint32_t about =
+        oplog_find(&rga->log, agents_find(&rga->agents, first.agent), (uint32_t)first.seq);
+    *covers_out |= about < recording->since.rows;
+    if (receipt.form == RECEIPT_RANGE ||
+        ordmap_find(&recording->owners, first.agent) != ORDMAP_NONE)
+        return WEFT_OK;
+    if (!ordmap_reserve(&recording->owners, 1))
+        return WEFT_NO_MEMORY;
+    ordmap_put(&recording->owners, first.agent, row);
+    return WEFT_OK;
+}
+
+// Returns the name that a new agent claims. In an import, that is the name it had where it came
+// from.
+static struct span claim_of(const struct recording *recording, struct authors_index *index,
+                            uint64_t agent)
+{
+    uint32_t row = ordmap_find(&recording->owners, agent);
+    struct receipt receipt;
+    struct weft_id first;
+    if (recording->sender->role == WEFT_SENDER_EDITS)
+        return authors_own_claim(index, agent);
+    if (row != ORDMAP_NONE && read_row(&receipt, &first, doc_rga(recording->doc), row))
+        return receipt.claim.size > 0 ? receipt.claim : receipt.sender;
+    return authors_identify(index, (struct weft_id){agent, 0}).claim;
+}
 
 // Makes the receipt of an owner.
 // @param claim The name that the agent gave itself.
@@ -128,8 +182,8 @@ static void name_owner(struct receipt *receipt, const struct weft_sender *sender
 }
 
 // @param index NULL: the atoms are forged receipts.
-static enum weft_status record_stretch(struct recording *recording,
-                                       const struct authors_index *index, struct stretch atoms)
+static enum weft_status record_stretch(struct recording *recording, struct authors_index *index,
+                                       struct stretch atoms)
 {
     const struct weft_sender *sender = recording->sender;
     struct receipt receipt = {.form = RECEIPT_RANGE,
@@ -137,7 +191,7 @@ static enum weft_status record_stretch(struct recording *recording,
                               .sender = {sender->name, sender->name_size}};
     if (index && atoms.first == 0 && !rga_is_reserved(atoms.agent) &&
         authors_check_owner(index, atoms.agent, recording->person) == WEFT_NOT_FOUND)
-        name_owner(&receipt, sender, authors_own_claim(index, atoms.agent));
+        name_owner(&receipt, sender, claim_of(recording, index, atoms.agent));
     if (receipt.form != RECEIPT_RANGE || rga_is_reserved(atoms.agent))
         recording->recorded.owned = atoms.agent;
     else
@@ -156,7 +210,7 @@ static int compare_stretches(const void *a, const void *b)
 
 // Writes receipts for the new rows that need one. No range may cover a genuine receipt.
 // @param index NULL: look at the rows that are receipts. Otherwise look at all others.
-static enum weft_status record_rows(struct recording *recording, const struct authors_index *index)
+static enum weft_status record_rows(struct recording *recording, struct authors_index *index)
 {
     struct rga *rga = doc_rga(recording->doc);
     struct weft_mark since = recording->since;
@@ -170,8 +224,12 @@ static enum weft_status record_rows(struct recording *recording, const struct au
                                 op->seq + (row < since.rows ? since.length : 0), op_seq_end(op)};
         if (atoms.first == atoms.end || (op_kind(op) == WEFT_RUN_RECEIPT) == (index != NULL))
             continue;
-        if (index ? authors_check_owner(index, atoms.agent, recording->person) != WEFT_OK
-                  : !is_genuine(recording->doc, op, &recording->sender->recorder))
+        bool needs_receipt =
+            index ? authors_check_owner(index, atoms.agent, recording->person) != WEFT_OK
+                  : !is_genuine(recording->doc, op, &recording->sender->recorder);
+        if (needs_receipt && !index)
+            status = judge_foreign(&needs_receipt, recording, row);
+        if (needs_receipt && status == WEFT_OK)
             status = weft_buffer_append(&recording->stretches, &atoms, sizeof(atoms));
     }
     struct stretch *all = (void *)recording->stretches.data;
@@ -208,14 +266,16 @@ enum weft_status weft_doc_record_sender(struct weft_recorded *recorded_out, stru
          !weft_name_is_valid(sender->on_behalf, sender->on_behalf_size)))
         return WEFT_INVALID;
     weft_buffer_init(&recording.stretches, &rga->allocator);
+    ordmap_init(&recording.owners, &rga->allocator);
     // Forged receipts come first, because they are trusted until they are covered.
     enum weft_status status = record_rows(&recording, NULL);
     if (status == WEFT_OK)
         status = authors_open(&index, doc);
-    if (status == WEFT_OK)
+    if (status == WEFT_OK && sender->role != WEFT_SENDER_TRUSTED)
         status = record_rows(&recording, index);
     if (status == WEFT_OK)
         *recorded_out = recording.recorded;
+    ordmap_finish(&recording.owners);
     weft_buffer_finish(&recording.stretches);
     return status;
 }

@@ -239,8 +239,6 @@ WEFT_MUST_USE enum weft_status store_lmdb_dir_lock(int *lock_fd_out, const char 
 /// one is replacing them.
 /// @return -1 if the directory cannot be opened.
 int store_lmdb_dir_share(const char *path);
-/// Returns whether a process writes to the directory.
-bool store_lmdb_dir_has_writer(const char *path);
 /// Creates the directory if necessary.
 WEFT_MUST_USE enum weft_status store_lmdb_dir_create(const char *path, char *error);
 /// Creates weft.used, once, and removes weft.new. From then on, a missing or empty data file counts

@@ -218,6 +218,18 @@ WEFT_MUST_USE enum weft_status store_lmdb_verify(const char *path,
                                                  const struct store_lmdb_verify_visitor *visitor,
                                                  struct store_lmdb_report *report_out, char *error);
 
+/// Copies what is intact in a damaged data directory or backup into a new store. That store is only
+/// good for reading, since nothing says which records are missing.
+/// @param to An empty directory.
+/// @param directory NULL: read the stream of store_lmdb_backup_stream() in the file `stream_fd`,
+/// which is borrowed.
+/// @return WEFT_OK, WEFT_MALFORMED (no record was found), or as store_lmdb_open().
+WEFT_MUST_USE enum weft_status store_lmdb_salvage(const char *to, const char *directory,
+                                                  int stream_fd);
+
+/// Returns whether a process has the store in this directory open for writing.
+bool store_lmdb_dir_has_writer(const char *path);
+
 /// Returns the name of a table in the file. Static.
 const char *store_lmdb_table_name(enum store_table table);
 

@@ -69,6 +69,22 @@ static struct audit_event with_agent(struct audit_event event, char detail[32], 
     return event;
 }
 
+/// An import through the control socket keeps the authors of its new edits, but must not change
+/// those of the edits that were here.
+static void protect_authors(struct node *node, struct room *room, struct weft_mark since)
+{
+    static const char name[PERSON_BYTES] = "an import"; // also serves as an id that no person has
+    struct weft_recorded recorded;
+    struct weft_sender sender = {
+        .name = (const uint8_t *)name,
+        .name_size = strlen(name),
+        .role = WEFT_SENDER_TRUSTED,
+        .recorder = authors_recorder(node, document_name(room->document), recorder_of(node, room))};
+    memcpy(sender.person, name, PERSON_BYTES);
+    if (weft_doc_record_sender(&recorded, room->doc, since, &sender))
+        journal_fail(node);
+}
+
 void sender_record(struct node *node, struct room *room, const struct sender *sender,
                    const struct principal *who, const struct sender_edit *edit)
 {
@@ -79,6 +95,8 @@ void sender_record(struct node *node, struct room *room, const struct sender *se
                                 .result = "done"};
     struct weft_recorded recorded;
     char detail[32];
+    if (!sender->recorded && edit->imports && node->guard)
+        protect_authors(node, room, edit->since);
     if (!sender->recorded)
         return;
     if (!edit->write_receipts) {
@@ -90,6 +108,7 @@ void sender_record(struct node *node, struct room *room, const struct sender *se
         .name_size = sender->name_size,
         .on_behalf = edit->on_behalf.data,
         .on_behalf_size = edit->on_behalf.size,
+        .role = edit->imports ? WEFT_SENDER_IMPORTS : WEFT_SENDER_EDITS,
         .recorder = authors_recorder(node, event.document, recorder_of(node, room))};
     memcpy(described.person, sender->person, PERSON_BYTES);
     if (weft_doc_record_sender(&recorded, room->doc, edit->since, &described)) {

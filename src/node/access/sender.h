@@ -30,6 +30,7 @@ struct sender_edit {
     struct weft_mark since; // the document before it
     struct span on_behalf;  // the author that the sender names; may be empty
     bool write_receipts;    // all members understand them
+    bool imports;           // it comes from another replica, with the receipts of that one
     struct client_id client;
     struct request_id request;
 };

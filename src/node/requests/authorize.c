@@ -131,8 +131,8 @@ bool request_is_hidden(const struct node *node, const struct request_params *par
 /// Returns whom or what a request is about, besides documents. No row has more than one of these.
 static struct span object_of(const struct request_params *params)
 {
-    const struct span objects[] = {params->who,   params->author, params->from, params->node,
-                                   params->shard, params->to,     params->file, params->comment};
+    const struct span objects[] = {params->who, params->author, params->node,   params->shard,
+                                   params->to,  params->file,   params->comment};
     for (size_t i = 0; i < sizeof(objects) / sizeof(*objects); i++)
         if (objects[i].size > 0)
             return objects[i];
@@ -149,8 +149,8 @@ void request_audit(struct node *node, const struct request_params *params, struc
                                 .request = id,
                                 .result = "done",
                                 .detail = object_of(params)};
-    if (endpoint->flags & ENDPOINT_ONLY_CREATES)
-        event.event = created ? endpoint->audit : NULL;
+    if (endpoint->flags & ENDPOINT_IMPORTS)
+        event.event = endpoint->audit;
     if (request_edits_list(params))
         event.document = params->slots.size > 0 ? params->slots : params->pattern;
     if (endpoint->describe)

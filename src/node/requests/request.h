@@ -202,9 +202,6 @@ void request_put_author(struct json *json, const struct weft_author *author);
 /// Responds to an error of restoring a recovery copy.
 void request_refuse_recovery(struct node *node, struct request_id id, enum weft_status status);
 
-/// Responds to an error of importing a history.
-void request_refuse_import(struct node *node, struct request_id id, enum weft_status status);
-
 /// Sends a request to another shard, or refuses it, if this node's shard must not answer it.
 /// @param of_document Whether it is about params->document.
 /// @return Whether it responded.

@@ -66,7 +66,7 @@ static void attribute(struct attribution *out, struct node *node,
         right_includes(principal_right(node, params->principal, span_of_text("*")), RIGHT_MANAGE);
     // A recovery copy has its receipts already, unless the requester adds edits to it.
     out->has_receipt = !(endpoint->flags & ENDPOINT_HAS_RECEIPTS) || params->body.size > 0;
-    if ((may_name || (is_guest && out->has_receipt)) &&
+    if (!(endpoint->flags & ENDPOINT_IMPORTS) && (may_name || (is_guest && out->has_receipt)) &&
         !span_equal(params->display_name, (struct span){sender->name, sender->name_size}))
         out->on_behalf = params->display_name;
     if (is_guest && out->on_behalf.size == 0) {
@@ -228,6 +228,7 @@ static void make_edit(struct node *node, struct request *request, struct room *r
     struct sender_edit edit = {.since = weft_doc_mark(room->doc),
                                .on_behalf = by->on_behalf,
                                .write_receipts = by->has_receipt,
+                               .imports = params->endpoint->flags & ENDPOINT_IMPORTS,
                                .request = request->id};
     uint64_t before = weft_doc_stats(room->doc).atoms;
     bool first = weft_doc_next_seq(room->doc, agent) == 0;
@@ -245,7 +246,8 @@ static void make_edit(struct node *node, struct request *request, struct room *r
     }
     if (status == WEFT_OK && (first || ends) && !by->has_receipt)
         introduce(node, room, params, agent, by->name);
-    if (status == WEFT_OK && weft_doc_stats(room->doc).atoms > before)
+    bool keeps = status == WEFT_OK || node->requests.outcome.keeps_part;
+    if (keeps && weft_doc_stats(room->doc).atoms > before)
         sender_record(node, room, &by->sender, params->principal, &edit);
     request->created =
         status == WEFT_OK && before == 0 && !ends && weft_doc_stats(room->doc).atoms > 0;
@@ -256,7 +258,7 @@ static void make_edit(struct node *node, struct request *request, struct room *r
     uint64_t after = room->doc ? weft_doc_stats(room->doc).atoms : 0;
     request->repeated = !ends && after == before;
     request->status = request->created ? 201 : 200;
-    if (status && after > before)
+    if (!keeps && after > before)
         journal_fail(node); // part of it was done: undo it with its batch
     if (after > before) {
         node->metrics.atoms_from_clients += after - before;

@@ -31,7 +31,8 @@ static void respond_comment(struct node *node, const struct request *request,
 
 static void finish(struct node *node, struct request *request, const char *durability)
 {
-    request_audit(node, &request->params, request->id, &request->epoch, request->created);
+    if (!request->repeated || !(request->params.endpoint->flags & ENDPOINT_IMPORTS))
+        request_audit(node, &request->params, request->id, &request->epoch, request->created);
     if (!request->gone && request->comment.agent) {
         respond_comment(node, request, durability);
     } else if (!request->gone && request->params.file.size > 0) {

@@ -81,6 +81,7 @@ struct request_outcome {
     uint32_t code;          // of its error; 0: the usual one
     struct weft_id comment; // that it created; agent 0: none
     uint32_t left_out;      // the kinds of notes that a renewal could not keep
+    bool keeps_part;        // what it has done before an error stays
 };
 
 /// What the search index lacked after the last round.

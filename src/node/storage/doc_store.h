@@ -303,4 +303,14 @@ WEFT_MUST_USE enum weft_status
 doc_store_recovery_text(struct weft_buffer *text_out, const struct doc_store *doc_store,
                         struct span name, const struct weft_epoch *epoch, uint64_t bytes_max);
 
+/// Works like weft_doc_carry_over(), and translates the times of the operations too.
+/// @param doc_out Owned by the caller, even after an error.
+/// @param times_out Initialized by the caller.
+WEFT_MUST_USE enum weft_status
+doc_store_carry_over(struct weft_doc **doc_out, struct times *times_out, const struct weft_doc *doc,
+                     const struct times *times, const struct weft_doc_options *options);
+
+/// Why two histories cannot be merged if weft_doc_check_delta() finds a conflict.
+#define DOC_STORE_FORKED "both sides have different edits under one id; copy it under another name"
+
 #endif

@@ -616,3 +616,60 @@ enum weft_status doc_store_import_recovery(const struct doc_store *doc_store, st
     struct record_key key = record_key_recovery(name, copy, part);
     return doc_store->store->put(doc_store->store, STORE_RECOVERY, record_key_span(&key), value);
 }
+
+// ----------------------------------------------------------------------------------- carrying over
+
+/// An agent whose id has changed.
+struct renamed {
+    uint64_t before;
+    uint64_t now;
+};
+
+static int compare_renamed(const void *a, const void *b)
+{
+    const struct renamed *x = a;
+    const struct renamed *y = b;
+    return (x->now > y->now) - (x->now < y->now);
+}
+
+/// Translates the times of a copy to the new ids of its agents. Only reserved agents have new ones,
+/// and all operations of such an agent arrived at once. The result is sorted, because there may be
+/// very many.
+static enum weft_status rename_times(struct times *times_out, const struct times *times,
+                                     const struct weft_doc *doc, struct weft_buffer *renamed)
+{
+    struct renamed *pairs = (void *)renamed->data;
+    size_t count = renamed->size / sizeof(*pairs);
+    enum weft_status status = WEFT_OK;
+    uint64_t from = 0;
+    for (size_t i = 0; i < times_count(times) && status == WEFT_OK; i++) {
+        const struct times_step *step = times_at(times, i);
+        from = i > 0 && times_at(times, i - 1)->agent == step->agent ? from : 0;
+        if (step->second && !(step->agent & WEFT_AGENT_RESERVED_BIT))
+            status = times_note(times_out, step->agent, from, step->next, step->second);
+        from = step->next;
+    }
+    if (count > 1)
+        qsort(pairs, count, sizeof(*pairs), compare_renamed);
+    for (size_t i = 0; i < count && status == WEFT_OK; i++) {
+        uint64_t second = times_of(times, pairs[i].before, 0);
+        if (second) {
+            status = times_note(times_out, pairs[i].now, 0, weft_doc_next_seq(doc, pairs[i].now),
+                                second);
+        }
+    }
+    return status;
+}
+
+enum weft_status doc_store_carry_over(struct weft_doc **doc_out, struct times *times_out,
+                                      const struct weft_doc *doc, const struct times *times,
+                                      const struct weft_doc_options *options)
+{
+    struct weft_buffer renamed;
+    weft_buffer_init(&renamed, options->allocator);
+    enum weft_status status = weft_doc_carry_over(doc_out, &renamed, doc, options);
+    if (status == WEFT_OK)
+        status = rename_times(times_out, times, *doc_out, &renamed);
+    weft_buffer_finish(&renamed);
+    return status;
+}

@@ -121,3 +121,23 @@ const char *file_type(struct span bytes)
         return "image/webp";
     return "application/octet-stream";
 }
+
+struct reference {
+    struct span hash;
+    bool found;
+};
+
+static bool find_reference(void *context, const struct weft_run *run)
+{
+    struct reference *reference = context;
+    reference->found = run->text_size > 0 && memmem(run->text, run->text_size, reference->hash.data,
+                                                    reference->hash.size) != NULL;
+    return !reference->found;
+}
+
+bool file_is_mentioned(const struct weft_doc *doc, struct span hash)
+{
+    struct reference reference = {.hash = hash};
+    weft_doc_visit_runs(doc, find_reference, &reference);
+    return reference.found;
+}

@@ -16,6 +16,9 @@
 
 #include "base/bytes.h"
 
+/// The detail of a response about such a file. weft copy relies on it.
+#define FILE_DELETED "this file was deleted"
+
 /// Returns how often a file has been deleted since the epoch of its document began.
 uint64_t file_deletions(const struct weft_epoch *epoch);
 /// Returns the epoch that deletes a file.
@@ -27,6 +30,9 @@ uint64_t file_text_length(size_t size);
 bool file_is_complete(const struct weft_doc *doc);
 /// Returns whether `hash` is the hash of `bytes`, in lower-case hex. Cost: about 1 ms per MB.
 bool file_has_hash(struct span bytes, struct span hash);
+
+/// Returns whether any version of a document contains the hash of a file. Cost: O(its history).
+bool file_is_mentioned(const struct weft_doc *doc, struct span hash);
 
 /// Adds the next FILE_SLICE_BYTES of a file to its document, which must be incomplete.
 /// @param bytes The whole file.

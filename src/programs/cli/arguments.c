@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "programs/cli/credential.h"
+#include "programs/cli/source/source.h"
 #include "programs/config/config_value.h"
 
 #define NAME_BYTES 48
@@ -22,6 +23,9 @@ static const struct command_option format_option = {
 
 static const struct command_option token_option = {
     "token", '\0', "FILE", "file with a token or link to sign in with; else WEFT_TOKEN is used"};
+
+static const struct command_option salvage_option = {
+    "salvage", '\0', NULL, "check even a large DIR first, and read what is intact"};
 
 /// All options of a command, and their names with dashes.
 struct option_list {
@@ -65,6 +69,8 @@ static void list_fill(struct option_list *list, const struct command *command)
     }
     if (takes_token(command))
         list_add(list, &token_option, false);
+    if (strstr(command->arguments, "URL|DIR|FILE"))
+        list_add(list, &salvage_option, false);
     if (command->formatted)
         list_add(list, &format_option, false);
     list_add(list, &help_option, false);
@@ -111,6 +117,10 @@ static int take_option(struct arguments *arguments, const struct command *comman
         return take_format(arguments, value);
     if (takes_token(command) && strcmp(list->options[index].name, token_option.name) == 0) {
         arguments->token_path = value;
+        return EXIT_FINE;
+    }
+    if (strcmp(list->options[index].name, salvage_option.name) == 0) {
+        source_dir_check_all();
         return EXIT_FINE;
     }
     if (arguments->given_count == ARGUMENTS_GIVEN_MAX)
@@ -199,8 +209,8 @@ static bool is_place(const char *word)
     char data[PATH_MAX];
     const char *extension = strrchr(word, '.');
     snprintf(data, sizeof(data), "%s/data.mdb", word);
-    return strstr(word, "://") || word[0] == '/' || strncmp(word, "./", 2) == 0 ||
-           strncmp(word, "../", 3) == 0 || access(data, F_OK) == 0 ||
+    return strstr(word, "://") || strcmp(word, "-") == 0 || word[0] == '/' ||
+           strncmp(word, "./", 2) == 0 || strncmp(word, "../", 3) == 0 || access(data, F_OK) == 0 ||
            (extension && (strcmp(extension, ".gz") == 0 || strcmp(extension, ".weft") == 0));
 }
 

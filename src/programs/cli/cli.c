@@ -65,6 +65,7 @@ static void print_overview(FILE *stream, const struct entry *entries)
     }
     fputs("\nURL is the address of a node, http://HOST:PORT. Leave it out to use WEFT_URL.\n"
           "DIR is a data directory; its node may be running.\n"
+          "FILE, in the same place, is a backup or an archive; - is standard input.\n"
           "Exit codes: 0 success, 1 different or not found, 2 wrong usage, 3 cannot connect, "
           "4 refused, 5 damaged data.\n",
           stream);

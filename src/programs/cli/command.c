@@ -3,12 +3,16 @@
 #include "programs/cli/command.h"
 
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "io/log.h"
+#include "io/system/clock.h"
 #include "programs/cli/arguments.h"
+
+#define PROGRESS_MS 200
 
 static const char *running = "";
 
@@ -17,7 +21,30 @@ void set_command_name(const char *name)
     running = name;
 }
 
+static atomic_bool has_bar; // the last line on the terminal is a progress bar
 static bool met_damage;
+
+void clear_progress(void)
+{
+    if (atomic_exchange(&has_bar, false))
+        fputs("\r\033[K", stderr);
+}
+
+void show_progress(size_t done, size_t count, const char *what)
+{
+    static const char full[] = "##############################";
+    static uint64_t due_ms;
+    const int width = sizeof(full) - 1;
+    uint64_t now_ms = clock_monotonic_ms();
+    if (done > 0 && now_ms < due_ms)
+        return;
+    due_ms = now_ms + PROGRESS_MS;
+    if (done == 0 || !isatty(STDERR_FILENO))
+        return;
+    fprintf(stderr, "\r[%-*.*s] %zu of %zu %s", width, (int)(width * done / count), full, done,
+            count, what);
+    has_bar = true;
+}
 
 void print_damage(const char *format, ...)
 {
@@ -34,6 +61,7 @@ int print_error(enum exit_code code, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
+    clear_progress();
     fprintf(stderr, "%sweft%s%s: ", log_is_journal(STDERR_FILENO) ? "<3>" : "",
             running[0] != '\0' ? " " : "", running);
     vfprintf(stderr, format, arguments);
@@ -59,6 +87,7 @@ void remark(const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
+    clear_progress();
     vfprintf(stderr, format, arguments);
     fputc('\n', stderr);
     va_end(arguments);

@@ -76,6 +76,10 @@ void print_damage(const char *format, ...) __attribute__((format(printf, 1, 2)))
 int print_status_error(enum weft_status status);
 /// Prints a line on stderr that is not an error.
 void remark(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/// Draws a progress bar if stderr is a terminal, at most five times a second. Start with `done` 0.
+/// Only one thread may call it at a time. Errors and remarks clear the bar.
+void show_progress(size_t done, size_t count, const char *what);
+void clear_progress(void);
 /// Sets the command's name for print_error().
 void set_command_name(const char *name);
 

@@ -8,27 +8,26 @@
 
 #include "programs/cli/command.h"
 
-// Room for a line end, and for one more byte to detect longer files.
-static char text[CREDENTIAL_BYTES_MAX + 2];
+static char own[CREDENTIAL_ROOM];
 
-static int read_file(const char *path)
+static int read_file(char text[CREDENTIAL_ROOM], const char *path)
 {
     FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
     if (!file)
         return print_error(EXIT_USAGE, "--token: %.200s: %s", path, strerror(errno));
-    size_t size = fread(text, 1, sizeof(text) - 1, file);
+    size_t size = fread(text, 1, CREDENTIAL_ROOM - 1, file);
     if (file != stdin)
         fclose(file);
     text[size] = '\0';
     return EXIT_FINE;
 }
 
-int credential_read(const char *path)
+int credential_read_into(char text[CREDENTIAL_ROOM], const char *path)
 {
     const char *variable = getenv("WEFT_TOKEN");
-    int code = path ? read_file(path) : EXIT_FINE;
+    int code = path ? read_file(text, path) : EXIT_FINE;
     if (!path && variable)
-        snprintf(text, sizeof(text), "%s", variable);
+        snprintf(text, CREDENTIAL_ROOM, "%s", variable);
     text[strcspn(text, "\r\n")] = '\0';
     if (code == EXIT_FINE && path && text[0] == '\0')
         return print_error(EXIT_USAGE, "--token: %.200s is empty", path);
@@ -41,7 +40,12 @@ int credential_read(const char *path)
     return code;
 }
 
+int credential_read(const char *path)
+{
+    return credential_read_into(own, path);
+}
+
 struct span credential(void)
 {
-    return span_of_text(text);
+    return span_of_text(own);
 }

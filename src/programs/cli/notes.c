@@ -2,12 +2,15 @@
 // Implements programs/cli/notes.h.
 #include "programs/cli/notes.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/spans.h"
 #include "programs/cli/ids.h"
 #include "programs/cli/output.h"
+#include "programs/cli/people.h"
 
 #define SUMMARY_BYTES 80U    // a longer summary is cut
 #define QUOTE_LENGTH_MAX 40U // characters of the text that a row of formatting shows
@@ -245,4 +248,75 @@ enum weft_status notes_check(uint64_t *void_out, const struct weft_doc *doc)
         return status;
     return weft_rich_visit(doc, WEFT_UTF8, 0, UINT64_MAX,
                            &(struct weft_rich_visitor){.enter = accept_node});
+}
+
+// -------------------------------------------------------------------------------------------- tree
+
+/// Prints values, except those that only hold the tree together.
+static void print_values(struct weft_rich_values values)
+{
+    for (size_t i = 0; i < values.count; i++) {
+        struct span key = {values.all[i].key, values.all[i].key_size};
+        if (span_begins(key, span_of_text("$")))
+            continue;
+        json_t *json = value_json(&values.all[i]);
+        json_t *text = describe_value(key, json);
+        putchar(' ');
+        print_tame(text ? json_string_value(text) : "?");
+        json_decref(text);
+        json_decref(json);
+    }
+}
+
+static enum weft_status print_node(void *context, const struct weft_rich_node *node)
+{
+    const struct weft_rich_value *type = weft_rich_values_find(node->values, "$type");
+    json_t *name = type ? value_json(type) : NULL;
+    (void)context;
+    printf("%*s", (int)(2 * node->depth), "");
+    if (node->kind == WEFT_NODE_TEXT)
+        print_excerpt(node->text, node->text_size, SIZE_MAX);
+    else if (node->kind == WEFT_NODE_ROOT)
+        fputs("doc", stdout);
+    else
+        print_tame(json_is_string(name) ? json_string_value(name) : "paragraph");
+    print_values(node->values);
+    print_values(node->marks);
+    putchar('\n');
+    json_decref(name);
+    return WEFT_OK;
+}
+
+static bool print_comment(void *context, const struct weft_rich_comment *comment)
+{
+    const char *author = people_name(context, comment->id.agent);
+    if (comment->thread.agent == 0)
+        printf("comment on characters %" PRIu64 " to %" PRIu64, comment->index,
+               comment->index + comment->length);
+    else
+        fputs("  reply", stdout);
+    fputs(author ? " by " : "", stdout);
+    print_tame(author ? author : "");
+    putchar(':');
+    print_values(comment->values);
+    putchar('\n');
+    return true;
+}
+
+enum weft_status notes_print_tree(const struct weft_doc *doc)
+{
+    struct people people;
+    bool is_rich = false;
+    enum weft_status status = people_init(&people, doc);
+    if (status == WEFT_OK)
+        status = weft_rich_is_rich(&is_rich, doc);
+    if (is_rich) {
+        putchar('\n');
+        status = weft_rich_visit(doc, WEFT_SCALARS, 0, UINT64_MAX,
+                                 &(struct weft_rich_visitor){.enter = print_node});
+    }
+    if (is_rich && status == WEFT_OK)
+        status = weft_rich_comments(doc, WEFT_SCALARS, print_comment, &people);
+    people_finish(&people);
+    return status;
 }

@@ -27,6 +27,11 @@ json_t *notes_summary(const json_t *rows);
 WEFT_MUST_USE enum weft_status notes_formatting(json_t **rows_out, const struct weft_doc *doc,
                                                 const struct weft_buffer *version);
 
+/// Prints a rich document on stdout: an empty line, an indented tree, and its comments. Prints
+/// nothing for a plain one.
+/// @return As weft_rich_visit().
+WEFT_MUST_USE enum weft_status notes_print_tree(const struct weft_doc *doc);
+
 /// Reads all notes and the tree that they form.
 /// @param void_out The number of notes that are malformed, and therefore have no effect.
 /// @return As weft_rich_visit().

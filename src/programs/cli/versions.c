@@ -74,16 +74,24 @@ json_t *version_words(const struct weft_doc *doc, struct span vector)
 
 // ----------------------------------------------------------------------------------------- parsing
 
-/// Removes `@EPOCH` from the end of a word.
+/// Removes `@EPOCH` from the end of a word. The first digits of `current` stand for that epoch.
 /// @return false when that is not a valid epoch.
-static bool split_epoch(struct weft_epoch *epoch_out, char *word)
+static bool split_epoch(struct weft_epoch *epoch_out, char *word, const struct weft_epoch *current)
 {
+    char hex[HEX_EPOCH_BYTES];
     char *at = strrchr(word, '@');
     *epoch_out = (struct weft_epoch){0};
     if (!at)
         return true;
-    *at = '\0';
-    return epoch_from_hex(epoch_out, span_of_text(at + 1));
+    *at++ = '\0';
+    size_t size = strlen(at);
+    epoch_hex(hex, current);
+    if (size == 0 || size >= sizeof(hex))
+        return false;
+    if (strncmp(hex, at, size) != 0)
+        memset(hex, '0', sizeof(hex) - 1);
+    memcpy(hex, at, size);
+    return epoch_from_hex(epoch_out, span_of_text(hex));
 }
 
 /// Parses a word without an epoch as a version vector.
@@ -210,13 +218,13 @@ static int check_epoch(const struct weft_doc *doc, const char *name, const struc
 /// Reads a word that spells out a version.
 /// @return the same as parse_vector().
 static enum weft_status read_spelled(struct weft_buffer *out, struct weft_epoch *epoch_out,
-                                     const char *text)
+                                     const char *text, struct weft_epoch current)
 {
     char *word = strdup(text);
     if (!word)
         return WEFT_NO_MEMORY;
     enum weft_status status =
-        split_epoch(epoch_out, word) ? parse_vector(out, word) : WEFT_MALFORMED;
+        split_epoch(epoch_out, word, &current) ? parse_vector(out, word) : WEFT_MALFORMED;
     free(word);
     return status;
 }
@@ -226,7 +234,7 @@ bool version_is_spelled(const char *text)
     struct weft_buffer vector;
     struct weft_epoch epoch;
     weft_buffer_init(&vector, NULL);
-    bool spelled = read_spelled(&vector, &epoch, text) == WEFT_OK;
+    bool spelled = read_spelled(&vector, &epoch, text, (struct weft_epoch){0}) == WEFT_OK;
     weft_buffer_finish(&vector);
     return spelled;
 }
@@ -245,7 +253,7 @@ int version_read(struct weft_buffer *out, const struct weft_doc *doc, const stru
     if (time_lacks_day(text))
         return print_error(EXIT_USAGE, "--%s %s: a time needs its day; " VERSION_HELP, option,
                            text);
-    status = read_spelled(out, &epoch, text);
+    status = read_spelled(out, &epoch, text, weft_doc_epoch(doc));
     bool spelled = status == WEFT_OK;
     if (status == WEFT_MALFORMED && time_parse(&wall_ms, text, end))
         status = past_version(out, doc, times, wall_ms / 1000);

@@ -58,7 +58,6 @@ static struct request_params request_for(const struct endpoint *row)
                                    .who = rig_text(row == &endpoint_revoke ? "" : "eve"),
                                    .right = RIGHT_READ,
                                    .node = rig_text("nobody"),
-                                   .from = rig_text("nobody"),
                                    .body = rig_text("text")};
 }
 

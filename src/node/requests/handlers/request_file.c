@@ -39,11 +39,7 @@ static bool admit(struct node *node, struct request *request, const struct room 
         request_fail(node, request, WIRE_BEHIND, NULL);
     else if (added.counter < erasure_before(&owner->head.epoch))
         request_fail(node, request, WIRE_EPOCH_MISMATCH, "the document was erased since");
-    else if (request->params.importing && node->guard &&
-             principal_right(node, request->params.principal, request->params.document) <
-                 RIGHT_MANAGE)
-        request_fail(node, request, WIRE_FORBIDDEN, "only a manager may import");
-    else if (weft_doc_stats(owner->doc).atoms == 0 && !request->params.importing)
+    else if (weft_doc_stats(owner->doc).atoms == 0)
         request_fail(node, request, WIRE_NO_DOCUMENT, "create the document before you add files");
     else if (!file_has_hash(body, request->params.file))
         request_fail(node, request, WIRE_BAD_REQUEST, "HASH must be the BLAKE2b-256 of the body");
@@ -137,27 +133,12 @@ void handle_delete_file(struct node *node, struct request *request, struct room 
 
 // ----------------------------------------------------------------------------------------- reading
 
-struct reference {
-    struct span hash;
-    bool found;
-};
-
-static bool find_reference(void *context, const struct weft_run *run)
-{
-    struct reference *reference = context;
-    reference->found = run->text_size > 0 && memmem(run->text, run->text_size, reference->hash.data,
-                                                    reference->hash.size) != NULL;
-    return !reference->found;
-}
-
 /// Returns whether any version of the request's document mentions its file.
 static bool is_mentioned(struct node *node, const struct request_params *params)
 {
-    struct reference reference = {.hash = params->file};
     struct room *room;
-    if (room_open(node, params->document, &room) == WEFT_OK)
-        weft_doc_visit_runs(room->doc, find_reference, &reference);
-    return reference.found;
+    return room_open(node, params->document, &room) == WEFT_OK &&
+           file_is_mentioned(room->doc, params->file);
 }
 
 /// Appends the bytes of a file, from its snapshot if that is up to date.
@@ -243,15 +224,16 @@ void handle_get_file(struct node *node, struct request_id id, const struct reque
         status = read_file(&bytes, node, record_key_span(&name));
     // The edit that adds an image often arrives before the image does.
     struct weft_epoch epoch;
-    if (status == WEFT_NOT_FOUND && members_any(node) &&
-        !(epoch_find(&epoch, node, record_key_span(&name)) == WEFT_OK &&
-          file_deletions(&epoch) > 0) &&
+    bool is_deleted = status == WEFT_NOT_FOUND &&
+                      epoch_find(&epoch, node, record_key_span(&name)) == WEFT_OK &&
+                      file_deletions(&epoch) > 0;
+    if (status == WEFT_NOT_FOUND && members_any(node) && !is_deleted &&
         (node->metrics.lag_entries > 0 || is_mentioned(node, params)))
         status = WEFT_BEHIND;
     if (status == WEFT_OK)
         respond_file(node, id, params, &bytes);
     else if (status == WEFT_NOT_FOUND)
-        request_refuse(node, id, WIRE_NO_DOCUMENT, "no such file");
+        request_refuse(node, id, WIRE_NO_DOCUMENT, is_deleted ? FILE_DELETED : "no such file");
     else if (status == WEFT_BEHIND)
         request_refuse(node, id, WIRE_BEHIND, NOT_YET);
     else if (status == WEFT_NO_MEMORY)
@@ -316,9 +298,22 @@ void handle_list_files(struct node *node, struct request_id id, const struct req
     request_respond_page(node, id, &json);
 }
 
+struct own_listing {
+    struct node *node;
+    struct request_params params;
+    struct json *json;
+    bool shows_all; // even files of earlier documents with this name, since they take up its quota
+};
+
 static void put_own_file(void *context, struct span hash, uint64_t size)
 {
-    struct json *json = context;
+    struct own_listing *listing = context;
+    struct json *json = listing->json;
+    struct record_key name = record_key_file(listing->params.document, hash);
+    listing->params.file = hash;
+    if (!listing->shows_all &&
+        check_owner(listing->node, &listing->params, record_key_span(&name)) == WEFT_NOT_FOUND)
+        return;
     json_raw(json, json->failed || json->out->data[json->out->size - 1] == '[' ? "\n{" : ",\n{");
     json_add_string(json, "hash", hash);
     json_add_u64(json, "bytes", size);
@@ -332,7 +327,10 @@ void handle_list_document_files(struct node *node, struct request_id id,
     struct json json = {&body, false};
     weft_buffer_init(&body, &node->allocator);
     json_raw(&json, "{\"files\":[");
-    json.failed |= quota_visit_files(node, params->document, put_own_file, &json) != WEFT_OK;
+    struct own_listing listing = {
+        node, *params, &json,
+        !node->guard || principal_right(node, params->principal, params->document) >= RIGHT_MANAGE};
+    json.failed |= quota_visit_files(node, params->document, put_own_file, &listing) != WEFT_OK;
     json_raw(&json, "]}");
     request_respond_json(node, id, 200, &json, NULL, NULL);
 }

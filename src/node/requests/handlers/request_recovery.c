@@ -3,23 +3,24 @@
 //
 // Restoring a copy is an edit: all its operations are applied to the current document, with the
 // same ids as before. So if several people restore the same copy, at any node, the result is the
-// same (docs/decisions/0017). Importing the history of a document from elsewhere works in the same
-// way.
-#include <stdlib.h>
+// same (docs/decisions/0017). Importing operations from another replica works in a similar way.
 #include <string.h>
 
 #include <weft/fork.h>
 #include <weft/version.h>
 
-#include "base/endian.h"
 #include "base/spans.h"
+#include "codec/archive.h"
 #include "codec/format_level.h"
+#include "node/access/principal.h"
 #include "node/access/sender.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
 #include "node/basics/erasure.h"
 #include "node/basics/json.h"
+#include "node/basics/queue.h"
+#include "node/clients/client_delta.h"
 #include "node/limits.h"
 #include "node/requests/request.h"
 #include "node/rooms/edit.h"
@@ -132,48 +133,6 @@ struct copy {
     struct times times; // when the operations arrived
 };
 
-/// An agent whose id has changed.
-struct renamed {
-    uint64_t before;
-    uint64_t now;
-};
-
-static int compare_renamed(const void *a, const void *b)
-{
-    const struct renamed *x = a;
-    const struct renamed *y = b;
-    return (x->now > y->now) - (x->now < y->now);
-}
-
-/// Translates the times of a copy to the new ids of its agents. Only reserved agents have new ones,
-/// and all operations of such an agent arrived at once. The result is sorted, because there may be
-/// very many.
-static enum weft_status rename_times(struct times *times_out, const struct times *times,
-                                     const struct weft_doc *doc, struct weft_buffer *renamed)
-{
-    struct renamed *pairs = (void *)renamed->data;
-    size_t count = renamed->size / sizeof(*pairs);
-    enum weft_status status = WEFT_OK;
-    uint64_t from = 0;
-    for (size_t i = 0; i < times_count(times) && status == WEFT_OK; i++) {
-        const struct times_step *flag = times_at(times, i);
-        from = i > 0 && times_at(times, i - 1)->agent == flag->agent ? from : 0;
-        if (flag->second && !(flag->agent & WEFT_AGENT_RESERVED_BIT))
-            status = times_note(times_out, flag->agent, from, flag->next, flag->second);
-        from = flag->next;
-    }
-    if (count > 1)
-        qsort(pairs, count, sizeof(*pairs), compare_renamed);
-    for (size_t i = 0; i < count && status == WEFT_OK; i++) {
-        uint64_t second = times_of(times, pairs[i].before, 0);
-        if (second) {
-            status = times_note(times_out, pairs[i].now, 0, weft_doc_next_seq(doc, pairs[i].now),
-                                second);
-        }
-    }
-    return status;
-}
-
 /// Adds edits of the copy's epoch that the requester sent.
 static enum weft_status add_from_requester(struct weft_apply_result *result_out, struct node *node,
                                            struct weft_doc *doc, struct span delta)
@@ -209,23 +168,6 @@ static enum weft_status gather(struct weft_doc **doc_out, struct times *times, s
     return add_from_requester(&result, node, *doc_out, delta);
 }
 
-/// Moves a history and its times into the room's document and epoch.
-/// @param copy_out Initialized by the caller.
-static enum weft_status carry_over(struct copy *copy_out, struct node *node,
-                                   const struct room *room, const struct weft_doc *doc,
-                                   const struct times *times)
-{
-    struct weft_doc_options options = doc_store_options(
-        &node->storage.doc_store, document_name(room->document), &room->head.epoch);
-    struct weft_buffer renamed;
-    weft_buffer_init(&renamed, &node->allocator);
-    enum weft_status status = weft_doc_carry_over(&copy_out->doc, &renamed, doc, &options);
-    if (status == WEFT_OK)
-        status = rename_times(&copy_out->times, times, copy_out->doc, &renamed);
-    weft_buffer_finish(&renamed);
-    return status;
-}
-
 /// Reads a copy.
 /// @param copy_out The caller must call copy_finish(), even after an error.
 static enum weft_status read_copy(struct copy *copy_out, struct node *node, const struct room *room,
@@ -242,8 +184,9 @@ static enum weft_status read_copy(struct copy *copy_out, struct node *node, cons
     bool erased = epoch->counter < erasure_before(&room->head.epoch);
     enum weft_status status =
         erased ? WEFT_NOT_FOUND : gather(&kept, &times, node, &options, delta);
+    options.epoch = room->head.epoch;
     if (status == WEFT_OK)
-        status = carry_over(copy_out, node, room, kept, &times);
+        status = doc_store_carry_over(&copy_out->doc, &copy_out->times, kept, &times, &options);
     times_finish(&times);
     weft_doc_destroy(kept);
     return status;
@@ -272,18 +215,21 @@ out:
     return status;
 }
 
-/// Stages when the operations were made, in entries of limited size.
+/// Stages when the operations that the document has were made, in entries of limited size.
 static enum weft_status stage_times(struct node *node, struct room *room, const struct times *times)
 {
     struct times part;
     enum weft_status status = WEFT_OK;
     times_init(&part, &node->allocator);
     for (size_t i = 0; i < times_count(times) && status == WEFT_OK; i++) {
-        const struct times_step *flag = times_at(times, i);
-        bool continues = i > 0 && times_at(times, i - 1)->agent == flag->agent;
+        const struct times_step *step = times_at(times, i);
+        bool continues = i > 0 && times_at(times, i - 1)->agent == step->agent;
         uint64_t from = continues ? times_at(times, i - 1)->next : 0;
-        status = times_note(&part, flag->agent, from, flag->next, flag->second);
-        if (status == WEFT_OK &&
+        uint64_t next = weft_doc_next_seq(room->doc, step->agent);
+        if (from < next)
+            status = times_note(&part, step->agent, from, step->next < next ? step->next : next,
+                                step->second);
+        if (status == WEFT_OK && times_count(&part) > 0 &&
             (times_count(&part) >= TIMES_PER_ENTRY || i + 1 == times_count(times))) {
             status = stage_times_part(node, room, &part);
             times_clear(&part);
@@ -356,10 +302,8 @@ static enum weft_status check_size(struct node *node, struct room *room, const s
 }
 
 /// Applies the operations of a copy that the document lacks.
-/// @param event For the log.
 static enum weft_status apply_copy(struct node *node, struct room *room,
-                                   const struct request_params *params, const struct copy *copy,
-                                   const char *event)
+                                   const struct request_params *params, const struct copy *copy)
 {
     struct span name = document_name(room->document);
     struct weft_apply_result result = {0};
@@ -376,9 +320,9 @@ out:
     weft_buffer_finish(&delta);
     if (status || result.atoms_applied == 0)
         return status;
-    node_log_document(node, NODE_LOG_NOTICE, event, name, "copy=%.*s atoms=%llu left_out=%u",
-                      (int)params->epoch.size, (const char *)params->epoch.data,
-                      (unsigned long long)result.atoms_applied,
+    node_log_document(node, NODE_LOG_NOTICE, "recovery_restored", name,
+                      "copy=%.*s atoms=%llu left_out=%u", (int)params->epoch.size,
+                      (const char *)params->epoch.data, (unsigned long long)result.atoms_applied,
                       result.runs_invalid + result.runs_missing);
     return stage_times(node, room, &copy->times);
 }
@@ -413,7 +357,7 @@ enum weft_status handle_restore_copy(struct node *node, const struct request_par
         return WEFT_INVALID;
     enum weft_status status = read_copy(&copy, node, room, &epoch, params->body);
     if (status == WEFT_OK)
-        status = apply_copy(node, room, params, &copy, "recovery_restored");
+        status = apply_copy(node, room, params, &copy);
     else if (status == WEFT_NOT_FOUND)
         status = WEFT_RANGE;
     copy_finish(&copy);
@@ -456,76 +400,98 @@ void request_refuse_recovery(struct node *node, struct request_id id, enum weft_
 
 // --------------------------------------------------------------------------------------- importing
 
-/// Reads the body of an import: the size of the times, the times, and a delta with all operations.
-static enum weft_status read_history(struct weft_doc *doc, struct times *times, struct node *node,
-                                     struct span body)
+static enum weft_status refuse_import(struct node *node, uint32_t code, const char *problem)
 {
-    if (body.size < sizeof(uint32_t) || endian_get_u32(body.data) >= body.size - sizeof(uint32_t))
-        return WEFT_MALFORMED;
-    struct span encoded = {body.data + sizeof(uint32_t), endian_get_u32(body.data)};
-    struct span delta = {encoded.data + encoded.size, body.size - sizeof(uint32_t) - encoded.size};
-    struct weft_apply_result result;
-    enum weft_status status = times_merge(times, encoded);
-    if (status)
-        return status;
-    status = add_from_requester(&result, node, doc, delta);
-    if (status)
-        return status;
-    bool complete = result.atoms_applied > 0 && result.runs_missing + result.runs_invalid == 0;
-    return complete ? WEFT_OK : WEFT_MALFORMED;
+    node->requests.outcome.code = code;
+    node->requests.outcome.problem = problem;
+    return WEFT_INVALID;
 }
 
-/// @return WEFT_OK. Otherwise the document is unchanged: WEFT_INVALID (it exists), WEFT_RANGE (this
-/// history may have been erased), WEFT_MALFORMED, WEFT_LIMIT, or another error.
+/// Checks that the document is as the requester expects: in the given epoch, or never used.
+static enum weft_status check_target(struct node *node, const struct room *room, struct span hex)
+{
+    struct weft_epoch epoch = {0};
+    bool exists = weft_doc_stats(room->doc).atoms > 0;
+    if (hex.size > 0 && !epoch_from_hex(&epoch, hex))
+        return refuse_import(node, WIRE_BAD_REQUEST, "epoch must have 48 hex digits");
+    if (!exists && room->head.epoch.counter > 0 && !erasure_is_renewed(&room->head.epoch))
+        return refuse_import(node, WIRE_EPOCH_MISMATCH,
+                             "a document of this name was deleted or erased here; copy it under "
+                             "another name");
+    if (exists != (hex.size > 0) || weft_epoch_compare(&epoch, &room->head.epoch) != 0)
+        return refuse_import(node, WIRE_EPOCH_MISMATCH,
+                             "the document has just been created or renewed; try again");
+    return WEFT_OK;
+}
+
+/// Applies the rules for the edits of a client. Whoever creates a document can harm nobody's
+/// comments, and counts as its manager.
+static enum weft_status check_import(struct node *node, const struct request_params *params,
+                                     struct room *room, struct span delta)
+{
+    struct weft_id at;
+    bool manages = !node->guard || weft_doc_stats(room->doc).atoms == 0;
+    struct queue_item item = {
+        .room = room,
+        .level = node->cluster.level,
+        .sender = sender_of(node, params->principal),
+        .right =
+            manages ? RIGHT_MANAGE : principal_right(node, params->principal, params->document)};
+    struct refusal refusal = client_delta_admit(node, &item, NULL, delta);
+    if (refusal.code == WIRE_FORBIDDEN)
+        refusal.detail = "these edits remove somebody's comment, which only a manager may do";
+    if (refusal.code)
+        return refuse_import(node, refusal.code, refusal.detail);
+    enum weft_status status = weft_doc_check_delta(&at, room->doc, room->cuts.data, room->cuts.size,
+                                                   delta.data, delta.size);
+    return status == WEFT_CONFLICT ? refuse_import(node, WIRE_AGENT_CONFLICT, DOC_STORE_FORKED)
+                                   : status;
+}
+
+/// Applies a delta. As with a client, what is valid stays even if the rest is refused.
+/// @param times Those of operations that the document had already are ignored.
+static enum weft_status apply_import(struct node *node, struct room *room, struct span delta,
+                                     const struct times *times)
+{
+    struct weft_apply_result result = {0};
+    struct times added;
+    times_init(&added, &node->allocator);
+    node->version.size = 0;
+    enum weft_status status = weft_doc_version(&node->version, room->doc);
+    if (status == WEFT_OK)
+        status = times_add_since(&added, times, span_of_buffer(&node->version));
+    if (status == WEFT_OK)
+        status = weft_doc_apply(&result, room->doc, WEFT_APPLY_STRICT, delta.data, delta.size);
+    struct refusal refusal = client_delta_refusal(status, &result);
+    status = result.atoms_applied > 0 ? stage_times(node, room, &added) : WEFT_OK;
+    times_finish(&added);
+    if (status || !refusal.code)
+        return status;
+    node->requests.outcome.keeps_part = true;
+    return refuse_import(node, refusal.code == WIRE_MISSING ? WIRE_INVALID_EDIT : refusal.code,
+                         "some of the operations are invalid, exceed a limit, or depend on others "
+                         "that this node lacks");
+}
+
 enum weft_status handle_import_history(struct node *node, const struct request_params *params,
                                        struct room *room, uint64_t agent)
 {
     (void)agent; // the operations keep their own
-    struct weft_epoch epoch;
-    if (!epoch_from_hex(&epoch, params->epoch) || !record_name_valid(params->from))
-        return WEFT_MALFORMED;
-    if (weft_doc_stats(room->doc).atoms > 0)
-        return WEFT_INVALID;
-    if (span_equal(params->from, params->document) &&
-        epoch.counter < erasure_before(&room->head.epoch))
-        return WEFT_RANGE;
-    if (params->body.size == 0)
-        return WEFT_OK; // the requester only wants to know whether it may import
-    struct weft_doc_options options =
-        doc_store_options(&node->storage.doc_store, params->from, &epoch);
-    struct weft_doc *original = NULL;
-    struct copy copy = {.doc = NULL};
+    struct span delta;
     struct times times;
+    enum weft_status status = check_target(node, room, params->epoch);
+    if (status || params->body.size == 0)
+        return status; // without a body, the requester only wants to know whether it may import
     times_init(&times, &node->allocator);
-    times_init(&copy.times, &node->allocator);
-    enum weft_status status = weft_doc_create(&original, &options);
-    if (status)
-        goto out;
-    status = read_history(original, &times, node, params->body);
-    if (status)
-        goto out;
-    status = carry_over(&copy, node, room, original, &times);
-    if (status)
-        goto out;
-    status = apply_copy(node, room, params, &copy, "history_imported");
-out:
-    copy_finish(&copy);
+    status = archive_read_history(&delta, &times, params->body);
+    if (status == WEFT_OK)
+        status = check_import(node, params, room, delta);
+    if (status == WEFT_OK)
+        status = apply_import(node, room, delta, &times);
     times_finish(&times);
-    weft_doc_destroy(original);
+    if (status == WEFT_MALFORMED)
+        return refuse_import(node, WIRE_BAD_REQUEST, "the body is not a history");
     return status;
-}
-
-void request_refuse_import(struct node *node, struct request_id id, enum weft_status status)
-{
-    if (status == WEFT_INVALID)
-        request_refuse_condition(node, id, "exists",
-                                 "the document exists already; choose another name");
-    else if (status == WEFT_RANGE)
-        request_refuse(node, id, WIRE_EPOCH_MISMATCH, "a document of this name was erased here");
-    else if (status == WEFT_MALFORMED)
-        request_refuse(node, id, WIRE_BAD_REQUEST, "the body is not a document's whole history");
-    else
-        request_refuse_recovery(node, id, status);
 }
 
 // --------------------------------------------------------------------------------- removing copies

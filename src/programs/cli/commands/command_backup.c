@@ -5,7 +5,6 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <semaphore.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +13,7 @@
 
 #include "programs/cli/source/shards.h"
 #include "programs/cli/source/source.h"
+#include "programs/cli/temporary.h"
 
 #define ONE_SHARD "this backup covers only shard %s; back up each of the other shards, too"
 
@@ -39,6 +39,11 @@ static int copy_directory(const char *from, const char *to, FILE *file)
     struct source source;
     sem_init(&result.done, 0, 0);
     int code = source_open(&source, from);
+    if (code == EXIT_FINE && source.is_file)
+        code = print_error(EXIT_USAGE,
+                           "%s is not a directory; see weft backup restore, and weft copy", from);
+    if (code == EXIT_FINE && source.is_salvaged)
+        code = print_error(EXIT_DAMAGED, "a backup would hide the damage; use weft copy instead");
     if (code != EXIT_FINE)
         goto out;
     enum weft_status status =
@@ -107,47 +112,16 @@ static int download(const char *url, FILE *file)
 
 // ------------------------------------------------------------------------------------------ backup
 
-static int write_stream(const char *from, FILE *file)
-{
-    return source_is_url(from) ? download(from, file) : copy_directory(from, NULL, file);
-}
-
-/// The name of the file until it is complete. It is static because a signal handler needs it.
-static char partial[PATH_MAX + 16];
-
-static void remove_partial(int number)
-{
-    unlink(partial);
-    signal(number, SIG_DFL);
-    raise(number);
-}
-
-/// Makes a signal remove the unfinished file, unless it is ignored, as with nohup(1).
-static void remove_partial_on(int number)
-{
-    if (signal(number, remove_partial) == SIG_IGN)
-        signal(number, SIG_IGN);
-}
-
-/// Writes the stream next to the file, and renames it once it is complete and on disk.
 static int write_file(const char *from, const char *name)
 {
-    snprintf(partial, sizeof(partial), "%s.partial-XXXXXX", name);
-    remove_partial_on(SIGHUP);
-    remove_partial_on(SIGINT);
-    remove_partial_on(SIGTERM);
-    int fd = mkostemp(partial, O_CLOEXEC);
-    FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
-    if (!file)
-        return print_error(EXIT_REFUSED, "cannot write %s: %s", name, strerror(errno));
-    int code = write_stream(from, file);
-    if (code == EXIT_FINE && (fflush(file) != 0 || fsync(fd) != 0 || rename(partial, name) != 0))
-        code = print_error(EXIT_REFUSED, "cannot write %s: %s", name, strerror(errno));
-    fclose(file);
-    if (code == EXIT_FINE)
+    FILE *file;
+    int code = temporary_file_open(&file, name);
+    if (code != EXIT_FINE)
+        return code;
+    code = source_is_url(from) ? download(from, file) : copy_directory(from, NULL, file);
+    code = temporary_file_close(file, name, code);
+    if (code == EXIT_FINE && strcmp(name, "-") != 0)
         remark("%s is a backup of %s; restore it with weft backup restore", name, from);
-    else
-        unlink(partial);
     return code;
 }
 
@@ -172,11 +146,8 @@ static int run_backup(const struct arguments *arguments)
     const char *extension = strrchr(to, '.');
     if (strcmp(from, "-") == 0)
         return print_error(EXIT_USAGE, "to restore a stream, run weft backup restore - DIR");
-    if (strcmp(to, "-") == 0 && isatty(STDOUT_FILENO))
-        return print_error(EXIT_USAGE, "a terminal would damage the backup; redirect the output, "
-                                       "and run docker or kubectl without -t");
     if (strcmp(to, "-") == 0)
-        return write_stream(from, stdout);
+        return write_file(from, to);
     if (extension && strcmp(extension, ".gz") == 0)
         return write_dated_file(from, to);
     int code = source_is_url(from) ? copy_on_node(from, to) : copy_directory(from, to, NULL);

@@ -7,6 +7,7 @@
 
 #include "node/basics/epoch_hex.h"
 #include "programs/cli/history.h"
+#include "programs/cli/notes.h"
 #include "programs/cli/runs.h"
 #include "programs/cli/source/source.h"
 #include "programs/cli/versions.h"
@@ -100,8 +101,10 @@ static int print_notes(const struct arguments *arguments, const struct history *
 
 static void print_file(void *context, const struct source_document *file)
 {
-    output_row(context, json_pack("{s:s, s:I, s:b}", "hash",
-                                  strchr(file->name, RECORD_FILE_SEPARATOR[0]) + 1, "stored_bytes",
+    const char *hash = strchr(file->name, RECORD_FILE_SEPARATOR[0]) + 1;
+    if (file->damaged)
+        print_damage("the file %s is damaged", hash);
+    output_row(context, json_pack("{s:s, s:I, s:b}", "hash", hash, "stored_bytes",
                                   (json_int_t)file->length, "damaged", (int)file->damaged));
 }
 
@@ -136,6 +139,8 @@ static int dump(const struct arguments *arguments, struct weft_doc *doc)
         code = print_runs(arguments, &history);
     if (code == EXIT_FINE && notes && table)
         code = print_notes(arguments, &history);
+    if (code == EXIT_FINE && table && !runs && !notes)
+        code = print_status_error(notes_print_tree(doc));
     history_finish(&history);
     return code;
 }
@@ -188,9 +193,10 @@ static const struct command_option dump_options[] = {
 
 const struct command dump_command = {
     .name = "dump",
-    .arguments = "URL|DIR DOC [--runs] [--notes] [--files]",
+    .arguments = "URL|DIR|FILE DOC [--runs] [--notes] [--files]",
     .summary = "Show the internals of a document: epoch, digest, counts, version vector.",
-    .details = "Ids have the form AGENT:SEQ, with the agent in hexadecimal.",
+    .details = "A rich document is also shown as a tree, with its comments. Ids have the form "
+               "AGENT:SEQ, with the agent in hexadecimal.",
     .options = dump_options,
     .examples = {"weft dump http://127.0.0.1:9338 notes", "weft dump ./data notes --runs"},
     .positional_min = 2,

@@ -116,7 +116,7 @@ static const struct command_option label_options[] = {
 
 const struct command label_command = {
     .name = "label",
-    .arguments = "URL|DIR DOC [NAME]",
+    .arguments = "URL|DIR|FILE DOC [NAME]",
     .summary = "Label a version of a document, or list its labels.",
     .details = "A label that exists already moves to the new version. Labels are part of the "
                "document: they reach all nodes and change its digest.\n" VERSION_HELP,

@@ -136,7 +136,7 @@ static const struct command_option log_options[] = {
 
 const struct command log_command = {
     .name = "log",
-    .arguments = "URL|DIR DOC",
+    .arguments = "URL|DIR|FILE DOC",
     .summary = "List the edits of a document, oldest first.",
     .details = "Columns: time of arrival, Lamport time, id, author, kind, length, target, text.",
     .options = log_options,

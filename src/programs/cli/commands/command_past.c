@@ -10,6 +10,7 @@
 #include "base/moment.h"
 #include "base/utf8.h"
 #include "node/basics/epoch_hex.h"
+#include "programs/cli/commands/copy.h"
 #include "programs/cli/diff_text.h"
 #include "programs/cli/ids.h"
 #include "programs/cli/notes.h"
@@ -165,7 +166,7 @@ static const struct command_option cat_options[] = {
 const struct command cat_command = {
     .name = "cat",
     .alias = "show",
-    .arguments = "URL|DIR DOC [--at VERSION]",
+    .arguments = "URL|DIR|FILE DOC [--at VERSION]",
     .summary = "Print a document as it is or as it was, with or without formatting.",
     .details = VERSION_HELP "\nNEXT is the number of operations that the version has of an AGENT.",
     .options = cat_options,
@@ -278,7 +279,7 @@ static const struct command_option blame_options[] = {
 
 const struct command blame_command = {
     .name = "blame",
-    .arguments = "URL|DIR DOC [--at VERSION]",
+    .arguments = "URL|DIR|FILE DOC [--at VERSION]",
     .summary = "Show who wrote each part of a document.",
     .details = "Columns: index and length in characters, time of arrival, id, author, "
                "text.\n" VERSION_HELP,
@@ -402,6 +403,19 @@ static int diff(const struct look *look, const struct weft_buffer *after)
     return code == EXIT_FINE && diff.different ? EXIT_DIFFERENT : code;
 }
 
+int copy_print_changes(const struct arguments *arguments, struct weft_doc *doc,
+                       const struct weft_buffer *version)
+{
+    struct look look = {.arguments = arguments, .doc = doc, .version = *version};
+    struct weft_buffer now;
+    weft_buffer_init(&now, NULL);
+    int code = print_status_error(weft_doc_version(&now, doc));
+    if (code == EXIT_FINE)
+        code = diff(&look, &now);
+    weft_buffer_finish(&now);
+    return code == EXIT_DIFFERENT ? EXIT_FINE : code;
+}
+
 static int run_diff(const struct arguments *arguments)
 {
     struct look look;
@@ -428,7 +442,7 @@ static const struct command_option diff_options[] = {
 
 const struct command diff_command = {
     .name = "diff",
-    .arguments = "URL|DIR DOC --from VERSION [--to VERSION]",
+    .arguments = "URL|DIR|FILE DOC --from VERSION [--to VERSION]",
     .summary = "Compare two versions of a document.",
     .details = "Prints the changed lines, with [-deleted-] and {+inserted+} text, then the changes "
                "of formatting. Exit code 1 means that "

@@ -9,6 +9,7 @@
 
 #include "base/moment.h"
 #include "base/spans.h"
+#include "io/search/words.h"
 #include "programs/cli/output.h"
 #include "programs/cli/source/shards.h"
 #include "programs/cli/source/source.h"
@@ -26,6 +27,8 @@ static void list_row(void *context, const struct source_document *document)
         row = json_pack("{s:s, s:I, s:s, s:s}", "document", document->name, "length",
                         (json_int_t)document->length, "digest", document->digest, "epoch",
                         document->epoch);
+    if (document->damaged)
+        print_damage("document \"%s\" is damaged", document->name);
     if (document->title[0] != '\0')
         json_object_set_new(row, "title", json_string(document->title));
     if (document->trashed)
@@ -56,7 +59,7 @@ static const struct command_option ls_options[] = {
 
 const struct command ls_command = {
     .name = "ls",
-    .arguments = "URL|DIR",
+    .arguments = "URL|DIR|FILE",
     .summary = "List documents with their length in characters, digest and title.",
     .options = ls_options,
     .examples = {"weft ls http://127.0.0.1:9338", "weft ls ./data -o ndjson"},
@@ -76,6 +79,66 @@ static int search_row(void *context, json_t *row)
                          json_object_get(row, "trashed"), "excerpt",
                          json_object_get(row, "excerpt")));
     return EXIT_FINE;
+}
+
+static void add_name(void *context, const struct source_document *document)
+{
+    if (!slot_is_shared(span_of_text(document->name)))
+        json_array_append_new(context, json_pack("[ss]", document->name, document->title));
+}
+
+/// Prints a row for a document that has all the words.
+/// @return An SQLite result code.
+static int match_text(struct output *output, struct words *words, const struct weft_buffer *wanted,
+                      const json_t *document, struct span text)
+{
+    const char *title = json_string_value(json_array_get(document, 1));
+    struct weft_buffer lists[3]; // not in the title; in neither; an excerpt
+    for (size_t i = 0; i < 3; i++)
+        weft_buffer_init(&lists[i], NULL);
+    int result = words_missing(&lists[0], words, span_of_text(title), wanted);
+    result = result ? result : words_missing(&lists[1], words, text, &lists[0]);
+    if (result == SQLITE_OK && lists[1].size == 0) {
+        result = words_excerpt(&lists[2], words, text, wanted);
+        output_row(output,
+                   json_pack("{s:O, s:s, s:o}", "document", json_array_get(document, 0), "title",
+                             title, "excerpt", output_text(span_of_buffer(&lists[2]))));
+    }
+    for (size_t i = 0; i < 3; i++)
+        weft_buffer_finish(&lists[i]);
+    return result;
+}
+
+/// Searches without a node and its index, by reading every text.
+static int search_texts(struct output *output, const char *place, const char *query)
+{
+    struct source source;
+    struct words words = {0};
+    struct weft_buffer wanted;
+    struct weft_buffer text;
+    sqlite3 *db = NULL;
+    json_t *documents = json_array();
+    weft_buffer_init(&wanted, NULL);
+    weft_buffer_init(&text, NULL);
+    int code = source_open(&source, place);
+    code = code ? code : source_list(&source, "", add_name, documents);
+    int result = sqlite3_open(":memory:", &db);
+    result = result ? result : words_open(&words, db);
+    result = result ? result : words_split(&wanted, &words, span_of_text(query));
+    for (size_t i = 0; !result && wanted.size > 0 && i < json_array_size(documents); i++) {
+        const json_t *document = json_array_get(documents, i);
+        text.size = 0;
+        int text_code = source_text(&source, json_string_value(json_array_get(document, 0)), &text);
+        code = text_code ? text_code : code;
+        result = match_text(output, &words, &wanted, document, span_of_buffer(&text));
+    }
+    words_close(&words);
+    sqlite3_close(db);
+    json_decref(documents);
+    weft_buffer_finish(&wanted);
+    weft_buffer_finish(&text);
+    source_close(&source);
+    return result ? print_error(EXIT_REFUSED, "cannot search: %s", sqlite3_errstr(result)) : code;
 }
 
 static int run_search(const struct arguments *arguments)
@@ -99,6 +162,10 @@ static int run_search(const struct arguments *arguments)
                                  arguments_word(arguments, i));
     if (size == 0 || size > LIST_SEARCH_BYTES_MAX)
         return print_error(EXIT_USAGE, "the words must have 1 to %u bytes", LIST_SEARCH_BYTES_MAX);
+    if (!source_is_running(arguments_word(arguments, 0))) {
+        output_begin(&output, arguments, columns);
+        return output_end(&output, search_texts(&output, arguments_word(arguments, 0), words));
+    }
     int code = remote_init(&remote, arguments_word(arguments, 0));
     if (code == EXIT_FINE) {
         output_begin(&output, arguments, columns);
@@ -115,10 +182,13 @@ static int run_search(const struct arguments *arguments)
 
 const struct command search_command = {
     .name = "search",
-    .arguments = "URL|DIR WORD...",
+    .arguments = "URL|DIR|FILE WORD...",
     .summary = "Find the documents that have all these words in their title or text.",
-    .details = "Case and accents do not matter, and the beginning of a word is enough. DIR must be "
-               "that of a running node. The exit code is 1 if the node could not search all texts.",
+    .details =
+        "Case and accents do not matter, and the beginning of a word is enough. The exit code "
+        "is 1 if the node could not search all texts. Without a running node, this reads every "
+        "text, and "
+        "neither ranks the results nor looks for phrases.",
     .examples = {"weft search http://127.0.0.1:9338 caterer muller",
                  "weft search ./data budget -o ndjson"},
     .positional_min = 2,
@@ -354,7 +424,7 @@ static int run_recovery_ls(const struct arguments *arguments)
 
 const struct command recovery_ls_command = {
     .name = "recovery ls",
-    .arguments = "URL|DIR [DOC]",
+    .arguments = "URL|DIR|FILE [DOC]",
     .summary =
         "List recovery copies: edits that were kept when their document was deleted or replaced.",
     .examples = {"weft recovery ls http://127.0.0.1:9338", "weft recovery ls ./data notes"},
@@ -417,10 +487,11 @@ static int run_recovery_cat(const struct arguments *arguments)
 
 const struct command recovery_cat_command = {
     .name = "recovery cat",
-    .arguments = "URL|DIR DOC [EPOCH]",
+    .arguments = "URL|DIR|FILE DOC [EPOCH]",
     .summary = "Print the text of one recovery copy, or of all copies of a document.",
+    .details = EPOCH_HELP,
     .examples = {"weft recovery cat http://127.0.0.1:9338 notes",
-                 "weft recovery cat ./data notes 0000...00"},
+                 "weft recovery cat ./data notes 0000000000000001"},
     .positional_min = 2,
     .positional_max = 3,
     .run = run_recovery_cat,
@@ -429,15 +500,15 @@ const struct command recovery_cat_command = {
 static int run_recovery_restore(const struct arguments *arguments)
 {
     const char *name = arguments_word(arguments, 1);
-    const char *epoch = arguments_word(arguments, 2);
+    char epoch[HEX_EPOCH_BYTES];
     char subject[HEX_EPOCH_BYTES + 32];
     struct remote remote;
     uint64_t replicas = 1;
     int code = arguments_number(&replicas, arguments, "replicas", CONFIG_COUNT, 1, 64);
+    if (code == EXIT_FINE)
+        code = source_fetch_epoch(epoch, arguments);
     if (code != EXIT_FINE)
         return code;
-    if (source_check_epoch(epoch) != EXIT_FINE)
-        return EXIT_USAGE;
     snprintf(subject, sizeof(subject), "recovery copy %s", epoch);
     struct remote_request request = {.method = "POST",
                                      .path = {"/v1/recovery/", name, "?epoch=", epoch},
@@ -463,10 +534,10 @@ const struct command recovery_restore_command = {
     .summary = "Restore a document from a recovery copy, on all nodes.",
     .details = "The text comes back with its authors, labels and history. Text that was written "
                "since the document was deleted stays beside it. Restoring twice changes nothing, "
-               "and the copy is kept.",
+               "and the copy is kept.\n" EPOCH_HELP,
     .options = recovery_restore_options,
-    .examples = {"weft recovery restore http://127.0.0.1:9338 notes 0000...00",
-                 "weft recovery restore http://127.0.0.1:9338 notes 0000...00 --replicas 2"},
+    .examples = {"weft recovery restore http://127.0.0.1:9338 notes 0000000000000001",
+                 "weft recovery restore http://127.0.0.1:9338 notes 0000000000000001 --replicas 2"},
     .positional_min = 3,
     .positional_max = 3,
     .run = run_recovery_restore,

@@ -120,15 +120,14 @@ static int remove_old(const struct arguments *arguments, const char *name, uint6
     return code;
 }
 
-static int remove_one(const struct arguments *arguments, const char *name, const char *epoch)
+static int remove_one(const struct arguments *arguments, const char *name)
 {
     struct source_recovery copy;
     size_t removed = 0;
-    int code = source_check_epoch(epoch);
+    int code = source_fetch_epoch(copy.epoch, arguments);
     if (code != EXIT_FINE)
         return code;
     snprintf(copy.document, sizeof(copy.document), "%s", name);
-    snprintf(copy.epoch, sizeof(copy.epoch), "%s", epoch);
     return remove_copies(arguments, &copy, 1, &removed);
 }
 
@@ -141,7 +140,7 @@ static int run_recovery_rm(const struct arguments *arguments)
     if ((!name && !before) || (epoch && before))
         return print_error(EXIT_USAGE, "name a document, or give --before with a time");
     if (epoch)
-        return remove_one(arguments, name, epoch);
+        return remove_one(arguments, name);
     if (before && !time_parse(&last_ms, before, TIME_BEFORE))
         return print_error(EXIT_USAGE,
                            "--before: \"%.60s\" is not a time; write it like 2026-11-25T10:00Z",
@@ -159,7 +158,8 @@ const struct command recovery_rm_command = {
     .arguments = "URL|DIR [DOC [EPOCH]]",
     .summary = "Delete recovery copies for good on one node: a single one, those of a document, or "
                "all old ones.",
-    .details = "Other nodes keep their copies. With shards, this reaches one node of each.",
+    .details =
+        "Other nodes keep their copies. With shards, this reaches one node of each.\n" EPOCH_HELP,
     .options = recovery_rm_options,
     .examples = {"weft recovery rm http://127.0.0.1:9338 notes",
                  "weft recovery rm http://127.0.0.1:9338 --before 2026-11-25"},

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
-// weft check, weft compact: check and shrink whole data directories.
+// weft check, weft compact: check a whole source, and shrink a data directory.
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include <weft/fork.h>
 
@@ -44,18 +45,24 @@ static void print_cuts(struct checking *checking, struct span name)
 static void check_document(void *context, const struct source_document *document)
 {
     struct checking *checking = context;
+    struct source *source = checking->source;
     struct doc_store_head head;
     struct weft_doc *doc = NULL;
     struct weft_digest digest;
     char hex[HEX_DIGEST_BYTES] = "";
     struct span name = span_of_text(document->name);
     checking->documents++;
-    enum weft_status status = doc_store_load(&doc, &head, &checking->source->doc_store, name,
-                                             document->numbers, document->number_count, NULL);
+    if (!source->store && source_doc(source, document->name, &doc) != EXIT_FINE) {
+        checking->damaged++;
+        return;
+    }
+    enum weft_status status = doc ? WEFT_OK
+                                  : doc_store_load(&doc, &head, &source->doc_store, name,
+                                                   document->numbers, document->number_count, NULL);
     const char *wrong = status != WEFT_OK ? weft_status_text(status) : weft_doc_check(doc);
     if (!wrong && weft_doc_digest(&digest, doc) == WEFT_OK) {
         hex_format(hex, digest.bytes, sizeof(digest.bytes));
-        if (strcmp(hex, document->digest) != 0)
+        if (source->store && strcmp(hex, document->digest) != 0)
             wrong = "its operations do not give the digest that is recorded";
     }
     uint64_t void_notes = 0;
@@ -65,7 +72,8 @@ static void check_document(void *context, const struct source_document *document
         printf("document \"%s\": %" PRIu64 " malformed notes, which have no effect\n",
                document->name, void_notes);
     weft_doc_destroy(doc);
-    print_cuts(checking, name);
+    if (source->store)
+        print_cuts(checking, name);
     if (!wrong)
         return;
     checking->damaged++;
@@ -83,13 +91,15 @@ static void check_file(void *context, const struct source_document *file)
     weft_buffer_init(&text, NULL);
     weft_buffer_init(&bytes, NULL);
     record_file_split(&document, &hash, name);
-    enum weft_status status = doc_store_load(&doc, &head, &checking->source->doc_store, name,
-                                             file->numbers, file->number_count, NULL);
-    if (status == WEFT_OK)
+    enum weft_status status = file->damaged ? WEFT_MALFORMED : WEFT_OK; // enough for other sources
+    if (checking->source->store)
+        status = doc_store_load(&doc, &head, &checking->source->doc_store, name, file->numbers,
+                                file->number_count, NULL);
+    if (doc)
         status = weft_doc_text(&text, doc);
-    if (status == WEFT_OK)
+    if (doc && status == WEFT_OK)
         status = file_decode(&bytes, span_of_buffer(&text));
-    if (status == WEFT_OK && !file_has_hash(span_of_buffer(&bytes), hash))
+    if (doc && status == WEFT_OK && !file_has_hash(span_of_buffer(&bytes), hash))
         status = WEFT_MALFORMED;
     if (status) {
         printf("document \"%.*s\", file %s: %s\n", (int)document.size, file->name,
@@ -119,6 +129,18 @@ static int check_documents(const char *path, struct checking *checking)
     return code;
 }
 
+/// Checks a source whose pages cannot be read, or have been checked while it was unpacked.
+static int check_other(const char *text)
+{
+    struct checking checking = {0};
+    int code = check_documents(text, &checking);
+    if (code != EXIT_FINE)
+        return code;
+    printf("%s: %" PRIu64 " documents, %" PRIu64 " documents or files damaged\n", text,
+           checking.documents, checking.damaged);
+    return checking.damaged > 0 ? EXIT_DAMAGED : EXIT_FINE;
+}
+
 static int run_check(const struct arguments *arguments)
 {
     const char *path = arguments_word(arguments, 0);
@@ -126,9 +148,9 @@ static int run_check(const struct arguments *arguments)
     struct store_lmdb_report report;
     struct checking checking = {0};
     char error[STORE_LMDB_ERROR_BYTES] = "";
-    if (source_is_url(path))
-        return print_error(
-            EXIT_USAGE, "%s is not a directory; to compare running nodes, use weft verify", path);
+    struct stat info;
+    if (stat(path, &info) != 0 || !S_ISDIR(info.st_mode))
+        return check_other(path);
     memset(&report, 0, sizeof(report));
     enum weft_status status = store_lmdb_verify(path, &visitor, &report, error);
     if (status != WEFT_OK && status != WEFT_MALFORMED)
@@ -159,10 +181,11 @@ static int run_check(const struct arguments *arguments)
 
 const struct command check_command = {
     .name = "check",
-    .arguments = "DIR",
-    .summary = "Check every page, record and document in a data directory.",
-    .details = "The node may be running. This lists all damage; the exit code is then 5.",
-    .examples = {"weft check ./data", "weft check /backup/monday || echo damaged"},
+    .arguments = "DIR|FILE|URL",
+    .summary = "Check a data directory, a backup or an archive for damage.",
+    .details = "This lists all damage; the exit code is then 5. The node may be running. With a "
+               "URL, it checks only the documents that the node sends, and not its disk.",
+    .examples = {"weft check ./data", "weft check /backup/monday.gz || echo damaged"},
     .positional_min = 1,
     .positional_max = 1,
     .run = run_check,

@@ -31,6 +31,7 @@ struct verification {
     uint64_t copies_until_ms; // how long to wait for all recovery copies, or all files
     struct output output;
     bool different;
+    bool has_archive; // which knows neither shards nor recovery copies
 };
 
 /// Reports a difference that has no digest.
@@ -44,30 +45,6 @@ static void report(struct verification *verification, const char *name, const ch
 
 // ----------------------------------------------------------------------------------------- digests
 
-/// Fetches a node's digest of a document. An empty digest means that the node does not have the
-/// document.
-static int fetch_digest(struct source *node, const char *name, char digest_out[HEX_DIGEST_BYTES])
-{
-    if (!node->is_url)
-        return source_dir_digest(node, name, digest_out);
-    struct remote_request request = {.path = {"/v1/docs/", name, "/digest"}, .subject = name};
-    int code = remote_call(&node->remote, &request);
-    if (code != EXIT_FINE)
-        return code;
-    digest_out[0] = '\0';
-    if (node->remote.status == 404)
-        return EXIT_FINE;
-    if (node->remote.status != 200)
-        return remote_refusal(&node->remote, &request);
-    json_t *state =
-        json_loadb((const char *)node->remote.body.data, node->remote.body.size, 0, NULL);
-    const char *digest = json_string_value(json_object_get(state, "digest"));
-    if (digest)
-        snprintf(digest_out, HEX_DIGEST_BYTES, "%s", digest);
-    json_decref(state);
-    return EXIT_FINE;
-}
-
 /// Asks all nodes until they agree or the time is over.
 /// @param odd_out A node that differs from the first one, or 0 when all agree.
 static int compare_digests(struct verification *verification, const char *name, size_t *odd_out,
@@ -78,7 +55,7 @@ static int compare_digests(struct verification *verification, const char *name, 
     for (;;) {
         *odd_out = 0;
         for (size_t i = 0; i < verification->count; i++) {
-            int code = fetch_digest(&verification->nodes[i], name, digests[i]);
+            int code = source_digest(&verification->nodes[i], name, digests[i]);
             if (code != EXIT_FINE)
                 return code;
             if (*odd_out == 0 && strcmp(digests[i], digests[0]) != 0)
@@ -175,7 +152,7 @@ static int compare_texts(struct verification *verification, const char *name, co
         text->size = 0;
         code = source_text(&verification->nodes[i], name, text);
         char now[HEX_DIGEST_BYTES]; // differs if it was edited in the meantime
-        if (code != EXIT_FINE || fetch_digest(&verification->nodes[i], name, now) != EXIT_FINE ||
+        if (code != EXIT_FINE || source_digest(&verification->nodes[i], name, now) != EXIT_FINE ||
             strcmp(now, digest) != 0)
             break;
         if (i > 0 && !span_equal(span_of_buffer(&other), span_of_buffer(&first)))
@@ -227,7 +204,7 @@ static int fetch_copy(enum weft_status *status_out, struct weft_buffer *text_out
                       struct source *node, const char *name, const char *epoch)
 {
     text_out->size = 0;
-    if (!node->is_url) {
+    if (node->kind == &source_dir) {
         struct weft_epoch parsed = {0};
         (void)epoch_from_hex(&parsed, span_of_text(epoch));
         *status_out = doc_store_recovery_text(text_out, &node->doc_store, span_of_text(name),
@@ -385,7 +362,7 @@ static int list_documents(struct source *node, struct listing *listing)
     int code = source_list(node, "", add_document, listing);
     // A list is also empty for someone who may read nothing. Asking for a document tells them so.
     if (code == EXIT_FINE && json_object_size(listing->entries) == 0)
-        code = fetch_digest(node, "*", digest);
+        code = source_digest(node, "*", digest);
     return code;
 }
 
@@ -438,7 +415,7 @@ static int verify_all(struct verification *verification)
     size_t files = 0;
     struct remote *first = NULL; // of those that are reached by URL
     for (size_t i = verification->count; i-- > 0;)
-        first = verification->nodes[i].is_url ? &verification->nodes[i].remote : first;
+        first = verification->nodes[i].kind == &source_url ? &verification->nodes[i].remote : first;
     int code = verify_listed(verification, list_documents, verify_name, &documents);
     if (code == EXIT_FINE && first)
         code = remote_call(first, &(struct remote_request){.path = {"/v1/recovery?limit=1"}});
@@ -446,7 +423,8 @@ static int verify_all(struct verification *verification)
         remark("recovery copies and files were not compared: that needs the right to manage all "
                "documents");
     } else if (code == EXIT_FINE) {
-        code = verify_listed(verification, list_copies, verify_copy, &copies);
+        if (!verification->has_archive)
+            code = verify_listed(verification, list_copies, verify_copy, &copies);
         if (code == EXIT_FINE)
             code = verify_listed(verification, list_files, verify_file, &files);
     }
@@ -525,14 +503,18 @@ static int open_nodes(struct verification *verification, char *urls)
          url = strtok_r(NULL, ",", &rest)) {
         if (verification->given_count == NODES_MAX)
             return print_error(EXIT_USAGE, "at most %d nodes can be compared", NODES_MAX);
-        code = source_open(&verification->given[verification->given_count++], url);
+        struct source *source = &verification->given[verification->given_count++];
+        code = source_open(source, url);
+        verification->has_archive |= source->kind == &source_archive;
     }
     if (code == EXIT_FINE && verification->given_count < 2)
-        return print_error(EXIT_USAGE,
-                           "--nodes needs at least two URLs or directories, separated by commas");
-    for (size_t i = 0; code == EXIT_FINE && i < verification->given_count; i++) {
+        return print_error(
+            EXIT_USAGE,
+            "--nodes needs at least two URLs, directories or files, separated by commas");
+    for (size_t i = 0;
+         code == EXIT_FINE && !verification->has_archive && i < verification->given_count; i++) {
         struct remote *remote = &verification->given[i].remote;
-        if (!verification->given[i].is_url) {
+        if (verification->given[i].kind != &source_url) {
             memcpy(remote->shard, verification->given[i].shard, sizeof(remote->shard));
             continue;
         }
@@ -581,7 +563,8 @@ static int run_verify(const struct arguments *arguments)
 }
 
 static const struct command_option verify_options[] = {
-    {"nodes", '\0', "URL|DIR,...", "the nodes or data directories to compare"},
+    {"nodes", '\0', "URL|DIR|FILE,...",
+     "the nodes, data directories, backups or archives to compare"},
     {"all", '\0', NULL, "compare all documents, recovery copies and files"},
     {"wait", '\0', "TIME", "how long to wait for edits that are still under way; default 2s"},
     {.name = NULL},
@@ -589,14 +572,14 @@ static const struct command_option verify_options[] = {
 
 const struct command verify_command = {
     .name = "verify",
-    .arguments = "DOC|--all --nodes URL|DIR,...",
-    .summary = "Check that nodes have the same documents.",
+    .arguments = "DOC|--all --nodes URL|DIR|FILE,...",
+    .summary = "Check that nodes, backups or archives have the same documents.",
     .details = "Where documents differ, this shows the first operation that does. A single "
                "document's text is compared, too; --all compares digests. Exit code 0 means "
                "equal, 1 different. With shards, name the nodes of all of them.",
     .options = verify_options,
     .examples = {"weft verify notes --nodes http://127.0.0.1:9338,http://127.0.0.1:9348",
-                 "weft verify --all --nodes http://a:9338,http://b:9338 --wait 10s"},
+                 "weft verify --all --nodes ./data,/backup/monday.gz"},
     .positional_max = 1,
     .formatted = true,
     .run = run_verify,

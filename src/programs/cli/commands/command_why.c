@@ -401,7 +401,7 @@ static const struct command_option why_options[] = {
 
 const struct command why_command = {
     .name = "why",
-    .arguments = "URL|DIR DOC POSITION|AGENT:SEQ|TEXT",
+    .arguments = "URL|DIR|FILE DOC POSITION|AGENT:SEQ|TEXT",
     .summary = "Explain why a character is where it is, or why it is gone.",
     .details = "Shows who inserted it, what else was inserted in the same place, and who deleted "
                "it. POSITION counts from 0. AGENT:SEQ is an id from weft log or weft blame. Given "

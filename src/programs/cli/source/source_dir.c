@@ -1,16 +1,22 @@
 // SPDX-License-Identifier: MIT
-// Reads documents of a data directory, whether a node is using it or not.
+// Reads documents of a data directory, whether a node is using it or not, or of a backup.
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <xxhash.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/spans.h"
 #include "node/access/shard_map.h"
 #include "node/basics/epoch_hex.h"
+#include "node/basics/erasure.h"
+#include "node/storage/file.h"
 #include "programs/cli/source/source.h"
+#include "programs/cli/temporary.h"
+
+#define CHECKED_BYTES_MAX (64 << 20) // of a data file; that takes less than 0.1 s
 
 static void release(struct source *source)
 {
@@ -106,32 +112,169 @@ static bool is_hidden(const struct source *source, struct span name)
     return !source->shows_old && other_shard(source, name);
 }
 
-// --------------------------------------------------------------------------------------- documents
+// ----------------------------------------------------------------------------------------- opening
 
-int source_dir_open(struct source *source)
+static int open_store(struct source *source, const char *path)
 {
-    struct store_lmdb_options options = {.path = source->text, .read_only = true};
+    struct store_lmdb_options options = {.path = path, .read_only = true};
     char error[STORE_LMDB_ERROR_BYTES];
     enum weft_status status = store_lmdb_open(&source->store, &options, error);
     if (status != WEFT_OK) {
         enum exit_code code = status == WEFT_NOT_FOUND ? EXIT_REFUSED : source_code(status);
         return print_error_about(code, source->text, error);
     }
+    source->kind = &source_dir;
+    source->journal = json_object();
     source->doc_store.store = store_lmdb_port(source->store);
     source->doc_store.allocator = weft_allocator_libc();
     load_shards(source);
     return EXIT_FINE;
 }
 
-/// Reports a damaged journal entry, once. Nothing says to which document it belonged.
-static void report_entry(struct source *source, uint64_t number)
+/// Opens what is intact in a directory or, if that is NULL, in the backup `fd`.
+/// @param problem Why it cannot be opened as it is.
+static int open_remains(struct source *source, const char *directory, int fd, const char *problem)
 {
-    if (!source->has_damaged_entry)
-        print_damage("%s: journal entry %" PRIu64
-                     " is damaged, so edits or whole documents may be missing",
-                     source->text, number);
-    source->has_damaged_entry = true;
+    const char *path;
+    int code = temporary_directory_create(&path);
+    if (code != EXIT_FINE)
+        return code;
+    print_error_about(EXIT_DAMAGED, source->text, problem);
+    enum weft_status status = store_lmdb_salvage(path, directory, fd);
+    if (status == WEFT_OK)
+        print_damage("reading what is intact; edits or whole documents may be missing");
+    else if (status != WEFT_MALFORMED)
+        print_damage("cannot copy what is intact to %s: %s", path, weft_status_text(status));
+    source->is_salvaged = true;
+    code = status ? EXIT_DAMAGED : open_store(source, path);
+    temporary_directory_remove();
+    return code;
 }
+
+static bool checks_all;
+
+void source_dir_check_all(void)
+{
+    checks_all = true;
+}
+
+static void report_crash(int number)
+{
+    static const char text[] = "weft: crashed while reading a directory; if weft check finds it "
+                               "damaged, add --salvage to read what is intact\n";
+    (void)number;
+    _exit(write(STDERR_FILENO, text, sizeof(text) - 1) < 0 ? EXIT_REFUSED : EXIT_DAMAGED);
+}
+
+/// LMDB trusts its file, so one wrong bit in a page can crash it or hide records. Checking all
+/// pages first is cheap for a small file.
+int source_dir_open(struct source *source)
+{
+    struct store_lmdb_report report = {0};
+    struct stat info;
+    char text[PATH_MAX + STORE_LMDB_ERROR_BYTES];
+    snprintf(text, sizeof(text), "%s/data.mdb", source->text);
+    if (!checks_all && stat(text, &info) == 0 && info.st_size > CHECKED_BYTES_MAX) {
+        signal(SIGSEGV, report_crash);
+        signal(SIGBUS, report_crash);
+        signal(SIGABRT, report_crash);
+    } else if (store_lmdb_verify(source->text, NULL, &report, text) && report.damages > 0) {
+        return open_remains(source, source->text, -1, text);
+    }
+    source->records_bad = report.records_bad;
+    return open_store(source, source->text);
+}
+
+int source_backup_open(struct source *source, int fd)
+{
+    struct store_lmdb_report report = {0};
+    char error[STORE_LMDB_ERROR_BYTES];
+    const char *path;
+    int code = temporary_directory_create(&path);
+    if (code != EXIT_FINE)
+        return code;
+    enum weft_status status = store_lmdb_restore(path, dup(fd), true, &report, error);
+    if (status == WEFT_OK) {
+        source->records_bad = report.records_bad;
+        code = open_store(source, path);
+    }
+    temporary_directory_remove();
+    if (status == WEFT_MALFORMED)
+        return open_remains(source, NULL, fd, error);
+    return status ? print_error_about(source_code(status), source->text, error) : code;
+}
+
+/// Says so if something that a command did not find may be in a damaged record.
+static void report_records(struct source *source)
+{
+    if (source->records_bad > 0 && !source->has_reported_records)
+        print_damage("%s has %" PRIu64 " damaged record%s; weft check lists the damage",
+                     source->text, source->records_bad, source->records_bad == 1 ? "" : "s");
+    source->has_reported_records = true;
+}
+
+// ----------------------------------------------------------------------------------------- journal
+
+static bool index_entry(void *context, uint64_t number, const struct record_entry *entry,
+                        struct span value)
+{
+    struct source *source = context;
+    (void)value;
+    if (!entry) {
+        source->damaged_entry = number;
+        return true;
+    }
+    const char *name = (const char *)entry->document.data;
+    size_t size = entry->document.size;
+    if (!json_object_getn(source->journal, name, size))
+        json_object_setn_new_nocheck(source->journal, name, size, json_array());
+    bool is_added = json_array_append_new(json_object_getn(source->journal, name, size),
+                                          json_integer((json_int_t)number)) == 0;
+    source->journal_next = is_added ? number + 1 : UINT64_MAX;
+    return is_added;
+}
+
+/// Reads the new journal entries, so that no command reads the journal once for each document.
+static enum weft_status index_journal(struct source *source)
+{
+    enum weft_status status =
+        doc_store_journal(&source->doc_store, source->journal_next, index_entry, source);
+    return source->journal_next == UINT64_MAX ? WEFT_NO_MEMORY : status;
+}
+
+/// Collects the numbers of a document's journal entries. Call index_journal() in the same view.
+/// @param numbers_out Owned by the caller; NULL when memory runs out.
+/// @return how many.
+static size_t numbers_of(uint64_t **numbers_out, struct source *source, struct span name)
+{
+    struct store *store = source->doc_store.store;
+    const json_t *all = json_object_getn(source->journal, (const char *)name.data, name.size);
+    size_t count = 0;
+    *numbers_out = malloc((json_array_size(all) + 1) * sizeof(**numbers_out));
+    for (size_t i = 0; *numbers_out && i < json_array_size(all); i++) {
+        uint64_t number = (uint64_t)json_integer_value(json_array_get(all, i));
+        struct record_key key = record_key_u64(number);
+        struct span value;
+        // A running node may have removed it since it was indexed.
+        if (store->get(store, &value, STORE_JOURNAL, record_key_span(&key)) != WEFT_NOT_FOUND)
+            (*numbers_out)[count++] = number;
+    }
+    return count;
+}
+
+/// Reports a damaged journal entry after a number, once. Nothing says to which document it
+/// belonged.
+static void report_entry(struct source *source, uint64_t after)
+{
+    if (source->damaged_entry <= after || source->has_reported_entry)
+        return;
+    print_damage("%s: journal entry %" PRIu64
+                 " is damaged, so edits or whole documents may be missing",
+                 source->text, source->damaged_entry);
+    source->has_reported_entry = true;
+}
+
+// --------------------------------------------------------------------------------------- documents
 
 static bool is_damaged(struct source *source, enum store_table table, struct span name)
 {
@@ -156,31 +299,44 @@ static const char *problem_of(struct source *source, struct span name, enum weft
     return "its snapshot or one of its journal entries is damaged";
 }
 
-static int load(struct source *source, const char *name, struct weft_doc **doc_out,
-                struct times *times)
+/// Loads a document, or a file, and reports damage in the journal. One that does not exist is
+/// empty.
+static enum weft_status load(struct weft_doc **doc_out, struct times *times, struct source *source,
+                             struct span name)
 {
     struct doc_store_head head;
-    enum weft_status status =
-        doc_store_load(doc_out, &head, &source->doc_store, span_of_text(name), NULL, 0, times);
-    if (status != WEFT_OK)
-        return print_error(source_code(status), "%s: document \"%s\": %s", source->text, name,
-                           problem_of(source, span_of_text(name), status));
-    if (head.damaged_entry)
-        report_entry(source, head.damaged_entry);
-    if (weft_doc_stats(*doc_out).atoms > 0)
-        return EXIT_FINE;
-    weft_doc_destroy(*doc_out);
-    *doc_out = NULL;
-    return print_error(EXIT_DIFFERENT, "%s: no document \"%s\"", source->text, name);
+    uint64_t *numbers = NULL;
+    enum weft_status status = index_journal(source);
+    size_t count = status ? 0 : numbers_of(&numbers, source, name);
+    if (status == WEFT_OK)
+        status = numbers ? doc_store_load(doc_out, &head, &source->doc_store, name, numbers, count,
+                                          times)
+                         : WEFT_NO_MEMORY;
+    report_entry(source, status ? 0 : head.through);
+    free(numbers);
+    return status;
 }
 
-int source_dir_doc(struct source *source, const char *name, struct weft_doc **doc_out,
+static int dir_doc(struct source *source, const char *name, struct weft_doc **doc_out,
                    struct times *times)
 {
+    struct weft_doc *doc = NULL;
     int code = check_shard(source, name);
-    if (code == EXIT_FINE)
-        code = load(source, name, doc_out, times);
+    if (code != EXIT_FINE)
+        return code;
+    enum weft_status status = load(&doc, times, source, span_of_text(name));
+    if (status)
+        code = print_error(source_code(status), "%s: document \"%s\": %s", source->text, name,
+                           problem_of(source, span_of_text(name), status));
+    else if (weft_doc_stats(doc).atoms == 0)
+        code = print_error(EXIT_DIFFERENT, "%s: no document \"%s\"", source->text, name);
+    if (code == EXIT_DIFFERENT)
+        report_records(source);
     release(source);
+    if (code == EXIT_FINE)
+        *doc_out = doc;
+    else
+        weft_doc_destroy(doc);
     return code;
 }
 
@@ -196,10 +352,10 @@ static bool append_stored_text(struct weft_buffer *out, struct source *source, s
     return is_intact;
 }
 
-int source_dir_text(struct source *source, const char *name, struct weft_buffer *text_out)
+static int dir_text(struct source *source, const char *name, struct weft_buffer *text_out)
 {
     struct weft_doc *doc;
-    int code = source_dir_doc(source, name, &doc, NULL);
+    int code = dir_doc(source, name, &doc, NULL);
     if (code == EXIT_DAMAGED && append_stored_text(text_out, source, span_of_text(name))) {
         print_damage("this is the text of its snapshot, without any later edits");
         return EXIT_FINE;
@@ -212,23 +368,57 @@ int source_dir_text(struct source *source, const char *name, struct weft_buffer 
     return code;
 }
 
-int source_dir_digest(struct source *source, const char *name, char digest_out[HEX_DIGEST_BYTES])
+/// Returns whether a file belongs to its document as that is now, by the same rule as a node.
+static bool is_owned(struct source *source, struct span name, const struct weft_doc *file,
+                     struct span hash)
 {
-    struct doc_store_head head;
+    struct weft_epoch epoch;
+    struct weft_doc *doc = NULL;
+    uint64_t counter = weft_doc_epoch(file).counter;
+    if (doc_store_epoch(&epoch, &source->doc_store, name) || counter < erasure_before(&epoch))
+        return false;
+    bool owns = counter >= epoch.counter ||
+                (load(&doc, NULL, source, name) == WEFT_OK && file_is_mentioned(doc, hash));
+    weft_doc_destroy(doc);
+    return owns;
+}
+
+static int dir_file(struct source *source, const char *name, const char *hash,
+                    struct weft_buffer *bytes_out)
+{
+    struct record_key key = record_key_file(span_of_text(name), span_of_text(hash));
+    struct weft_doc *file = NULL;
+    struct weft_buffer text;
+    weft_buffer_init(&text, NULL);
+    enum weft_status status = load(&file, NULL, source, record_key_span(&key));
+    if (status == WEFT_OK && !is_owned(source, span_of_text(name), file, span_of_text(hash)))
+        status = WEFT_BEHIND;
+    if (status == WEFT_OK)
+        status = weft_doc_text(&text, file);
+    if (status == WEFT_OK)
+        status = file_decode(bytes_out, span_of_buffer(&text));
+    release(source);
+    weft_buffer_finish(&text);
+    weft_doc_destroy(file);
+    if (status == WEFT_OK || status == WEFT_BEHIND)
+        return status ? EXIT_DIFFERENT : EXIT_FINE;
+    return print_error(source_code(status), "%s: document \"%s\", file %s: %s", source->text, name,
+                       hash, status == WEFT_MALFORMED ? "it is damaged" : weft_status_text(status));
+}
+
+static int dir_digest(struct source *source, const char *name, char digest_out[HEX_DIGEST_BYTES])
+{
     struct weft_doc *doc = NULL;
     struct weft_digest digest;
     struct span key = span_of_text(name);
-    digest_out[0] = '\0';
     if (is_hidden(source, key))
         return EXIT_FINE;
-    enum weft_status status = doc_store_load(&doc, &head, &source->doc_store, key, NULL, 0, NULL);
+    enum weft_status status = load(&doc, NULL, source, key);
     if (status == WEFT_OK)
         status = weft_doc_digest(&digest, doc);
     if (status)
         print_damage("%s: document \"%s\": %s", source->text, name,
                      problem_of(source, key, status));
-    else if (head.damaged_entry)
-        report_entry(source, head.damaged_entry);
     if (status == WEFT_OK && weft_doc_stats(doc).atoms > 0)
         hex_format(digest_out, digest.bytes, sizeof(digest.bytes));
     weft_doc_destroy(doc);
@@ -238,78 +428,14 @@ int source_dir_digest(struct source *source, const char *name, char digest_out[H
 
 // ------------------------------------------------------------------------------------------- lists
 
-/// Maps a journal entry to its document by a hash of the name. A collision only adds an entry of
-/// another document, which does no harm.
-struct tail {
-    uint64_t hash;
-    uint64_t number;
-};
-
 /// One consistent view of a directory.
 struct listing {
     struct source *source;
-    bool files;               // visit them instead of the documents
-    struct weft_buffer tails; // struct tail, sorted
-    void (*visit)(void *context, const struct source_document *document);
+    bool files; // visit them instead of the documents
+    source_visitor *visit;
     void *context;
     enum weft_status status;
 };
-
-static uint64_t hash_of(struct span name)
-{
-    return XXH3_64bits(name.data, name.size);
-}
-
-static bool add_tail(void *context, uint64_t number, const struct record_entry *entry,
-                     struct span value)
-{
-    struct listing *listing = context;
-    (void)value;
-    if (!entry) {
-        report_entry(listing->source, number);
-        return true;
-    }
-    struct tail tail = {hash_of(entry->document), number};
-    listing->status = weft_buffer_append(&listing->tails, &tail, sizeof(tail));
-    return listing->status == WEFT_OK;
-}
-
-static int compare_tails(const void *a, const void *b)
-{
-    const struct tail *x = a;
-    const struct tail *y = b;
-    if (x->hash != y->hash)
-        return x->hash < y->hash ? -1 : 1;
-    return x->number < y->number ? -1 : x->number > y->number;
-}
-
-/// Collects the numbers of a document's journal entries.
-/// @param numbers_out Owned by the caller; NULL when memory runs out.
-/// @return how many.
-static size_t numbers_of(uint64_t **numbers_out, const struct listing *listing, struct span name)
-{
-    uint64_t hash = hash_of(name);
-    const struct tail *tails = (const void *)listing->tails.data;
-    size_t count = listing->tails.size / sizeof(*tails);
-    size_t low = 0;
-    size_t high = count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (tails[middle].hash < hash)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    size_t end = low;
-    while (end < count && tails[end].hash == hash)
-        end++;
-    *numbers_out = malloc((end - low + 1) * sizeof(**numbers_out));
-    if (!*numbers_out)
-        return 0;
-    for (size_t i = low; i < end; i++)
-        (*numbers_out)[i - low] = tails[i].number;
-    return end - low;
-}
 
 /// Loads a document to get its current state.
 /// @return whether it exists.
@@ -317,25 +443,13 @@ static bool look_at(struct source_document *row, const struct listing *listing, 
                     const uint64_t *numbers, size_t count)
 {
     struct doc_store_head head;
-    struct weft_doc *doc;
-    struct weft_digest digest;
-    enum weft_status status =
-        doc_store_load(&doc, &head, &listing->source->doc_store, name, numbers, count, NULL);
-    row->damaged = status != WEFT_OK;
-    if (row->damaged)
-        return true;
-    bool there = weft_doc_stats(doc).atoms > 0 && weft_doc_digest(&digest, doc) == WEFT_OK;
-    if (there) {
-        epoch_hex(row->epoch, &head.epoch);
-        hex_format(row->digest, digest.bytes, sizeof(digest.bytes));
-        row->length = weft_doc_length(doc, WEFT_SCALARS);
-        struct summary_heading heading;
-        summary_read_heading(&heading, doc);
-        memcpy(row->title, heading.title, heading.title_size);
-        row->trashed = heading.trashed;
-    }
+    struct weft_doc *doc = NULL;
+    row->damaged =
+        doc_store_load(&doc, &head, &listing->source->doc_store, name, numbers, count, NULL) ||
+        source_describe(row, doc);
+    bool exists = row->damaged || weft_doc_stats(doc).atoms > 0;
     weft_doc_destroy(doc);
-    return there;
+    return exists;
 }
 
 static bool list_one(void *context, struct span name, const struct doc_store_head *head)
@@ -345,14 +459,19 @@ static bool list_one(void *context, struct span name, const struct doc_store_hea
     uint64_t *numbers;
     if (record_is_file(name) != listing->files || is_hidden(listing->source, name))
         return true;
-    size_t count = numbers_of(&numbers, listing, name);
+    size_t count = numbers_of(&numbers, listing->source, name);
     if (!numbers) {
         listing->status = WEFT_NO_MEMORY;
         return false;
     }
     snprintf(row.name, sizeof(row.name), "%.*s", (int)name.size, (const char *)name.data);
     bool there = true;
-    bool merged = head && head->current && (count == 0 || numbers[count - 1] <= head->through);
+    if (!record_name_valid(name) && !listing->files) // its key is damaged
+        for (char *at = row.name; *at != '\0'; at++)
+            *at = *at >= ' ' && *at <= '~' ? *at : '?';
+    bool is_suspect = listing->source->records_bad > 0 || listing->source->is_salvaged;
+    bool merged =
+        !is_suspect && head && head->current && (count == 0 || numbers[count - 1] <= head->through);
     if (merged) {
         there = head->atoms > 0;
         epoch_hex(row.epoch, &head->epoch);
@@ -369,8 +488,7 @@ static bool list_one(void *context, struct span name, const struct doc_store_hea
     return true;
 }
 
-int source_dir_list(struct source *source, const char *prefix, bool files,
-                    void (*visit)(void *context, const struct source_document *document),
+static int dir_list(struct source *source, const char *prefix, bool files, source_visitor *visit,
                     void *context)
 {
     struct listing listing = {
@@ -378,17 +496,13 @@ int source_dir_list(struct source *source, const char *prefix, bool files,
     int code = check_shard(source, strstr(prefix, RECORD_FILE_SEPARATOR) ? prefix : NULL);
     if (code != EXIT_FINE)
         return code;
-    weft_buffer_init(&listing.tails, NULL);
-    enum weft_status status = doc_store_journal(&source->doc_store, 0, add_tail, &listing);
-    if (status == WEFT_OK && listing.status == WEFT_OK) {
-        if (listing.tails.size > 0)
-            qsort(listing.tails.data, listing.tails.size / sizeof(struct tail), sizeof(struct tail),
-                  compare_tails);
+    enum weft_status status = index_journal(source);
+    report_entry(source, 0);
+    report_records(source);
+    if (status == WEFT_OK)
         status = doc_store_list(&source->doc_store, (struct span){NULL, 0}, span_of_text(prefix),
                                 list_one, &listing);
-    }
     release(source);
-    weft_buffer_finish(&listing.tails);
     status = status != WEFT_OK ? status : listing.status;
     if (status != WEFT_OK)
         return print_error(source_code(status), "%s: %s", source->text, weft_status_text(status));
@@ -399,7 +513,7 @@ int source_dir_list(struct source *source, const char *prefix, bool files,
 
 struct recovery_visit {
     const struct source *source;
-    void (*visit)(void *context, const struct source_recovery *recovery);
+    source_recovery_visitor *visit;
     void *context;
 };
 
@@ -416,14 +530,14 @@ static bool visit_recovery(void *context, const struct doc_store_recovery *copy)
     return true;
 }
 
-int source_dir_recoveries(struct source *source, const char *document,
-                          void (*visit)(void *context, const struct source_recovery *recovery),
-                          void *context)
+static int dir_recoveries(struct source *source, const char *document,
+                          source_recovery_visitor *visit, void *context)
 {
     struct recovery_visit wrapped = {source, visit, context};
     int code = check_shard(source, document);
     if (code != EXIT_FINE)
         return code;
+    report_records(source);
     struct span name = document ? span_of_text(document) : (struct span){NULL, 0};
     enum weft_status status =
         doc_store_recoveries(&source->doc_store, name, NULL, visit_recovery, &wrapped);
@@ -433,13 +547,14 @@ int source_dir_recoveries(struct source *source, const char *document,
     return EXIT_FINE;
 }
 
-int source_dir_recovery_text(struct source *source, const char *document, const char *epoch,
+static int dir_recovery_text(struct source *source, const char *document, const char *epoch,
                              struct weft_buffer *text_out)
 {
     struct weft_epoch lost = {0};
     int code = check_shard(source, document);
     if (code != EXIT_FINE)
         return code;
+    report_records(source);                           // damaged parts of a copy are skipped
     (void)epoch_from_hex(&lost, span_of_text(epoch)); // source_recovery_text() has checked it
     enum weft_status status = doc_store_recovery_text(text_out, &source->doc_store,
                                                       span_of_text(document), &lost, UINT64_MAX);
@@ -449,3 +564,11 @@ int source_dir_recovery_text(struct source *source, const char *document, const 
                            document, weft_status_text(status));
     return EXIT_FINE;
 }
+
+const struct source_kind source_dir = {.list = dir_list,
+                                       .digest = dir_digest,
+                                       .doc = dir_doc,
+                                       .file = dir_file,
+                                       .text = dir_text,
+                                       .recoveries = dir_recoveries,
+                                       .recovery_text = dir_recovery_text};

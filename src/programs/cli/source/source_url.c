@@ -40,8 +40,8 @@ static int complete(struct source *source, struct source_document *document)
 /// Turns the rows of a list into calls of one of the two functions.
 struct visitor {
     struct source *source;
-    void (*document)(void *context, const struct source_document *document);
-    void (*recovery)(void *context, const struct source_recovery *recovery);
+    source_visitor *document;
+    source_recovery_visitor *recovery;
     void *context;
     const char *only; // the document whose recovery copies are wanted; NULL: all
 };
@@ -64,9 +64,8 @@ static int visit_document(void *context, json_t *row)
     return code == EXIT_DIFFERENT ? EXIT_FINE : code; // it was deleted in the meantime
 }
 
-int source_url_list(struct source *source, const char *prefix,
-                    void (*visit)(void *context, const struct source_document *document),
-                    void *context)
+static int list_documents(struct source *source, const char *prefix, source_visitor *visit,
+                          void *context)
 {
     struct visitor visitor = {.source = source, .document = visit, .context = context};
     struct shards_list list = {.path = "/v1/docs?limit=500&prefix=",
@@ -95,9 +94,8 @@ static int visit_file(void *context, json_t *row)
     return EXIT_FINE;
 }
 
-int source_url_files(struct source *source, const char *prefix,
-                     void (*visit)(void *context, const struct source_document *file),
-                     void *context)
+static int list_files(struct source *source, const char *prefix, source_visitor *visit,
+                      void *context)
 {
     char document[RECORD_NAME_BYTES_MAX + 1];
     int size = (int)strcspn(prefix, RECORD_FILE_SEPARATOR);
@@ -115,7 +113,43 @@ int source_url_files(struct source *source, const char *prefix,
     return shards_list(&list, &source->remote);
 }
 
+static int url_list(struct source *source, const char *prefix, bool files, source_visitor *visit,
+                    void *context)
+{
+    return (files ? list_files : list_documents)(source, prefix, visit, context);
+}
+
+int source_url_file_hashes(struct source *source, const char *name, json_t *hashes)
+{
+    json_t *response = NULL;
+    struct remote_request request = {.path = {"/v1/docs/", name, "/files"}};
+    int code = remote_json(&source->remote, &response, &request);
+    const json_t *files = json_object_get(response, "files");
+    for (size_t i = 0; i < json_array_size(files); i++) {
+        json_t *hash = json_object_get(json_array_get(files, i), "hash");
+        if (json_is_string(hash) && record_hash_valid(span_of_text(json_string_value(hash))))
+            json_array_append(hashes, hash);
+    }
+    json_decref(response);
+    return code;
+}
+
 // --------------------------------------------------------------------------------------- documents
+
+static int url_digest(struct source *source, const char *name, char digest_out[HEX_DIGEST_BYTES])
+{
+    struct remote *remote = &source->remote;
+    struct remote_request request = {.path = {"/v1/docs/", name, "/digest"}, .subject = name};
+    int code = remote_call(remote, &request);
+    if (code != EXIT_FINE || remote->status == 404)
+        return code;
+    if (remote->status != 200)
+        return remote_refusal(remote, &request);
+    json_t *state = json_loadb((const char *)remote->body.data, remote->body.size, 0, NULL);
+    copy_text(digest_out, HEX_DIGEST_BYTES, json_object_get(state, "digest"));
+    json_decref(state);
+    return EXIT_FINE;
+}
 
 static int append(struct weft_buffer *out, const struct weft_buffer *bytes)
 {
@@ -124,7 +158,21 @@ static int append(struct weft_buffer *out, const struct weft_buffer *bytes)
     return EXIT_FINE;
 }
 
-int source_url_text(struct source *source, const char *name, struct weft_buffer *text_out)
+static int url_file(struct source *source, const char *name, const char *hash,
+                    struct weft_buffer *bytes_out)
+{
+    struct remote *remote = &source->remote;
+    struct remote_request request = {.path = {"/v1/docs/", name, "/files/", hash}};
+    int code = remote_call(remote, &request);
+    if (code != EXIT_FINE)
+        return code;
+    if (remote->status == 404 || remote_is(remote, 503, "behind"))
+        return EXIT_DIFFERENT;
+    return remote->status == 200 ? append(bytes_out, &remote->body)
+                                 : remote_refusal(remote, &request);
+}
+
+static int url_text(struct source *source, const char *name, struct weft_buffer *text_out)
 {
     struct remote_request request = {.path = {"/v1/docs/", name}, .accept = "text/plain"};
     int code = remote_expect(&source->remote, &request);
@@ -133,26 +181,22 @@ int source_url_text(struct source *source, const char *name, struct weft_buffer 
 
 struct weft_doc *source_url_decode_doc(struct source *source, const char *name)
 {
-    struct weft_doc_options options = {.name = (const uint8_t *)name, .name_size = strlen(name)};
     struct weft_doc *doc = NULL;
-    struct weft_apply_result result = {0};
-    if (!epoch_from_hex(&options.epoch, span_of_text(source->remote.epoch))) {
+    struct weft_epoch epoch;
+    if (!epoch_from_hex(&epoch, span_of_text(source->remote.epoch))) {
         print_error(EXIT_REFUSED, "%s did not send the epoch of \"%s\"", source->text, name);
         return NULL;
     }
-    enum weft_status status = weft_doc_create(&doc, &options);
-    if (status == WEFT_OK)
-        status = weft_doc_apply(&result, doc, WEFT_APPLY_STRICT, source->remote.body.data,
-                                source->remote.body.size);
-    if (status == WEFT_OK && result.runs_missing == 0 && result.runs_invalid == 0)
-        return doc;
-    print_error(EXIT_DAMAGED, "%s: the history of \"%s\" is incomplete: %s", source->text, name,
-                status != WEFT_OK ? weft_status_text(status) : "operations are missing or invalid");
-    weft_doc_destroy(doc);
-    return NULL;
+    enum weft_status status =
+        source_decode(&doc, span_of_text(name), &epoch, span_of_buffer(&source->remote.body));
+    if (status)
+        print_error(EXIT_DAMAGED, "%s: the history of \"%s\" is incomplete: %s", source->text, name,
+                    weft_status_text(status));
+    return doc;
 }
 
-int source_url_doc(struct source *source, const char *name, struct weft_doc **doc_out)
+static int url_doc(struct source *source, const char *name, struct weft_doc **doc_out,
+                   struct times *times)
 {
     struct remote_request request = {.path = {"/v1/docs/", name},
                                      .accept = "application/octet-stream"};
@@ -164,18 +208,20 @@ int source_url_doc(struct source *source, const char *name, struct weft_doc **do
     struct weft_doc *doc = source_url_decode_doc(source, name);
     if (!doc)
         return EXIT_DAMAGED;
-    if (weft_doc_digest(&own, doc) != WEFT_OK) {
-        weft_doc_destroy(doc);
-        return print_error(EXIT_REFUSED, "out of memory");
-    }
-    hex_format(digest, own.bytes, sizeof(own.bytes));
-    if (source->remote.etag[0] != '\0' && strcmp(digest, source->remote.etag) != 0) {
-        weft_doc_destroy(doc);
-        return print_error(EXIT_DAMAGED, "%s: the history of \"%s\" does not match its digest",
+    code = print_status_error(weft_doc_digest(&own, doc));
+    if (code == EXIT_FINE)
+        hex_format(digest, own.bytes, sizeof(own.bytes));
+    if (code == EXIT_FINE && source->remote.etag[0] != '\0' &&
+        strcmp(digest, source->remote.etag) != 0)
+        code = print_error(EXIT_DAMAGED, "%s: the history of \"%s\" does not match its digest",
                            source->text, name);
-    }
-    *doc_out = doc;
-    return EXIT_FINE;
+    if (code == EXIT_FINE && times)
+        code = source_url_times(source, name, times);
+    if (code == EXIT_FINE)
+        *doc_out = doc;
+    else
+        weft_doc_destroy(doc);
+    return code;
 }
 
 /// Adds the steps of one agent from the answer to /times.
@@ -229,9 +275,8 @@ static int visit_recovery(void *context, json_t *row)
     return EXIT_FINE;
 }
 
-int source_url_recoveries(struct source *source, const char *document,
-                          void (*visit)(void *context, const struct source_recovery *recovery),
-                          void *context)
+static int url_recoveries(struct source *source, const char *document,
+                          source_recovery_visitor *visit, void *context)
 {
     struct visitor visitor = {.recovery = visit, .context = context, .only = document};
     struct shards_list list = {.path = "/v1/recovery?limit=500&prefix=",
@@ -246,7 +291,7 @@ int source_url_recoveries(struct source *source, const char *document,
     return shards_list(&list, &source->remote);
 }
 
-int source_url_recovery_text(struct source *source, const char *document, const char *epoch,
+static int url_recovery_text(struct source *source, const char *document, const char *epoch,
                              struct weft_buffer *text_out)
 {
     char subject[300];
@@ -257,3 +302,11 @@ int source_url_recovery_text(struct source *source, const char *document, const 
     int code = remote_expect(&source->remote, &request);
     return code == EXIT_FINE ? append(text_out, &source->remote.body) : code;
 }
+
+const struct source_kind source_url = {.list = url_list,
+                                       .digest = url_digest,
+                                       .doc = url_doc,
+                                       .file = url_file,
+                                       .text = url_text,
+                                       .recoveries = url_recoveries,
+                                       .recovery_text = url_recovery_text};

@@ -69,7 +69,6 @@ struct sync {
     atomic_bool stopped; // no other pair can succeed either
     pthread_mutex_t lock;
     json_t *reported; // the keys are the lines printed so far; under `lock`
-    bool has_bar;     // the last line on the terminal is a progress bar; under `lock`
 };
 
 static inline const char *sync_string(const json_t *object, const char *key)

@@ -21,7 +21,6 @@
 #define PAUSE_US 100000
 #define NOTICES_MAX 100 // beyond this, the whole list is cheaper than one row for each
 #define PROBES_MAX 8
-#define BAR_WIDTH 30
 
 static void print_line(struct sync *sync, enum exit_code code, const char *subject,
                        const char *message, bool once)
@@ -33,10 +32,8 @@ static void print_line(struct sync *sync, enum exit_code code, const char *subje
     pthread_mutex_lock(&sync->lock);
     if (code != EXIT_FINE)
         sync->code = code;
-    if (!json_object_get(sync->reported, line)) {
-        fputs(sync->has_bar ? "\r\033[K" : "", stderr);
+    if (!json_object_get(sync->reported, line))
         print_error(code, "%s", line);
-    }
     if (once)
         json_object_set_new_nocheck(sync->reported, line, json_true());
     pthread_mutex_unlock(&sync->lock);
@@ -306,30 +303,16 @@ struct batch {
     struct sync_pair *pairs;
     size_t count;
     atomic_size_t next;
-    size_t done;       // under the lock
-    uint64_t shown_ms; // when the progress bar was drawn; under the lock
+    size_t done; // under the lock
 };
-
-static void show_progress(struct batch *batch)
-{
-    static const char full[BAR_WIDTH + 1] = "##############################";
-    uint64_t now_ms = clock_monotonic_ms();
-    pthread_mutex_lock(&batch->sync->lock);
-    batch->done++;
-    if (now_ms >= batch->shown_ms + 200 && isatty(STDERR_FILENO)) {
-        fprintf(stderr, "\r[%-*.*s] %zu of %zu files", BAR_WIDTH,
-                (int)(BAR_WIDTH * batch->done / batch->count), full, batch->done, batch->count);
-        batch->sync->has_bar = true;
-        batch->shown_ms = now_ms;
-    }
-    pthread_mutex_unlock(&batch->sync->lock);
-}
 
 static void work_with(struct batch *batch, struct remote *remote)
 {
     for (size_t i; !batch->sync->stopped && !interrupted() && (i = batch->next++) < batch->count;) {
         batch->handle(batch->sync, remote, &batch->pairs[i]);
-        show_progress(batch);
+        pthread_mutex_lock(&batch->sync->lock);
+        show_progress(++batch->done, batch->count, "files");
+        pthread_mutex_unlock(&batch->sync->lock);
     }
 }
 
@@ -347,15 +330,14 @@ static void run_batch(struct batch *batch, struct remote *remote)
 {
     pthread_t threads[THREADS - 1];
     size_t started = 0;
-    batch->shown_ms = clock_monotonic_ms();
+    show_progress(0, batch->count, "files");
     while (started < THREADS - 1 && started < batch->count / 4 &&
            pthread_create(&threads[started], NULL, work, batch) == 0)
         started++;
     work_with(batch, remote);
     while (started > 0)
         pthread_join(threads[--started], NULL);
-    fputs(batch->sync->has_bar ? "\r\033[K" : "", stderr);
-    batch->sync->has_bar = false;
+    clear_progress();
 }
 
 // ------------------------------------------------------------------------------------------ a pass

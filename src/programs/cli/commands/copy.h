@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: MIT
+// weft copy merges documents from a source into a target, which is a running node or an archive.
+//
+//   command_copy.c   decides what the target lacks, and whether the two histories may be merged
+//   copy_target.c    reads and writes the two kinds of targets
+//
+// Functions return an exit code, and have printed the reason (docs/decisions/0220).
+#ifndef WEFT_PROGRAMS_CLI_COPY_H
+#define WEFT_PROGRAMS_CLI_COPY_H
+
+#include "programs/cli/credential.h"
+#include "programs/cli/source/source.h"
+
+struct copy_target {
+    const char *text; // as given; borrowed
+    bool is_archive;
+    bool is_dry_run;      // nothing is written
+    bool has_failed;      // it will accept nothing more, for example because its disk is full
+    struct source source; // the node, or the archive as it was; without a kind if there was none
+    char token[CREDENTIAL_ROOM];
+    // Of the new archive:
+    FILE *file;
+    uint64_t offset;
+    json_t *written; // the names of its records, as keys
+};
+
+/// A document as the target has it.
+struct copy_state {
+    const char *name; // borrowed
+    struct weft_epoch epoch;
+    struct weft_buffer version;    // empty: the document does not exist
+    char digest[HEX_DIGEST_BYTES]; // only at a node
+    struct weft_doc *doc;          // owned; only in an archive or a dry run
+    struct times times;            // of `doc`
+};
+
+/// Opens the target that a command line names. Always call copy_target_close() afterwards.
+int copy_target_open(struct copy_target *target, const char *text,
+                     const struct arguments *arguments);
+/// Completes an archive with the records that it had before, or discards the new one.
+int copy_target_close(struct copy_target *target, bool discards);
+
+/// Finds out what the target has of a document. Always call copy_state_finish() afterwards.
+int copy_state_init(struct copy_state *state, struct copy_target *target, const char *name);
+void copy_state_finish(struct copy_state *state);
+
+/// Adds operations to a document at the target, and to `state->doc` if that is loaded.
+/// @param delta In the name and epoch of `state`; empty: there is nothing new.
+int copy_target_merge(struct copy_target *target, struct copy_state *state, struct span delta,
+                      const struct times *times);
+
+/// Finds out whether the target lacks a file. One that was deleted there is not missing.
+int copy_target_lacks_file(bool *lacks_out, struct copy_target *target, const char *name,
+                           const char *hash);
+int copy_target_put_file(struct copy_target *target, const char *name, const char *hash,
+                         struct span bytes);
+
+/// Prints how a document has changed since a version, like weft diff (command_past.c).
+int copy_print_changes(const struct arguments *arguments, struct weft_doc *doc,
+                       const struct weft_buffer *version);
+
+#endif

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: MIT
+// Implements programs/cli/temporary.h.
+#include "programs/cli/temporary.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "programs/cli/command.h"
+
+// These are static because a signal handler needs them. Empty: there is none.
+static char partial[PATH_MAX + 16];
+static char directory[PATH_MAX];
+
+/// Removes a directory and all that is in it, with functions that a signal handler may call.
+static void remove_tree(int parent, const char *name)
+{
+    _Alignas(struct dirent64) char entries[2048];
+    int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0)
+        return;
+    ssize_t size = getdents64(fd, entries, sizeof(entries)); // a store has only a few files
+    for (ssize_t at = 0; at < size;) {
+        const struct dirent64 *entry = (const void *)(entries + at);
+        if (entry->d_name[0] != '.' && unlinkat(fd, entry->d_name, 0) != 0)
+            remove_tree(fd, entry->d_name);
+        at += entry->d_reclen;
+    }
+    close(fd);
+    unlinkat(parent, name, AT_REMOVEDIR);
+}
+
+void temporary_directory_remove(void)
+{
+    remove_tree(AT_FDCWD, directory);
+    directory[0] = '\0';
+}
+
+static void remove_all(int number)
+{
+    unlink(partial);
+    temporary_directory_remove();
+    signal(number, SIG_DFL);
+    raise(number);
+}
+
+/// Makes signals clean up, unless they are ignored, as with nohup(1).
+static void catch_signals(void)
+{
+    static const int numbers[] = {SIGHUP, SIGINT, SIGTERM};
+    for (size_t i = 0; i < sizeof(numbers) / sizeof(*numbers); i++)
+        if (signal(numbers[i], remove_all) == SIG_IGN)
+            signal(numbers[i], SIG_IGN);
+}
+
+int temporary_directory_create(const char **path_out)
+{
+    const char *parent = getenv("TMPDIR");
+    parent = parent && parent[0] != '\0' ? parent : "/tmp";
+    char name[PATH_MAX]; // the handler must not see a name that mkdtemp() is only trying
+    snprintf(name, sizeof(name), "%s/weft-XXXXXX", parent);
+    catch_signals();
+    if (!mkdtemp(name))
+        return print_error(EXIT_REFUSED, "cannot write to %s: %s; set TMPDIR", parent,
+                           strerror(errno));
+    *path_out = memcpy(directory, name, sizeof(name));
+    return EXIT_FINE;
+}
+
+int temporary_file_open(FILE **file_out, const char *name)
+{
+    if (strcmp(name, "-") == 0) {
+        *file_out = stdout;
+        if (!isatty(STDOUT_FILENO))
+            return EXIT_FINE;
+        return print_error(EXIT_USAGE, "a terminal would damage the data; redirect the output, and "
+                                       "run docker or kubectl without -t");
+    }
+    snprintf(partial, sizeof(partial), "%s.partial-XXXXXX", name);
+    catch_signals();
+    int fd = mkostemp(partial, O_CLOEXEC);
+    *file_out = fd < 0 ? NULL : fdopen(fd, "w");
+    return *file_out ? EXIT_FINE
+                     : print_error(EXIT_REFUSED, "cannot write %s: %s", name, strerror(errno));
+}
+
+int temporary_file_close(FILE *file, const char *name, int code)
+{
+    if (file == stdout)
+        return code;
+    if (code == EXIT_FINE &&
+        (fflush(file) != 0 || fsync(fileno(file)) != 0 || rename(partial, name) != 0))
+        code = print_error(EXIT_REFUSED, "cannot write %s: %s", name, strerror(errno));
+    fclose(file);
+    if (code != EXIT_FINE)
+        unlink(partial);
+    partial[0] = '\0';
+    return code;
+}

@@ -1,0 +1,359 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""docs/guides/copy.md with real nodes: weft copy merges documents between clusters, drafts and archives."""
+import contextlib
+import hashlib
+import json
+import os
+import pathlib
+import random
+import select
+import socket
+import socketserver
+import struct
+import threading
+import time
+
+from support import archive
+from support.client import Editor
+from support.cluster import Cluster, Failed, wait_until, weft
+from support.libweft import Document
+from support.tap import run
+
+REFUSED = 4
+IMAGE = b"\x89PNG\r\n\x1a\n" + random.Random(2).randbytes(100_000)
+
+
+def expect(found, wanted, what):
+    if found != wanted:
+        raise Failed(f"{what}: {found!r} instead of {wanted!r}")
+
+
+def copy(*arguments, **options):
+    return weft("copy", *arguments, **options).stderr.decode()
+
+
+def refused(words, *arguments, code=REFUSED, **options):
+    result = weft("copy", *arguments, check=False, **options)
+    if result.returncode != code or words not in result.stderr.decode():
+        raise Failed(f"copy {arguments}: exit {result.returncode}, {result.stderr!r}; wanted {code}, {words!r}")
+
+
+def file_path(data):
+    return "/files/" + hashlib.blake2b(data, digest_size=32).hexdigest()
+
+
+def call(node, method, name, suffix="", body=None, status=None, **headers):
+    response = node.request(method, node.document(name, suffix), body,
+                            {key.replace("_", "-"): value for key, value in headers.items()})
+    expect(response.status == status if status else response.status < 300, True, (response.status, response.body))
+    return response.body
+
+
+def put(node, name, text, **headers):
+    call(node, "PUT", name, "", text, **headers)
+
+
+def put_rich(node, name, text, **headers):
+    call(node, "PUT", name, "?rich=1", text, Content_Type="text/markdown", **headers)
+
+
+def authors(place, name):
+    """The author of each part of the text."""
+    return {row["text"]: row["author"] for row in json.loads(weft("blame", place, name, "-o", "json").stdout)}
+
+
+def digest(place, name):
+    return json.loads(weft("dump", place, name, "-o", "json").stdout)["digest"]
+
+
+def describe(place, name):
+    """Everything that people can see of a document's past, without the ids that depend on its name."""
+    log = json.loads(weft("log", place, name, "-o", "json").stdout)
+    return (weft("cat", place, name, "--format", "json").stdout, weft("dump", place, name, "--files").stdout,
+            [(row["author"], row["time"]) for row in log], len(weft("label", place, name).stdout.splitlines()))
+
+
+@contextlib.contextmanager
+def two_clusters(guarded=False):
+    """Two nodes that know nothing of each other. With access control, each has a `token` function."""
+    with Cluster(1) as cluster:
+        cluster.add(join=False)
+        for node in cluster:
+            secret = pathlib.Path(cluster.folder, f"{node.name}.secret")
+            secret.write_text(random.randbytes(32).hex())
+            secret.chmod(0o600)
+            node.options = ["--auth-secret", str(secret)] if guarded else []
+            node.token = lambda who, *rights, secret=secret: weft(
+                "token", "make", "--secret", secret, "--sub", who, "--name", who, *rights).stdout.decode().strip()
+            node.start()
+        yield cluster.folder, cluster[0], cluster[1]
+
+
+@contextlib.contextmanager
+def counting_proxy(node, limit=None):
+    """Forwards connections to a node, and collects the sizes of what it is sent. After `limit` bytes it hangs up."""
+    sent = []
+
+    class Forward(socketserver.BaseRequestHandler):
+        def handle(self):
+            with socket.create_connection((node.address, 9338)) as inner:
+                while ready := select.select([self.request, inner], [], [])[0]:
+                    data = ready[0].recv(4096)
+                    sent.append(len(data) if ready[0] is self.request else 0)
+                    if not data or limit and sum(sent) > limit:
+                        return
+                    (inner if ready[0] is self.request else self.request).sendall(data)
+
+    with socketserver.ThreadingTCPServer((node.address, 0), Forward) as server:
+        threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
+        try:
+            yield f"http://{node.address}:{server.server_address[1]}", sent
+        finally:
+            server.shutdown()
+
+
+def whole_documents():
+    """a document arrives with its history, times, comments and images, from and through every kind of source"""
+    with two_clusters() as (folder, source, target):
+        put_rich(source, "a/b", "# Plan\n", X_Weft_Author="Ada")
+        put_rich(source, "a/b", f"# Plan\n\n**Look** ![a]({file_path(IMAGE)[1:]})\n", X_Weft_Author="Bob")
+        call(source, "PUT", "a/b", file_path(IMAGE), IMAGE)
+        call(source, "POST", "a/b", "/comments", '{"from": 0, "to": 3, "body": "Why?"}')
+        weft("label", source.url, "a/b", "sent")
+        weft("backup", source.url, f"{folder}/backup.gz")
+        original, second = describe(source.url, "a/b"), int(time.time())
+        wait_until(lambda: time.time() > second + 1, 10, "the next second, so that wrong times would show")
+
+        copy(source.url, "a/b", f"{folder}/one.weft")
+        stream = weft("copy", source.data, "a/b", "-").stdout
+        expect(stream, pathlib.Path(folder, "one.weft").read_bytes(), "the same archive on stdout")
+        expect([(kind, name[:4]) for kind, name, _ in archive.read(stream)], [(1, b"a/b"), (2, b"a/b\1")], "records")
+        copy(f"{folder}/backup.gz", "a/b", target.data)
+        for name, place in (("url", source.url), ("archive", f"{folder}/one.weft"), ("pipe", "-")):
+            copy(place, "a/b", target.url, name, stdin=stream)
+        for name in ("a/b", "url", "archive", "pipe"):
+            expect(describe(target.url, name), original, name)
+            expect(call(target, "GET", name, file_path(IMAGE)), IMAGE, "the image")
+            expect(b"Why?" in call(target, "GET", name, "/comments"), True, "the comment")
+        for place in (f"{folder}/one.weft", f"{folder}/backup.gz"):
+            expect(describe(place, "a/b"), original, place)
+            weft("verify", "--all", "--nodes", f"{source.url},{place}")
+            weft("check", place)
+        refused("no document", source.url, "missing", f"{folder}/two.weft", code=1)
+        expect([name for name in os.listdir(folder) if name.startswith("two")], [], "what a failure leaves")
+
+
+def both_ways():
+    """two clusters edit one document and merge it both ways; only what is missing is sent"""
+    with two_clusters() as (_, home, ship):
+        filler = random.Random(1).randbytes(50_000).hex()
+        put(home, "log", f"Monday\n{filler}\n", If_None_Match="*")
+        copy(home.url, "log", ship.url)
+        put(home, "log", f"Sunday\nMonday\n{filler}\n", X_Weft_Author="Ada")
+        put(ship, "log", f"Monday\n{filler}\nTuesday\n", X_Weft_Author="Ben")
+        call(ship, "PUT", "log", file_path(IMAGE), IMAGE)
+        expect("and 1 file" in copy(ship.url, "log", home.url), True, "the file")
+        with counting_proxy(ship) as (url, sent):
+            expect("and 0 files" in copy(home.url, "log", url), True, "a file that the target has")
+            expect(sum(sent) < 3000, True, f"{sum(sent)} bytes were sent")
+        weft("verify", "--all", "--nodes", f"{home.url},{ship.url}")
+        expect(home.text("log"), f"Sunday\nMonday\n{filler}\nTuesday\n", "the text")
+        expect(copy(home.url, "log", ship.url), "log: already up to date\n", "once more")
+        call(home, "DELETE", "log", file_path(IMAGE))
+        expect(copy(ship.url, "log", home.url), "log: already up to date\n", "after the file was deleted")
+
+
+def interrupted():
+    """a copy that is cut off, or finds no room, harms nothing and can be repeated"""
+    with two_clusters() as (folder, home, ship):
+        put(home, "a", "text")
+        call(home, "PUT", "a", file_path(IMAGE), IMAGE)
+        with counting_proxy(ship, limit=50_000) as (url, _):
+            refused("", home.url, "a", url, code=3)
+        expect("0 operations and 1 file" in copy(home.url, "a", ship.url), True, "the rest")
+        put(home, "b", "small")
+        file = pathlib.Path(folder, "x.weft")
+        copy(home.url, "b", file)
+        before = file.read_bytes()
+        refused("cannot write", home.url, "a", file, prefix=["sh", "-c", 'trap "" XFSZ; ulimit -f 20; exec "$0" "$@"'])
+        expect((file.read_bytes(), list(file.parent.glob("x.weft.*"))), (before, []), "the archive")
+
+
+def drafts():
+    """a draft is refreshed and merged back, and a dry run shows the changes without making them"""
+    with Cluster(1).start() as cluster:
+        node = cluster[0]
+        put_rich(node, "plan", "# Plan\n\nLeave on Friday.\n", If_None_Match="*")
+        expect("would be copied" in copy(node.url, "plan", node.url, "draft", "--dry-run"), True, "a dry run")
+        expect(node.text("draft"), None, "after a dry run")
+        copy(node.url, "plan", node.url, "draft")
+        put_rich(node, "draft", "# Plan\n\nLeave on **Monday**.\n")
+        put_rich(node, "plan", "# Our plan\n\nLeave on Friday.\n")
+        before = digest(node.url, "plan")
+        shown = weft("copy", node.url, "draft", node.url, "plan", "--dry-run").stdout.decode()
+        expect(all(part in shown for part in ("[-Fri", "{+Mon", "{+bold+}")) and "{+Our" not in shown, True, shown)
+        expect(digest(node.url, "plan"), before, "after a dry run")
+        for source, target in (("plan", "draft"), ("draft", "plan"), ("draft", "plan")):
+            copy(node.url, source, node.url, target)
+            expect(call(node, "GET", target, Accept="text/markdown"), b"# Our plan\n\nLeave on **Monday**.\n", target)
+
+
+def refusals():
+    """unrelated, renewed and forked histories are refused, and so are names that were deleted or erased"""
+    with two_clusters() as (folder, home, ship):
+        long = random.Random(3).randbytes(10_000).hex()
+        for name in ("renewed", "deleted", "erased", "again", "forked"):
+            put(home, name, long, If_None_Match="*")
+        copy(home.url, "--prefix", "", ship.url)
+        put(home, "renewed", long + "more")  # its first run of initial text will stay the same
+        for node in (home, ship):
+            put(node, "unrelated", node.name)
+            call(node, "PATCH", "forked", "", json.dumps([{"append": node.name[::-1] * (1 + (node is ship))}]),
+                 X_Weft_Id="0000000000000007.0", Content_Type="application/json",
+                 If_Match=f'"{digest(node.url, "forked")}"')
+        copy(home.url, "unrelated", f"{folder}/x.weft")
+        weft("renew", home.url, "renewed")
+        weft("rm", home.url, "deleted")
+        for name in ("erased", "again"):
+            weft("erase", home.url, name)
+        put(home, "again", long, If_None_Match="*")
+        put(ship, "again", long + "secret")
+        before = weft("ls", home.url).stdout
+        for extra in ((), ("--dry-run",)):
+            for name, words in (("renewed", "no common operation"), ("unrelated", "no common operation"),
+                                ("deleted", "deleted or erased"), ("erased", "deleted or erased"),
+                                ("again", "erased at the target"), ("forked", "different edits under one id")):
+                refused(words, ship.url, name, home.url, *extra)
+                refused("another name", ship.url, name, home.url, *extra)
+        refused("no common operation", ship.url, "unrelated", f"{folder}/x.weft")
+        refused("no common operation", home.url, "renewed", ship.url)
+        expect(weft("ls", home.url).stdout, before, "the target")
+        put(ship, "new", "text")
+        refused("1 new, 0 merged, 0 already up to date, 6 failed", ship.url, "--prefix", "", home.url)
+        # A copy that was made after the renewal can be merged back.
+        copy(home.url, "renewed", ship.url, "later")
+        put(ship, "later", long + "more and more")
+        copy(ship.url, "later", home.url, "renewed")
+        expect(home.text("renewed"), long + "more and more", "the renewed document")
+
+
+def archives_merge():
+    """an archive keeps what it has, and takes new edits and documents"""
+    with two_clusters() as (folder, home, ship):
+        file = f"{folder}/team.weft"
+        for name in ("team/a", "team/b", "other"):
+            put(home, name, f"{name}\n")
+        call(home, "PUT", "team/b", file_path(IMAGE), IMAGE)
+        copy(home.url, "--prefix", "team/", file)
+        copy(file, "--prefix", "team/", ship.url, "ours/")
+        put(home, "team/a", "home\nteam/a\n")
+        put(ship, "ours/a", "team/a\nship\n")
+        copy(home.url, "team/a", file)
+        copy(ship.url, "ours/a", file, "team/a")
+        copy(home.url, "other", file)
+        copy(file, "--prefix", "", home.url)
+        expect(home.text("team/a"), "home\nteam/a\nship\n", "the merged text")
+        weft("verify", "--all", "--nodes", f"{home.url},{file}")
+        refused("no document begins", home.url, "--prefix", "none/", file, code=1)
+
+
+def with_access_control():
+    """a writer passes on the edits of others; verified authors stay verified, and copying both ways settles"""
+    with two_clusters(guarded=True) as (folder, home, ship):
+        def signed(node, who):
+            return {"Authorization": "Bearer " + node.token(who, "*=write")}
+
+        def travel(source, target, right="write"):
+            token = pathlib.Path(folder, "token")
+            token.write_text(target.token("Bob", f"plan={right}"))
+            return weft("copy", source.url, "plan", target.url, "--target-token", token, check=False,
+                        env={"WEFT_TOKEN": source.token("Bob", "plan=read")})
+
+        put(home, "plan", "one\n", **signed(home, "Ada"))
+        call(home, "PUT", "plan", file_path(IMAGE), IMAGE, **signed(home, "Ada"))
+        expect(travel(home, ship, "comment").returncode, REFUSED, "with the right to comment")
+        expect(travel(home, ship).stderr, b"plan: copied with its history and 1 file\n", "with the right to write")
+        expect(authors(ship.data, "plan"), {"one\n": "Ada, passed on by Bob"}, "on the ship")
+        expect(travel(ship, home).stderr, b"plan: already up to date\n", "when only receipts are missing")
+        put(ship, "plan", "one\ntwo\n", **signed(ship, "Cem"))
+        expect(travel(ship, home).returncode, 0, "merging back")
+        expect(authors(home.data, "plan"), {"one\n": "Ada", "two\n": "Cem, passed on by Bob"}, "at home")
+        before = digest(home.data, "plan"), digest(ship.data, "plan")
+        for source, target in ((home, ship), (ship, home)):
+            expect(travel(source, target).stderr, b"plan: already up to date\n", "afterwards")
+        expect((digest(home.data, "plan"), digest(ship.data, "plan")), before, "the digests")
+
+        # The control socket is trusted with new authors, but cannot change the old ones.
+        put(home, "plan", "one\ntwo\nthree\n", **signed(home, "Dee"))
+        copy(home.data, "--prefix", "", ship.data)
+        expect(authors(ship.data, "plan"), {"one\n": "Ada, passed on by Bob", "two\n": "Cem", "three\n": "Dee"},
+               "through the control socket")
+
+        # Receipts from a node that Mallory runs prove nothing, and she cannot moderate comments there either.
+        put(ship, "plan", "one\ntwo\nthree\nforged\n", **signed(ship, "Ada"))
+        travel(ship, home)
+        expect(authors(home.data, "plan")["forged\n"], "Ada, passed on by Bob", "a name from elsewhere")
+        made = call(home, "POST", "plan", "/comments", '{"from": 0, "to": 3, "body": "No."}', **signed(home, "Ada"))
+        travel(home, ship)
+        call(ship, "DELETE", "plan", "/comments?comment=" + json.loads(made)["id"],
+             Authorization="Bearer " + ship.token("Mallory", "*=manage"))
+        result = travel(ship, home)
+        expect((result.returncode, b"only a manager" in result.stderr), (REFUSED, True), result.stderr)
+        expect(travel(ship, home, "manage").returncode, 0, "as a manager")
+
+
+def hostile_imports():
+    """an import cannot backdate edits, bring junk, or fail the edits of others"""
+    with Cluster(1).start() as cluster:
+        node, query = cluster[0], "/import?epoch=" + "0" * 48
+        ada = Editor("a", agent=1).connect(node.address)
+        ada.insert(0, "text")
+        ada.wait_acked()
+        times = weft("blame", node.url, "a").stdout
+        for body in (b"x", b"\xff" * 9, bytes(4), b"\1\0\0\0\0junk"):
+            call(node, "POST", "a", query, body, status=400)
+        call(node, "POST", "a", "/import", b"x", status=412)
+        call(node, "POST", "b", query, b"x", status=412)
+        other = Document("a")
+        other.apply(ada.replica.own(1, 0))
+        other.set_agent(2)
+        other.insert(4, "!")
+        first = other.own(2, 0)
+        backdating = b"\0\1" + struct.pack("<Q", 1) + b"\1\x7f\2"  # agent 1: 127 operations in 1970
+        call(node, "POST", "a", query, struct.pack("<I", len(backdating)) + backdating + first)
+        ada.insert(4, "s")
+        ada.wait_acked()
+        rows = weft("blame", node.url, "a").stdout
+        expect(b"1970" in rows + times, False, rows)
+        other.insert(0, "lost")
+        other.set_agent(3)
+        other.insert(2, "needs the lost one")
+        call(node, "POST", "a", query, bytes(4) + other.own(3, 0), status=422)
+        expect(ada.errors, [], "errors of somebody else")
+
+
+def with_shards():
+    """all documents with a prefix are copied from and to a cluster with shards"""
+    with Cluster(1).start() as other, Cluster(1) as sharded:
+        first = sharded[0]
+        first.shard = "a"
+        sharded.add_shard("b")
+        sharded.start().move("512-1023", "b")
+        laptop, names = other[0], [f"n/{number}" for number in range(12)]
+        for name in names:
+            put(laptop, name, name)
+            call(laptop, "PUT", name, file_path(name.encode()), name.encode())
+        expect("12 new" in copy(laptop.url, "--prefix", "n/", first.url), True, "into the shards")
+        counts = [len(weft("ls", node.data).stdout.splitlines()) for node in sharded]
+        expect(min(counts) > 2, True, f"documents of each shard: {counts}")
+        for name in names:
+            weft("put", first.url, name, stdin=f"{name} edited".encode())
+        expect("12 merged" in copy(first.url, "--prefix", "n/", laptop.url), True, "and back")
+        copy(first.url, "--prefix", "", f"{other.folder}/all.weft")
+        for place in (first.url, laptop.url):
+            weft("verify", "--all", "--nodes", f"{other.folder}/all.weft,{place}")
+
+
+run(whole_documents, both_ways, interrupted, drafts, refusals, archives_merge, with_access_control, hostile_imports,
+    with_shards)
