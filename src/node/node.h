@@ -236,8 +236,7 @@ struct node_event {
 
 /// Creates a node from its store: reads the format record, the feeds and the journal, and starts a
 /// new incarnation. The incarnation is committed before the node sends anything.
-/// @return WEFT_OK, WEFT_MALFORMED, WEFT_STORAGE or
-/// WEFT_NO_MEMORY.
+/// @return WEFT_OK, WEFT_MALFORMED, WEFT_STORAGE or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status node_create(struct node **node_out,
                                            const struct node_config *config);
 /// Frees a node without sending anything, so drain it first. Its worker must have stopped. NULL is

@@ -116,6 +116,10 @@ def unknown_kinds():
         for method, path in (("PUT", ""), ("POST", "/renew")):
             expect(old.request(method, old.document("later", path), b"").status, 423, method)
         expect(send(old, "other", 1), None, "another document")
+        trace = f"{cluster.folder}/trace.json.gz"
+        weft("trace", "generate", "--edits", 200, trace)
+        weft("replay", trace, "--doc", "replayed", "--to", f"{new.url},{old.url}", "--switch-every", 50)
+        cluster.wait_equal("replayed")
         expect("document_read_only" in log_of(old), True, "the log says why")
         new.stop()
         third = cluster.add(join=False)
