@@ -90,7 +90,7 @@ def commands():
             weft("rm", url, name)
             refuse(1, "no document", "cat", url, name)
         for arguments in (("cluster", "--help"), ("help", "cluster")):
-            if b"weft cluster forget URL|DIR NODE" not in weft(*arguments).stdout:
+            if b"  cluster forget  " not in weft(*arguments).stdout:
                 raise Failed(f"{arguments} does not show the commands of its group")
         named = re.findall(r"^  (\S+(?: \S+)?)  ", weft("help").stdout.decode(), re.MULTILINE)
         for name in named[:2] if sanitized() else named:
