@@ -236,6 +236,10 @@ AS_WRITTEN = [
     "**[a](b)** [**a**](b) **[a](b) c** ***a*** **_a_** ~~**a**~~ <sup>[a](b)</sup>", "**a**  \n**b**",
     "- a\n\n- b", "- a\n  ```\n  b\n  ```\n  c\n  > d\n- e", "- [ ] a\n- b\n- [x] c", "3. [ ] a\n4. b",
     "| a |\n| --- |\n| b <br/>c<br> |", "a\n    <!-- b -->\n<br> c",
+    "> [//]: # (a remark)\n> text\n>\n> [a]: b\n\n[c]: d\nwords", "- [a]: b\n  text\n- [c]: d\n- # e\n  [f]: g",
+    "1. a\n\n   [b]: c\n   'title'\n\n2. d", "> | a |\n> |---|\n> | b | dropped by renderers |",
+    '[a *b*](javascript:void(0) "c") ![d](data:text/html,e) [](<f g> "h")', "a \\\nb",
+    "*a <em>b</em> c* <em>d</em> **[<strong>e</strong>](f)**",
 ]
 
 
@@ -255,6 +259,9 @@ def markdown_comes_back_as_it_was_written():
         equal(call(node, "POST", "missing", "/convert", "> " * 1000 + "a")[0], 413, "too deep to convert")
         put(node, "label", MARKDOWN, "[a][b][^c]\n\n[b]: d")
         equal(get(node, "label", MARKDOWN), "[a](d)[^c]\n\n[b]: d\n", "a link before a footnote")
+        put(node, "nested", MARKDOWN, "*a _b_ c* **d __e__**\n\nTitle\n===\n[f]: g")
+        equal(get(node, "nested", MARKDOWN), "*a <em>b</em> c* **d <strong>e</strong>**\n\n# Title\n\n[f]: g\n",
+              "nested emphasis, and a definition after an underlined heading")
         for words in ("$a$ and $$", "!!! a", "[^1]: [[a]]", "\\begin{a} [\\a] <u>b</u>"):
             put(node, "plain", JSON, block("doc", block("horizontalRule"), line(words), block("horizontalRule")))
             put(node, "copy", MARKDOWN, get(node, "plain", MARKDOWN))

@@ -178,7 +178,8 @@ static void put_inline(struct writer *writer, const struct weft_rich_node *node)
 {
     size_t counts[MARK_OTHER + 1] = {0};
     for (enum mark_type type = 0; type <= MARK_OTHER; type++) {
-        for (size_t i = 0; i < node->marks.count && vocabulary_mark_tag(type); i++) {
+        bool is_visible = vocabulary_mark_tag(type) && markdown_mark_repeated(type) == type;
+        for (size_t i = 0; i < node->marks.count && is_visible; i++) {
             bool repeats = type != MARK_OTHER && counts[type] > 0; // links must not be nested
             if (repeats || vocabulary_mark(&node->marks.all[i]) != type)
                 continue;

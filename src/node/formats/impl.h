@@ -69,6 +69,9 @@ enum mark_type {
     MARK_HIGHLIGHT,
     MARK_SUPERSCRIPT,
     MARK_SUBSCRIPT,
+    // These two are invisible. They remember emphasis inside the same emphasis.
+    MARK_INNER_BOLD,
+    MARK_INNER_ITALIC,
     MARK_CODE,
     MARK_VERBATIM, // the text is Markdown, and is written as it is
     // These two are invisible. They remember how the Markdown was written.
@@ -106,6 +109,8 @@ uint32_t vocabulary_number(const struct weft_rich_node *node, const char *key, u
 struct span vocabulary_string(struct weft_buffer *scratch, struct sink *sink, struct span json);
 /// Returns whether an address is relative, or begins with http:, https: or mailto:.
 bool vocabulary_url_is_safe(struct span url);
+/// Returns whether an address has a scheme that runs a script, or may be read as having one.
+bool vocabulary_url_may_run(struct span url);
 /// Returns files/HASH if the address is NAME/files/HASH, and otherwise the address itself.
 struct span vocabulary_url_without_name(struct span url);
 /// Writes NAME/ if the address that will follow is files/HASH.
@@ -118,7 +123,13 @@ void vocabulary_put_name(struct sink *sink, struct span url);
 /// Returns whether Markdown has no syntax for a mark, and uses its HTML element.
 static inline bool markdown_mark_is_html(enum mark_type type)
 {
-    return type >= MARK_UNDERLINE && type <= MARK_SUBSCRIPT;
+    return type >= MARK_UNDERLINE && type <= MARK_INNER_ITALIC;
+}
+
+/// Returns the mark that an inner mark repeats; any other mark for itself.
+static inline enum mark_type markdown_mark_repeated(enum mark_type type)
+{
+    return type == MARK_INNER_BOLD ? MARK_BOLD : type == MARK_INNER_ITALIC ? MARK_ITALIC : type;
 }
 
 /// Of marks with the same range, the one with the lowest rank is outermost, unless another has a

@@ -243,26 +243,11 @@ void markdown_put_quoted(struct writer *writer, struct span text, const char *sp
     }
 }
 
-/// Returns whether an address has a scheme that runs a script, or may be read as having one.
-static bool may_run(struct span url)
-{
-    char scheme[16] = "";
-    size_t size = 0;
-    if (vocabulary_url_is_safe(url) || span_begins(url, span_of_text("data:image/")))
-        return false;
-    for (; size < sizeof(scheme) - 1 && url.data[size] != ':'; size++) {
-        if (url.data[size] <= ' ')
-            return true;
-        scheme[size] = (char)(url.data[size] | 0x20); // lower case
-    }
-    return strstr(scheme, "script") || strcmp(scheme, "data") == 0;
-}
-
 /// Ends a link or an image. An address that could run a script is left out.
 static void put_target(struct writer *writer, struct span url_json, struct span title_json)
 {
     struct span url = decode(writer, url_json);
-    if (may_run(url))
+    if (vocabulary_url_may_run(url))
         url.size = 0;
     bool in_brackets = url.size == 0 || memchr(url.data, ' ', url.size);
     print(writer, in_brackets ? "](<" : "](");
@@ -331,7 +316,10 @@ void markdown_collect(struct writer *writer, const struct weft_rich_node *node)
     bool wraps = has_mark(&piece, MARK_SOFT_BREAK) && type == TYPE_OTHER && text.data[0] == ' ' &&
                  writer->line == TYPE_PARAGRAPH;
     piece.marks &= ~(1U << MARK_SOFT_BREAK);
-    // That mark grows over what people type after it.
+    for (enum mark_type inner = MARK_INNER_BOLD; inner <= MARK_INNER_ITALIC; inner++)
+        if (!has_mark(&piece, markdown_mark_repeated(inner)))
+            piece.marks &= ~(1U << inner);
+    // MARK_UNESCAPED grows over what people type after it.
     if (type != TYPE_OTHER || has_mark(&piece, MARK_CODE) ||
         (text.data[0] != '[' && text.data[0] != ']'))
         piece.marks &= ~(1U << MARK_UNESCAPED);
@@ -556,7 +544,7 @@ static void put_piece(struct writer *writer, const struct piece *piece)
     struct span text = bytes_of(writer, piece->text);
     close_marks(writer, piece);
     if (piece->type == TYPE_HARD_BREAK) {
-        if (writer->cell_depth && writer->line_begun && writer->breaks == 0)
+        if (!span_is(text, "  ") && writer->line_begun && writer->breaks == 0)
             put_whitespace(writer);
         writer->breaks++;
         writer->break_source = text;

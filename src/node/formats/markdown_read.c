@@ -229,7 +229,7 @@ struct converter {
     enum weft_status status;
     struct values values;
     struct values marks;
-    struct weft_buffer text;         // a description of an image
+    struct weft_buffer text;         // a description of an image, or a link as source
     uint32_t open_marks[MARK_OTHER]; // how many nodes of each kind are around the current one
     int outer[MARK_OTHER];           // of the outermost of those: see markdown_mark_rank()
     uint32_t invisible_marks;
@@ -361,7 +361,8 @@ static void set_mark(struct converter *converter, enum mark_type type)
 static void set_marks(struct converter *converter)
 {
     for (enum mark_type type = MARK_LINK; type < MARK_OTHER; type++)
-        if (converter->open_marks[type] > 0)
+        if (converter->open_marks[markdown_mark_repeated(type)] >
+            (markdown_mark_repeated(type) != type))
             set_mark(converter, type);
 }
 
@@ -417,14 +418,22 @@ static cmark_node *next_below(cmark_node *root, cmark_node *node)
     return node == root ? NULL : cmark_node_next(node);
 }
 
+/// Appends text to `converter->text`, with a backslash before each `special` character.
+static void append_text(struct converter *converter, const char *text, const char *special)
+{
+    struct span rest = without_signals(text);
+    for (size_t i = 0; i < rest.size; i++)
+        if ((strchr(special, rest.data[i]) && weft_buffer_append(&converter->text, "\\", 1)) ||
+            weft_buffer_append(&converter->text, rest.data + i, 1))
+            converter->status = WEFT_NO_MEMORY;
+}
+
 static void add_image(struct converter *converter, uint32_t depth, cmark_node *image)
 {
     converter->text.size = 0;
     for (cmark_node *node = image; (node = next_below(image, node));) {
         const char *text = is_a(node, "softbreak") ? " " : cmark_node_get_literal(node);
-        struct span part = without_signals(text ? text : "");
-        if (weft_buffer_append(&converter->text, part.data, part.size))
-            converter->status = WEFT_NO_MEMORY;
+        append_text(converter, text ? text : "", "");
     }
     set_string(&converter->values, "alt", span_of_buffer(&converter->text));
     set_string(&converter->values, "src",
@@ -456,7 +465,7 @@ static void pair_tags(cmark_node *parent, enum mark_type type)
             continue;
         cmark_node *mark = cmark_node_new_with_mem(CMARK_NODE_EMPH, &parser_memory);
         enum mark_type *data = sandbox_calloc(1, sizeof(*data));
-        *data = type;
+        *data = markdown_mark_repeated(type);
         cmark_node_set_user_data(mark, data);
         while (cmark_node_next(start) != node)
             cmark_node_append_child(mark, cmark_node_next(start));
@@ -467,18 +476,41 @@ static void pair_tags(cmark_node *parent, enum mark_type type)
     }
 }
 
+/// Returns whether a node is a link or an image that stays source: its address could run a script,
+/// or it is a link without any text that could carry the mark.
+static bool stays_source(cmark_node *node)
+{
+    const char *url = cmark_node_get_url(node);
+    return url && (vocabulary_url_may_run(span_of_text(url)) ||
+                   (is_a(node, "link") && !cmark_node_first_child(node)));
+}
+
 /// Returns the mark that a node stands for, or MARK_OTHER.
 static enum mark_type mark_of(cmark_node *node)
 {
     const enum mark_type *type = cmark_node_get_user_data(node);
     if (type)
         return *type;
+    if (stays_source(node))
+        return MARK_OTHER;
     return is_a(node, "link")            ? MARK_LINK
            : is_a(node, "strong")        ? MARK_BOLD
            : is_a(node, "emph")          ? MARK_ITALIC
            : is_a(node, "strikethrough") ? MARK_STRIKE
            : is_a(node, "code")          ? MARK_CODE
                                          : MARK_OTHER;
+}
+
+/// Returns whether the tags of a mark count as that mark among a node's children. <em> and <strong>
+/// do so only inside the same emphasis, where the writer uses them.
+static bool may_pair_tags(cmark_node *node, enum mark_type type)
+{
+    if (markdown_mark_repeated(type) == type)
+        return markdown_mark_is_html(type);
+    for (int i = 0; node && i < MARK_CODE; i++, node = cmark_node_parent(node))
+        if (mark_of(node) == markdown_mark_repeated(type))
+            return true;
+    return false;
 }
 
 /// Returns the attribute `outer` that keeps a mark around the marks with the same range.
@@ -493,29 +525,44 @@ static int measure_outer(cmark_node *node, int depth_max)
     return inner == 0 && is_usual ? 0 : inner + 1;
 }
 
-/// Notes that a node begins (`step` 1) or ends (-1), if it stands for a mark.
-static void count_mark(struct converter *converter, cmark_node *node, int step)
+/// Adds the end of a link or an image as source: ](ADDRESS "TITLE").
+static void add_target(struct converter *converter, uint32_t depth, cmark_node *link)
 {
-    enum mark_type type = mark_of(node);
-    if (type == MARK_OTHER)
-        return;
-    if (converter->open_marks[type] == 0)
-        converter->outer[type] = measure_outer(node, MARK_CODE);
-    if (converter->open_marks[type] == 0 && type == MARK_LINK)
-        converter->link = node;
-    converter->open_marks[type] += (uint32_t)step;
+    const char *url = cmark_node_get_url(link);
+    const char *title = cmark_node_get_title(link);
+    int open = 0;
+    for (const char *at = url; *at != '\0' && open >= 0; at++)
+        open += (*at == '(') - (*at == ')');
+    bool in_brackets = open != 0 || strpbrk(url, " \t") || (url[0] == '\0' && title[0] != '\0');
+    converter->text.size = 0;
+    append_text(converter, in_brackets ? "](<" : "](", "");
+    append_text(converter, url, "\\<>");
+    append_text(converter, in_brackets ? ">" : "", "");
+    append_text(converter, title[0] != '\0' ? " \"" : "", "");
+    append_text(converter, title, "\\\"");
+    append_text(converter, title[0] != '\0' ? "\")" : ")", "");
+    add_verbatim(converter, depth, span_of_buffer(&converter->text));
 }
 
-/// A link without text has nothing to carry its mark.
-static void add_empty_link(struct converter *converter, uint32_t depth, cmark_node *link)
+static void enter_node(struct converter *converter, uint32_t depth, cmark_node *node)
 {
-    struct span url = without_signals(cmark_node_get_url(link));
-    bool has_space = memchr(url.data, ' ', url.size);
-    converter->open_marks[MARK_LINK]--;
-    add_verbatim(converter, depth, span_of_text(has_space ? "[](<" : "[]("));
-    add_verbatim(converter, depth, url);
-    add_verbatim(converter, depth, span_of_text(has_space ? ">)" : ")"));
-    converter->open_marks[MARK_LINK]++;
+    enum mark_type type = mark_of(node);
+    if (stays_source(node))
+        add_verbatim(converter, depth, span_of_text(is_a(node, "image") ? "![" : "["));
+    if (type == MARK_OTHER || converter->open_marks[type]++ > 0)
+        return;
+    converter->outer[type] = measure_outer(node, MARK_CODE);
+    if (type == MARK_LINK)
+        converter->link = node;
+}
+
+static void leave_node(struct converter *converter, uint32_t depth, cmark_node *node)
+{
+    enum mark_type type = mark_of(node);
+    if (stays_source(node))
+        add_target(converter, depth, node);
+    else if (type != MARK_OTHER)
+        converter->open_marks[type]--;
 }
 
 /// A table cell or a heading is a single line of Markdown, so a <br> in it is a hard break.
@@ -541,10 +588,8 @@ static void add_leaf(struct converter *converter, uint32_t depth, cmark_node *no
         add_text(converter, depth, span_of_text("\n"));
     else if (is_a(node, "linebreak"))
         add_break(converter, depth, span_of_text(converter->has_backslash_breaks ? "" : "  "));
-    else if (is_a(node, "image"))
+    else if (is_a(node, "image") && !stays_source(node))
         add_image(converter, depth, node);
-    else if (is_a(node, "link") && !cmark_node_first_child(node))
-        add_empty_link(converter, depth, node);
     converter->skipped = 0;
 }
 
@@ -568,20 +613,20 @@ static void add_inline(struct converter *converter, uint32_t depth, cmark_node *
     converter->has_backslash_breaks = strstr(source, "\\\n");
     for (cmark_node *node = block; node && has_tags; node = next_below(block, node))
         for (enum mark_type type = MARK_LINK; type < MARK_OTHER; type++)
-            if (markdown_mark_is_html(type))
+            if (may_pair_tags(node, type))
                 pair_tags(node, type);
     cmark_node *node = cmark_node_first_child(block);
     while (node && converter->status == WEFT_OK) {
-        count_mark(converter, node, 1);
+        enter_node(converter, depth, node);
         add_leaf(converter, depth, node, !is_a(block, "paragraph"));
-        if (cmark_node_first_child(node) && !is_a(node, "image")) {
+        if (cmark_node_first_child(node) && (!is_a(node, "image") || stays_source(node))) {
             node = cmark_node_first_child(node);
             continue;
         }
-        count_mark(converter, node, -1);
+        leave_node(converter, depth, node);
         while (!cmark_node_next(node) && cmark_node_parent(node) != block) {
             node = cmark_node_parent(node);
-            count_mark(converter, node, -1);
+            leave_node(converter, depth, node);
         }
         node = cmark_node_next(node);
     }
@@ -626,22 +671,45 @@ static void add_verbatim_block(struct converter *converter, uint32_t depth, stru
         add(converter, WEFT_NODE_TEXT, depth + 1, source);
 }
 
-/// Returns the number of the line after a block. The parser's own is wrong for some HTML.
-static int end_line_of(cmark_node *block)
+static int count_lines(const char *text)
 {
-    int end = cmark_node_get_start_line(block);
-    if (!is_a(block, "html_block"))
-        return cmark_node_get_end_line(block) + 1;
-    for (const char *at = cmark_node_get_literal(block); *at != '\0'; at++)
-        end += *at == '\n';
-    return end;
+    int count = 0;
+    for (const char *at = text; *at != '\0'; at++)
+        count += *at == '\n';
+    return count;
+}
+
+/// Returns the number of the line after a block. The parser's own is wrong for some HTML, and for
+/// a heading that is underlined.
+static int end_line_of(const struct sandbox *sandbox, cmark_node *block)
+{
+    int start = cmark_node_get_start_line(block);
+    int last = cmark_node_get_end_line(block);
+    if (is_a(block, "html_block"))
+        return start + count_lines(cmark_node_get_literal(block));
+    struct span line = get_lines(sandbox, last, last + 1);
+    bool is_beyond = is_a(block, "heading") && last > start && line.size > 0 &&
+                     (!has_content(sandbox, last) ||
+                      line.data[strspn((const char *)line.data, " \t>=-")] != '\n');
+    return last + !is_beyond;
+}
+
+/// Returns the number of a block's first line. The parser's own includes definitions of links.
+static int first_line_of(const struct sandbox *sandbox, cmark_node *block)
+{
+    int start = cmark_node_get_start_line(block);
+    if (!is_a(block, "paragraph") && !is_a(block, "heading"))
+        return start;
+    int first = end_line_of(sandbox, block) - is_a(block, "heading") -
+                count_lines(cmark_node_get_string_content(block));
+    return first > start ? first : start;
 }
 
 static void add_html_block(struct converter *converter, uint32_t depth, cmark_node *block)
 {
     const struct sandbox *sandbox = converter->sandbox;
     int before = cmark_node_get_start_line(block) - 1;
-    int after = end_line_of(block);
+    int after = end_line_of(sandbox, block);
     const char *source = cmark_node_get_literal(block);
     const char *comment_end = strncmp(source, "<!--", 4) == 0 ? strstr(source, "-->") : NULL;
     set_flag(&converter->values, "hidden", comment_end && strcmp(comment_end, "-->\n") == 0);
@@ -758,28 +826,52 @@ static void add_block(struct converter *converter, uint32_t depth, cmark_node *b
     }
 }
 
-/// Adds the blocks in a block. The tree refuses boxes that are too deep, which ends the recursion.
-static void add_blocks(struct converter *converter, uint32_t depth, cmark_node *parent)
+/// Returns a line without the signs of the lists and quotes around it.
+static struct span without_prefix(struct span line)
 {
-    cmark_node *block = cmark_node_first_child(parent);
-    if (!block)
-        add_typed(converter, WEFT_NODE_LINE, depth, TYPE_PARAGRAPH);
-    for (; block && converter->status == WEFT_OK; block = cmark_node_next(block))
-        add_block(converter, depth, block);
+    const char *text = (const char *)line.data;
+    for (size_t marker = line.size; marker > 0; text += marker) {
+        text += strspn(text, " \t>");
+        marker = strspn(text, "0123456789");
+        bool is_marker = text[marker] != '\0' && strchr(marker > 0 ? ".)" : "-+*", text[marker]) &&
+                         isspace((uint8_t)text[marker + 1]);
+        marker = is_marker ? marker + 1 : 0;
+    }
+    return (struct span){(const uint8_t *)text,
+                         line.size - (size_t)(text - (const char *)line.data)};
+}
+
+/// Adds the lines [first, end) of the body as source.
+static void add_lines(struct converter *converter, uint32_t depth, int first, int end)
+{
+    converter->text.size = 0;
+    for (int number = first; number < end; number++) {
+        struct span line = get_lines(converter->sandbox, number, number + 1);
+        line = depth > 1 ? without_prefix(line) : line;
+        if (weft_buffer_append(&converter->text, line.data, line.size))
+            converter->status = WEFT_NO_MEMORY;
+    }
+    add_verbatim_block(converter, depth, span_of_buffer(&converter->text));
 }
 
 /// Adds the lines [first, end), which belong to no block, if they define links. The parser drops
 /// those, but verbatim text may use them, and people also write comments that way.
-static void add_definitions(struct converter *converter, int first, int end)
+/// @param next The block after them, or NULL.
+static bool add_definitions(struct converter *converter, uint32_t depth, int first, int end,
+                            cmark_node *next)
 {
-    for (; first < end; first++) {
-        struct span lines = get_lines(converter->sandbox, first, end);
-        if (lines.size > 0 && lines.data[strspn((const char *)lines.data, " ")] == '[') {
-            set_flag(&converter->values, "hidden", true);
-            add_verbatim_block(converter, 1, lines);
-            return;
-        }
-    }
+    const struct sandbox *sandbox = converter->sandbox;
+    int start = first;
+    while (start < end &&
+           !span_begins(without_prefix(get_lines(sandbox, start, start + 1)), span_of_text("[")))
+        start++;
+    if (start >= end)
+        return false;
+    set_flag(&converter->values, "hidden", true);
+    set_flag(&converter->values, "tightBefore", depth > 1 && has_content(sandbox, start - 1));
+    set_flag(&converter->values, "tightAfter", next && has_content(sandbox, end - 1));
+    add_lines(converter, depth, start, end);
+    return true;
 }
 
 /// Returns how many cells a line of a table has, without empty ones at its end.
@@ -795,44 +887,52 @@ static size_t count_cells(struct span line)
     return count;
 }
 
-/// Returns the lines of a table if a row has more cells than its header, which the parser drops.
-static struct span find_ragged_table(const struct sandbox *sandbox, cmark_node *block)
+/// Returns whether a block is a table with a row that has more cells than its header. The parser
+/// drops those.
+static bool is_ragged_table(const struct sandbox *sandbox, cmark_node *block)
 {
-    cmark_node *first =
-        is_a(block, "table") ? cmark_node_next(cmark_node_first_child(block)) : NULL;
-    for (cmark_node *row = first; row; row = cmark_node_next(row)) {
+    cmark_node *row = is_a(block, "table") ? cmark_node_first_child(block) : NULL;
+    while (row && (row = cmark_node_next(row))) {
         int line = cmark_node_get_start_line(row);
-        if (count_cells(get_lines(sandbox, line, line + 1)) >
+        if (count_cells(without_prefix(get_lines(sandbox, line, line + 1))) >
             cmark_gfm_extensions_get_table_columns(block))
-            return get_lines(sandbox, cmark_node_get_start_line(first) - 2,
-                             cmark_node_get_start_line(cmark_node_last_child(block)) + 1);
+            return true;
     }
-    return span_of_text("");
+    return false;
+}
+
+/// Adds the blocks in a block, or an empty paragraph. The tree refuses boxes that are too deep,
+/// which ends the recursion.
+static void add_blocks(struct converter *converter, uint32_t depth, cmark_node *parent)
+{
+    const struct sandbox *sandbox = converter->sandbox;
+    int line = cmark_node_get_start_line(parent); // the first one that no block has covered
+    for (cmark_node *block = cmark_node_first_child(parent); block && converter->status == WEFT_OK;
+         block = cmark_node_next(block)) {
+        add_definitions(converter, depth, line, first_line_of(sandbox, block), block);
+        if (is_ragged_table(sandbox, block))
+            add_lines(converter, depth,
+                      cmark_node_get_start_line(cmark_node_next(cmark_node_first_child(block))) - 2,
+                      cmark_node_get_start_line(cmark_node_last_child(block)) + 1);
+        else
+            add_block(converter, depth, block);
+        line = end_line_of(sandbox, block) > line ? end_line_of(sandbox, block) : line;
+    }
+    bool has_front_matter = depth == 1 && sandbox->front_matter.size > 0;
+    if (!add_definitions(converter, depth, line, end_line_of(sandbox, parent), NULL) &&
+        !cmark_node_first_child(parent) && !has_front_matter)
+        add_typed(converter, WEFT_NODE_LINE, depth, TYPE_PARAGRAPH);
 }
 
 static void add_document(struct converter *converter, cmark_node *document)
 {
     const struct sandbox *sandbox = converter->sandbox;
-    size_t empty_bytes = weft_rich_tree_stats(converter->tree).text_bytes;
-    int line = FIRST_LINE; // the first one that no block has covered
     if (sandbox->front_matter.size > 0) {
         set_flag(&converter->values, "hidden", true);
-        set_flag(&converter->values, "tightAfter", has_content(sandbox, line));
+        set_flag(&converter->values, "tightAfter", has_content(sandbox, FIRST_LINE));
         add_verbatim_block(converter, 1, sandbox->front_matter);
     }
-    for (cmark_node *block = cmark_node_first_child(document);
-         block && converter->status == WEFT_OK; block = cmark_node_next(block)) {
-        add_definitions(converter, line, cmark_node_get_start_line(block));
-        struct span table = find_ragged_table(sandbox, block);
-        if (table.size > 0)
-            add_verbatim_block(converter, 1, table);
-        else
-            add_block(converter, 1, block);
-        line = end_line_of(block) > line ? end_line_of(block) : line;
-    }
-    add_definitions(converter, line, sandbox->line_end);
-    if (weft_rich_tree_stats(converter->tree).text_bytes == empty_bytes)
-        add_typed(converter, WEFT_NODE_LINE, 1, TYPE_PARAGRAPH);
+    add_blocks(converter, 1, document);
 }
 
 static void convert(struct sandbox *sandbox, struct converter *converter, cmark_node *document)

@@ -48,6 +48,8 @@ static const struct {
     [MARK_HIGHLIGHT] = {"highlight", "mark"},
     [MARK_SUPERSCRIPT] = {"superscript", "sup"},
     [MARK_SUBSCRIPT] = {"subscript", "sub"},
+    [MARK_INNER_BOLD] = {"innerBold", "strong"},
+    [MARK_INNER_ITALIC] = {"innerItalic", "em"},
     [MARK_CODE] = {"code", "code"},
     [MARK_VERBATIM] = {"verbatim", "span"},
     [MARK_SOFT_BREAK] = {"softBreak", NULL},
@@ -171,6 +173,20 @@ bool vocabulary_url_is_safe(struct span url)
     return size == url.size ||
            (size < sizeof(scheme) && (strcmp(scheme, "http") == 0 || strcmp(scheme, "https") == 0 ||
                                       strcmp(scheme, "mailto") == 0));
+}
+
+bool vocabulary_url_may_run(struct span url)
+{
+    char scheme[16] = "";
+    size_t size = 0;
+    if (vocabulary_url_is_safe(url) || span_begins(url, span_of_text("data:image/")))
+        return false;
+    for (; size < sizeof(scheme) - 1 && url.data[size] != ':'; size++) {
+        if (url.data[size] <= ' ')
+            return true;
+        scheme[size] = (char)(url.data[size] | 0x20); // lower case
+    }
+    return strstr(scheme, "script") || strcmp(scheme, "data") == 0;
 }
 
 static bool is_file(struct span url)
