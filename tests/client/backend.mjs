@@ -239,6 +239,33 @@ async function aNodeThatLacksADocumentNeitherDeletesNorHidesIt() {
   await hook.exited;
 }
 
+async function aLongHistoryIsReadOnce() {
+  const target = await startTarget(), name = "long/plan", sizes = [];
+  const proxy = createServer(({ url, headers }, response) => {
+    forward(node.origin + url, { headers }, (answer) => {
+      if (answer.headers["content-type"] === "application/octet-stream") sizes.push(answer.headers["content-length"]);
+      answer.pipe(response.writeHead(answer.statusCode, answer.headers));
+    }).on("error", () => response.destroy()).end();
+  }).unref();
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  put("long.token", token());
+  const hook = start(process.env.WEFT_BINARY, "hook", `http://127.0.0.1:${proxy.address().port}`, "--to", target.url,
+    "--token", "long.token", "--state", "long.json", "--prefix", "long/");
+  await until("it has a position", () => readState("long.json").since);
+  const text = Array.from({ length: 50000 }, (_, number) => number).join(" "), bo = { credential: token(3600, "bo") };
+  const steps = [["PUT", text], ["PUT", `${text} more`, bo],
+    ["POST", JSON.stringify({ from: 0, to: 1, body: "Zero" }), { query: "/comments" }], ["DELETE"]];
+  for (const [index, [method, ...rest]] of steps.entries()) {
+    await request(method, name, ...rest);
+    await until("a webhook arrives", () => target.of(name).length > index);
+  }
+  assert.deepEqual(target.of(name).map(({ type, data }) => `${type} ${data.authors?.map((each) => each.name) ?? ""}`),
+    ["document.changed ada", "document.changed bo", "document.commented ada", "document.deleted "]);
+  assert(sizes.length >= 3 && sizes.filter((size) => size > 1000).length === 1, `it read ${sizes} bytes`);
+  hook.kill("SIGTERM");
+  await hook.exited;
+}
+
 async function theHookFailsAloudWhenItsTokenExpiresUnlessTheFileHasANewOne() {
   const target = await startTarget();
   const [expires, replaced] = [["expires", 2], ["replaced", 3600]].map(([name, seconds]) => {
@@ -354,7 +381,7 @@ await run([
   theHookFailsAloudWhenItsTokenExpiresUnlessTheFileHasANewOne, thePythonBackendSignsTokensAndEditsWhenAWebhookComes,
   aModelListsSearchesReadsAndEditsThroughMcp, everyBodyCanBeSentAsJsonOrAsBytes,
   webhooksHaveKindsAndAuthorsAndNoDocumentHoldsUpAnother, theMailExampleWritesAboutMentionsAndReplies,
-  aNodeThatLacksADocumentNeitherDeletesNorHidesIt,
+  aLongHistoryIsReadOnce, aNodeThatLacksADocumentNeitherDeletesNorHidesIt,
 ]);
 for (const child of children) child.kill();
 await Promise.all(children.map(({ exited }) => exited));

@@ -68,7 +68,7 @@ enum weft_status export_write(struct weft_buffer *out, const struct weft_doc *do
                               const struct export_options *options)
 {
     if (options->kind == EXPORT_HISTORY)
-        return weft_doc_delta_since(out, doc, NULL, 0);
+        return weft_doc_delta_since(out, doc, options->version.data, options->version.size);
     if (options->kind == EXPORT_CONTENT)
         return (options->version.size > 0 ? write_past : write_content)(out, doc, name, options);
     if (!export_fits(doc, DOC_FORMAT_HTML) ||

@@ -18,8 +18,10 @@ enum export_kind {
 
 struct export_options {
     enum export_kind kind;
-    enum doc_format format; // EXPORT_CONTENT, as the next two
-    struct span version;    // that the document has; empty: the latest
+    // One that the document has, or empty. EXPORT_CONTENT shows it instead of the latest, and
+    // EXPORT_HISTORY has only what came after it.
+    struct span version;
+    enum doc_format format; // EXPORT_CONTENT, as the next one
     bool hides_suggestions; // also in JSON
     uint32_t length;        // EXPORT_BEGINNING: in characters
 };

@@ -7,6 +7,7 @@
 #include "node/access/principal.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
+#include "node/requests/base.h"
 #include "node/rooms/room.h"
 #include "node/rooms/task.h"
 #include "node/storage/journal.h"
@@ -85,8 +86,9 @@ void export_respond(struct node *node, struct request_id id, const struct reques
                     const struct request_head *head, const char *durability)
 {
     struct waiting_export wanted = {.options = *options, .head = *head, .durability = durability};
-    if (!params->without_worker &&
-        task_suits(node, weft_doc_stats(room->doc).atoms * TASK_WEIGHT)) {
+    uint64_t atoms = weft_doc_stats(room->doc).atoms -
+                     (options->kind == EXPORT_HISTORY ? base_count_atoms(options->version) : 0);
+    if (!params->without_worker && task_suits(node, atoms * TASK_WEIGHT)) {
         struct request *request = request_create(node, id, params);
         if (request)
             enqueue(node, request, room, &wanted);

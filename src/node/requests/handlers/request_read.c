@@ -208,10 +208,11 @@ void handle_get_newer_text(struct node *node, struct request_id id,
         handle_get_text(node, id, params, room);
 }
 
-void handle_get_delta(struct node *node, struct request_id id, const struct request_params *params,
-                      struct room *room)
+/// @param known The version vector of what the requester has, or empty.
+static void respond_delta(struct node *node, struct request_id id,
+                          const struct request_params *params, struct room *room, struct span known)
 {
-    struct export_options options = {.kind = EXPORT_HISTORY};
+    struct export_options options = {.kind = EXPORT_HISTORY, .version = known};
     struct weft_digest digest;
     if (weft_doc_digest(&digest, room->doc)) {
         request_refuse(node, id, WIRE_INTERNAL, NULL);
@@ -219,8 +220,24 @@ void handle_get_delta(struct node *node, struct request_id id, const struct requ
     }
     struct request_head head = request_head_of(&room->head.epoch, &digest);
     const char *durability = room_on_disk(room) ? "durable" : NULL;
+    base_write_token(&node->version, room, (struct span){0});
+    head.version = span_of_buffer(&node->version);
     if (!respond_unchanged(node, id, params, export_content_type(&options), &head, durability))
         export_respond(node, id, params, room, &options, &head, durability);
+}
+
+void handle_get_delta(struct node *node, struct request_id id, const struct request_params *params,
+                      struct room *room)
+{
+    struct weft_buffer known;
+    weft_buffer_init(&known, &node->allocator);
+    enum weft_status status =
+        params->base.size > 0 ? base_find(&known, node, room, params->base) : WEFT_OK;
+    if (status)
+        base_refuse(node, id, room, status);
+    else
+        respond_delta(node, id, params, room, span_of_buffer(&known));
+    weft_buffer_finish(&known);
 }
 
 void handle_get_digest(struct node *node, struct request_id id, const struct request_params *params,

@@ -37,17 +37,20 @@
 #define WORKERS 8U          // half of them at most retry, so a slow target cannot occupy them all
 #define FRESH_JOBS_MAX 256U // that have not failed; beyond that, the feed waits
 #define JOBS_MAX 10000U     // the same for all jobs
+#define REPLICA_ATOMS_MIN 10000U        // a shorter history is cheap to read again
+#define REPLICAS_BYTES_MAX (256U << 20) // in all; further documents are read whole each time
 #define NODE_BYTES (REMOTE_URL_BYTES + 40)
 
 /// A document that may have events which the target has not accepted yet.
 struct job {
     struct job *next;
-    uint64_t noticed_s; // Unix time
-    uint64_t due_ms;    // of the next attempt
-    uint32_t pause_ms;  // after the last attempt; 0: none has failed
-    bool busy;          // a worker has it
-    bool again;         // the feed has named it since then
-    bool is_last;       // the next attempt is the last look
+    uint64_t noticed_s;          // Unix time
+    uint64_t due_ms;             // of the next attempt
+    uint32_t pause_ms;           // after the last attempt; 0: none has failed
+    bool busy;                   // a worker has it
+    bool again;                  // the feed has named it since then
+    bool is_last;                // the next attempt is the last look
+    struct hook_replica replica; // only its worker uses it while the job is busy
     char shard[SHARD_NAME_BYTES_MAX + 1];
     char name[];
 };
@@ -67,9 +70,10 @@ struct hook {
     json_t *nodes;              // the URL of the node that streams each shard's feed
     char last_node[NODE_BYTES]; // for a shard that has none
     char token[CREDENTIAL_BYTES_MAX + 1];
-    struct job *jobs; // owned; oldest first
-    bool unsaved;     // jobs have ended since the state was saved
-    bool paused;      // no job may begin
+    struct job *jobs;     // owned; oldest first
+    size_t replica_bytes; // of the jobs that are not busy
+    bool unsaved;         // jobs have ended since the state was saved
+    bool paused;          // no job may begin
     bool stopping;
     int code; // why the command cannot continue
 };
@@ -323,10 +327,10 @@ static bool post_events(struct hook_worker *worker, struct hook_look *look, cons
 
 /// Reports what is new in a document, and returns whether the target has accepted all of it.
 /// @param again_out Set if the document has more events.
-static bool report(bool *again_out, struct hook_worker *worker, const char *name,
-                   uint64_t noticed_s)
+static bool report(bool *again_out, struct hook_worker *worker, struct job *job, uint64_t noticed_s)
 {
     struct hook *hook = worker->sender.hook;
+    const char *name = job->name;
     char hash[HOOK_ID_BYTES];
     char path[PATH_MAX];
     hook_events_id(hash, (const char *[]){name, NULL});
@@ -337,6 +341,7 @@ static bool report(bool *again_out, struct hook_worker *worker, const char *name
                              .wants_all = worker->wants_all,
                              .started_s = hook->started_s,
                              .noticed_s = noticed_s,
+                             .replica = &job->replica,
                              .record =
                                  json_is_object(record) ? json_incref(record) : json_object()};
     bool was_deleted = json_object_get(record, "deleted") != NULL;
@@ -378,6 +383,20 @@ static int add_job(struct hook *hook, const char *name, const char *shard, uint6
     return EXIT_FINE;
 }
 
+static size_t replica_bytes(const struct job *job)
+{
+    return job->replica.doc ? weft_doc_stats(job->replica.doc).memory : 0;
+}
+
+/// Keeps the replica of a job that has just been done, if that is worth it and there is room.
+static void keep_replica(struct hook *hook, struct job *job)
+{
+    if (job->replica.doc && (weft_doc_stats(job->replica.doc).atoms < REPLICA_ATOMS_MIN ||
+                             hook->replica_bytes + replica_bytes(job) > REPLICAS_BYTES_MAX))
+        hook_events_forget(&job->replica);
+    hook->replica_bytes += replica_bytes(job);
+}
+
 static void remove_job(struct hook *hook, struct job *job)
 {
     struct job **link = &hook->jobs;
@@ -386,6 +405,8 @@ static void remove_job(struct hook *hook, struct job *job)
     *link = job->next;
     json_object_del(json_object_get(hook->state, "pending"), job->name);
     hook->unsaved = true;
+    hook->replica_bytes -= replica_bytes(job);
+    hook_events_forget(&job->replica);
     free(job);
 }
 
@@ -450,9 +471,11 @@ static void do_job(struct hook_worker *worker, struct job *job)
     job->busy = true;
     job->again = false;
     uint64_t noticed_s = job->noticed_s;
+    hook->replica_bytes -= replica_bytes(job);
     pthread_mutex_unlock(&hook->lock);
-    fine = fine && report(&again, worker, job->name, noticed_s);
+    fine = fine && report(&again, worker, job, noticed_s);
     pthread_mutex_lock(&hook->lock);
+    keep_replica(hook, job);
     job->busy = false;
     if (!fine) {
         job->due_ms = back_off(&job->pause_ms);

@@ -3,6 +3,7 @@
 #include "programs/cli/commands/hook_events.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <sodium.h>
@@ -29,9 +30,11 @@ struct comparison {
     json_t *version;           // that of the document, or more
     json_t *authors;           // of what is new, except for comments
     json_t *participants;      // of the current thread so far
-    json_t *mentioned; // an object with the ids of people who have a new mention in the text
-    bool edited;       // something other than comments is new
-    bool failed;       // memory ran out
+    json_t *mentioned;     // an object with the ids of people who have a new mention in the text
+    bool edited;           // something other than comments is new
+    uint32_t kinds;        // a bit for each enum weft_run_kind that is new
+    struct weft_id cached; // the agent of the last run, and its next seq in `known`
+    bool failed;           // memory ran out
 };
 
 void hook_events_id(char id_out[HOOK_ID_BYTES], const char *const *parts)
@@ -134,8 +137,13 @@ static bool visit_run(void *context, const struct weft_run *run)
     struct comparison *comparison = context;
     struct weft_id last = {run->agent, run->seq + run->length - 1};
     bool is_edit = run->kind <= WEFT_RUN_NOTES || run->kind == WEFT_RUN_LABEL;
+    if (comparison->cached.agent != run->agent)
+        comparison->cached = (struct weft_id){run->agent, next_seq(comparison->known, run->agent)};
+    if (last.seq < comparison->cached.seq)
+        return true;
     advance(comparison, comparison->version, run);
-    if (is_edit && last.seq >= next_seq(comparison->known, run->agent)) {
+    comparison->kinds |= 1U << run->kind;
+    if (is_edit) {
         comparison->edited = true;
         if (!is_initial(last))
             add_author(comparison, comparison->authors, find_author(comparison->doc, last));
@@ -309,10 +317,12 @@ static void compare(struct comparison *comparison, const char *digest)
         weft_doc_visit_runs(comparison->doc, visit_run, comparison);
         struct weft_rich_visitor visitor = {.enter = visit_node, .context = comparison};
         // A document that is too large to visit must not be retried for ever.
-        if (comparison->edited && weft_rich_visit(comparison->doc, WEFT_SCALARS, 0, UINT64_MAX,
-                                                  &visitor) == WEFT_NO_MEMORY)
+        if ((comparison->kinds & 1U << WEFT_RUN_NOTES) &&
+            weft_rich_visit(comparison->doc, WEFT_SCALARS, 0, UINT64_MAX, &visitor) ==
+                WEFT_NO_MEMORY)
             comparison->failed = true;
-        if (weft_rich_comments(comparison->doc, WEFT_SCALARS, visit_comment, comparison))
+        if ((comparison->kinds & 1U << WEFT_RUN_COMMENTS) &&
+            weft_rich_comments(comparison->doc, WEFT_SCALARS, visit_comment, comparison))
             comparison->failed = true;
     }
     // Anything that is not a new comment is a change, such as resolving one.
@@ -370,12 +380,47 @@ static bool is_denied(const struct remote *remote)
     return remote_is(remote, 403, "forbidden") || remote->status == 413;
 }
 
+void hook_events_forget(struct hook_replica *replica)
+{
+    weft_doc_destroy(replica->doc);
+    free(replica->version);
+    *replica = (struct hook_replica){0};
+}
+
+static bool remember_version(struct hook_replica *replica, const struct remote *remote)
+{
+    free(replica->version);
+    replica->version = remote->version[0] != '\0' ? strdup(remote->version) : NULL;
+    return replica->version != NULL;
+}
+
+/// Reads what a replica lacks. Returns whether it then has the node's digest.
+static bool update_replica(struct hook_look *look, struct remote *remote)
+{
+    struct hook_replica *replica = look->replica;
+    struct remote_request request = {.path = {"/v1/docs/", look->name, "?base=", replica->version},
+                                     .accept = "application/octet-stream"};
+    struct weft_apply_result result;
+    struct weft_digest digest;
+    char hex[HEX_DIGEST_BYTES];
+    if (!replica->version || remote_call(remote, &request) != EXIT_FINE || remote->status != 200 ||
+        (remote->body.size > 0 && weft_doc_apply(&result, replica->doc, WEFT_APPLY_STRICT,
+                                                 remote->body.data, remote->body.size)) ||
+        weft_doc_digest(&digest, replica->doc))
+        return false;
+    hex_format(hex, digest.bytes, sizeof(digest.bytes));
+    return strcmp(hex, remote->etag) == 0 && remember_version(replica, remote);
+}
+
 int hook_events_find(struct hook_look *look, struct source *source)
 {
     struct remote *remote = &source->remote;
     struct remote_request request = {.path = {"/v1/docs/", look->name},
                                      .accept = "application/octet-stream"};
     look->events = json_array();
+    if (update_replica(look, remote) && !was_replaced(look->record, remote->epoch))
+        return report_changes(look, source, look->replica->doc);
+    hook_events_forget(look->replica);
     int code = remote_call(remote, &request);
     bool has_history = code == EXIT_FINE && remote->status == 200;
     if (code == EXIT_FINE && is_denied(remote)) { // this needs only the right to view
@@ -394,8 +439,9 @@ int hook_events_find(struct hook_look *look, struct source *source)
         return report_deletion(look);
     if (remote->status != 200 && !is_denied(remote))
         return remote_refusal(remote, &request);
-    struct weft_doc *doc = has_history ? source_url_decode_doc(source, look->name) : NULL;
-    code = has_history && !doc ? EXIT_DAMAGED : report_changes(look, source, doc);
-    weft_doc_destroy(doc);
-    return code;
+    if (has_history && !(look->replica->doc = source_url_decode_doc(source, look->name)))
+        return EXIT_DAMAGED;
+    if (has_history)
+        remember_version(look->replica, remote);
+    return report_changes(look, source, look->replica->doc);
 }

@@ -12,6 +12,12 @@
 
 #define HOOK_ID_BYTES 33 // 16 bytes in hex and a NUL
 
+/// A document as it was at the last look. The next one then reads only what is new.
+struct hook_replica {
+    struct weft_doc *doc; // owned; NULL: there is none
+    char *version;        // owned: its X-Weft-Version
+};
+
 /// One look at a document.
 struct hook_look {
     const char *name;   // borrowed
@@ -20,6 +26,7 @@ struct hook_look {
     uint64_t started_s; // without a record, operations that arrived earlier are not news
     uint64_t noticed_s; // when the feed named the document
     // The caller owns these, also after an error.
+    struct hook_replica *replica; // brought up to date
     json_t *record; // an object, perhaps empty; updated to be true while the events are under way
     json_t *next;   // out: the record once all events are accepted
     json_t *events; // out: [{"id", "type", "data"}], in order
@@ -29,6 +36,9 @@ struct hook_look {
 /// Reads the document, and finds its events.
 /// @return EXIT_FINE, or another code after printing the reason.
 int hook_events_find(struct hook_look *look, struct source *source);
+
+/// Frees a replica, and leaves it empty.
+void hook_events_forget(struct hook_replica *replica);
 
 /// Derives an id from strings.
 /// @param parts Ends with NULL.
