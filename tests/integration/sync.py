@@ -234,10 +234,10 @@ def markdown_that_does_not_fit():
         put(node, "a.md", "old\n\nend\n")
         file.write_bytes("\ufeffold words\r\n\r\nend __bold__\r\n".encode())
         same((sync(node, folder), file.read_text()), ("1 uploaded, 1 downloaded, 0 deleted\n", "old\n\nend **bold**\n"))
-        file.write_text(text := "[old](javascript:later)\n")
+        file.write_text(text := "![[old](later) one](https://example.org/a)\n")
         printed = sync(node, folder)
         [saved] = (folder / ".weft").glob("*.md")
-        same((saved.name in printed, saved.read_text(), file.read_text()), (True, text, "[old](<>)\n"))
+        same((saved.name in printed, saved.read_text(), file.read_text()), (True, text, "![old one](https://example.org/a)\n"))
 
 
 def names_and_links():
@@ -384,6 +384,32 @@ def gitignore():
             listed = subprocess.check_output("git init -q && git ls-files -o --exclude-standard", shell=True,
                                              cwd=folder, text=True)
             same(listed.split(), sorted([*wanted, ".gitignore", "sub/.gitignore"]))
+
+
+def inside_a_repository():
+    """the rules of a repository around the folder count too, unless it ignores the whole folder"""
+    with node_and_folder() as (node, folder):
+        write(folder, {".git/info/exclude": "*.private\n", ".gitignore": "*.env\n/a/notes/top\n/other\n*.md\n",
+                       "a/.gitignore": "!*.md\nnotes/build/\n", "other/kept.md": "x"})
+        write(folder / "a/notes", dict.fromkeys(["secret.env", "b.private", "top", "sub/top", "build/a", "a.md"], "x"))
+        sync(node, folder / "a/notes", "--prefix", "in")
+        sync(node, folder / "other", "--prefix", "out")
+        same(names(node), ["in/a.md", "in/sub/top", "out/kept.md"])
+
+
+def images_of_a_wiki():
+    """![[a.png]] finds its image anywhere in the folder, and /b.png from its top, but not if others wrote that"""
+    with node_and_folder() as (node, folder):
+        other = folder.parent / "other"
+        images = {"attachments/a b.png": PNG + b"a", "img/b.png": PNG + b"b"}
+        write(folder, {**images, "private/c.png": PNG + b"c", "daily/may.md": "![[a b.png|200]] ![](/img/b.png)\n"})
+        sync(node, folder)
+        put(node, "daily/may.md", "![[a b.png|200]] ![](/img/b.png)\n\n![[c.png]] ![](/private/c.png)\n")
+        sync(node, folder)
+        write(folder, {"daily/may.md": "Later\n" + (folder / "daily/may.md").read_text()})
+        for each in (folder, other):
+            sync(node, each)
+        same({str(path.relative_to(other)): path.read_bytes() for path in other.rglob("*.png")}, images)
 
 
 def moving():
@@ -561,5 +587,5 @@ def rights():
 
 run(merging, nodes_that_lost_edits, an_upload_during_a_renewal, lost_responses_and_late_edits, responses_of_proxies,
     markdown_that_does_not_fit, names_and_links, rich_documents, deleting, deleting_most, erasing,
-    one_cluster_and_one_prefix, gitignore, moving, images, a_first_sync_of_copies, many_files_twice_at_once, watching,
-    watching_from_offline, watching_costs_one_file, rights)
+    one_cluster_and_one_prefix, gitignore, inside_a_repository, moving, images, images_of_a_wiki,
+    a_first_sync_of_copies, many_files_twice_at_once, watching, watching_from_offline, watching_costs_one_file, rights)

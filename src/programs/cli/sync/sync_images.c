@@ -37,6 +37,7 @@ struct reader {
     size_t start, end; // of the current address
     char address[ADDRESS_BYTES];
     bool is_markdown; // and not HTML or a wiki link, which a rich document keeps as they are
+    bool is_wiki;
 };
 
 static bool next_address(struct reader *reader)
@@ -60,6 +61,7 @@ static bool next_address(struct reader *reader)
             reader->start = start;
             reader->end = end;
             reader->is_markdown = forms[i].before[0] == ']';
+            reader->is_wiki = forms[i].before[0] == '!';
             snprintf(reader->address, ADDRESS_BYTES, "%.*s",
                      end - start < ADDRESS_BYTES ? (int)(end - start) : 0, text.data + start);
             return true;
@@ -70,11 +72,13 @@ static bool next_address(struct reader *reader)
 
 /// Finds the path of an image.
 /// @param from The path of the file that has the address.
+/// @param address Relative to that file or, if it begins with a slash, to the folder.
 /// @return false if the address is not that of an image in the folder.
 static bool resolve(char path_out[PATH_MAX], const char *from, const char *address)
 {
     const char *slash = strrchr(from, '/');
-    size_t length = slash ? (size_t)(slash - from) + 1 : 0;
+    size_t length = slash && address[0] != '/' ? (size_t)(slash - from) + 1 : 0;
+    address += address[0] == '/';
     if (strchr(address, ':') || length + strlen(address) >= PATH_MAX)
         return false;
     memcpy(path_out, from, length);
@@ -137,6 +141,44 @@ static const char *shared_hash(const struct sync_job *job, const char *address)
     return is_hash(hash) ? hash : NULL;
 }
 
+/// Returns the shortest key of an object that is a prefix and then a path with these last parts.
+static const char *find_path_ending(json_t *object, const char *prefix, const char *parts)
+{
+    const char *found = NULL;
+    const char *key;
+    json_t *value;
+    json_object_foreach(object, key, value)
+    {
+        if (strncmp(key, prefix, strlen(prefix)) != 0 ||
+            strlen(key) < strlen(prefix) + strlen(parts))
+            continue;
+        const char *path = key + strlen(prefix);
+        const char *end = path + strlen(path) - strlen(parts);
+        if (strcmp(end, parts) == 0 && (end == path || end[-1] == '/') &&
+            (!found || strlen(path) < strlen(found)))
+            found = path;
+    }
+    return found;
+}
+
+/// Like next_address(). A wiki names an image by the end of its path, so if it is not beside the
+/// file, the address becomes that path, with a slash before it.
+static bool next_image(struct reader *reader, const struct sync_job *job)
+{
+    char path[PATH_MAX];
+    char *address = reader->address;
+    if (!next_address(reader))
+        return false;
+    if (!reader->is_wiki || !find_path(path, job, address) ||
+        json_object_get(job->sync->scan.files, path) || shared_hash(job, address))
+        return true;
+    const char *found =
+        find_path_ending(json_object_get(job->record, "data"), SYNC_IMAGE_KEY "/", address);
+    if (found || (found = find_path_ending(job->sync->scan.files, "", address)))
+        snprintf(address, ADDRESS_BYTES, "/%s", found);
+    return true;
+}
+
 void sync_images_collect(struct sync_job *job)
 {
     json_t *before = images_of(job);
@@ -144,9 +186,9 @@ void sync_images_collect(struct sync_job *job)
     json_t *received = json_object(); // addresses that may have come from other people
     char path[PATH_MAX];
     struct reader reader = {.text = span_of_json(json_object_get(job->record, "text"))};
-    while (before && next_address(&reader))
+    while (before && next_image(&reader, job))
         sync_mark(received, reader.address);
-    for (reader = (struct reader){.text = span_of_json(job->file)}; next_address(&reader);) {
+    for (reader = (struct reader){.text = span_of_json(job->file)}; next_image(&reader, job);) {
         json_t *hash = json_object_get(before, reader.address);
         if (hash)
             json_object_set(images, reader.address, hash);
@@ -278,7 +320,7 @@ void sync_images_download(struct sync_job *job)
     struct reader reader = {.text = span_of_json(json_object_get(job->record, "text"))};
     char path[PATH_MAX];
     char wanted[SYNC_FOLDER_HASH_SIZE];
-    while (next_address(&reader)) {
+    while (next_image(&reader, job)) {
         const char *last = sync_string(images_of(job), reader.address);
         const char *shared = shared_hash(job, reader.address);
         snprintf(wanted, sizeof(wanted), "%s", shared ? shared : is_hash(last) ? last : "");

@@ -26,9 +26,11 @@
 
 // -------------------------------------------------------------------------------------- .gitignore
 
-static void read_rules(struct sync_scan *scan, int folder_fd, const char *folder)
+/// @param name Of the file, relative to `folder_fd`.
+/// @param folder Where its rules apply, from the top of the repository.
+static void read_rules(struct sync_scan *scan, int folder_fd, const char *name, const char *folder)
 {
-    int fd = openat(folder_fd, ".gitignore", O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    int fd = openat(folder_fd, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     FILE *file = fd < 0 ? NULL : fdopen(fd, "r");
     char line[PATH_MAX];
     for (bool is_first = true; file && fgets(line, sizeof(line), file); is_first = false) {
@@ -66,8 +68,10 @@ static bool matches(const char *pattern, const char *path)
 }
 
 /// Applies the last rule that names a path. That of a folder ends with a slash.
-static bool is_named(const struct sync_scan *scan, const char *path)
+static bool is_named(const struct sync_scan *scan, const char *below_root)
 {
+    char path[2 * PATH_MAX];
+    snprintf(path, sizeof(path), "%s%s", scan->above, below_root);
     size_t length = strlen(path);
     const char *slash = memrchr(path, '/', length - 1);
     for (size_t i = json_array_size(scan->rules); i-- > 0;) {
@@ -95,6 +99,45 @@ bool sync_scan_ignores(const struct sync_scan *scan, const char *path)
             return true;
     }
     return is_named(scan, path);
+}
+
+/// Reads the rules of the repository around the root, unless that ignores the root itself.
+static void read_outer_rules(struct sync_scan *scan)
+{
+    char root[PATH_MAX + 1];
+    char path[PATH_MAX + 32];
+    scan->above[0] = '\0';
+    if (!realpath(scan->root, root))
+        return;
+    size_t length = strlen(root);
+    memcpy(root + length, "/", 2);
+    size_t top = length + 1; // the length of the repository's path, with its slash
+    for (; top > 0; top--) {
+        snprintf(path, sizeof(path), "%.*s.git", (int)top, root);
+        if (root[top - 1] == '/' && access(path, F_OK) == 0)
+            break;
+    }
+    if (top == 0)
+        return;
+    snprintf(path, sizeof(path), "%.*s.git/info/exclude", (int)top, root);
+    read_rules(scan, AT_FDCWD, path, "");
+    for (size_t end = top; end <= length; end += strcspn(root + end, "/") + 1) {
+        char folder[PATH_MAX];
+        snprintf(path, sizeof(path), "%.*s.gitignore", (int)end, root);
+        snprintf(folder, sizeof(folder), "%.*s", (int)(end - top), root + top);
+        read_rules(scan, AT_FDCWD, path, folder);
+    }
+    if (top <= length && sync_scan_ignores(scan, root + top))
+        json_array_clear(scan->rules);
+    else
+        snprintf(scan->above, sizeof(scan->above), "%.*s", PATH_MAX - 1, root + top);
+}
+
+static void read_inner_rules(struct sync_scan *scan, int folder_fd, const char *path)
+{
+    char folder[2 * PATH_MAX];
+    snprintf(folder, sizeof(folder), "%s%s", scan->above, path);
+    read_rules(scan, folder_fd, ".gitignore", folder);
 }
 
 // ---------------------------------------------------------------------------------------- scanning
@@ -133,7 +176,7 @@ static void scan_folder(struct sync_scan *scan, int fd, char path[PATH_MAX], int
     }
     if (scan->notify_fd >= 0)
         add_watch(scan, path);
-    read_rules(scan, fd, path);
+    read_inner_rules(scan, fd, path);
     for (struct dirent *entry; (entry = readdir(entries));) {
         struct stat status;
         if (!sync_folder_allows(entry->d_name) || length + strlen(entry->d_name) + 2 > PATH_MAX ||
@@ -171,6 +214,7 @@ static void scan_all(struct sync_scan *scan)
     json_object_clear(scan->errors);
     json_object_clear(scan->folders);
     json_array_clear(scan->rules);
+    read_outer_rules(scan);
     scan_folder(scan, open(scan->root, OPEN_FOLDER), path, 0);
     compare(scan, scan->files, before);
     compare(scan, before, scan->files);

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Knows which files a folder has, and which of them have changed. It leaves out what
-// sync_folder_allows() refuses, and what a .gitignore in the folder names.
+// sync_folder_allows() refuses, and what git would ignore.
 //
 // With inotify, only the files that it names are looked at again. A scan of everything follows now
 // and then, because a network file system reports nothing. May include: jansson.
 #ifndef WEFT_PROGRAMS_CLI_SYNC_SCAN_H
 #define WEFT_PROGRAMS_CLI_SYNC_SCAN_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -19,9 +20,12 @@ struct sync_scan {
     json_t *changed;  // path -> true if it was created, changed or removed; the caller clears this
     json_t *errors;   // path of a folder that cannot be read -> errno
     json_t *rules;    // [folder, line] for all .gitignore files, outer ones first
-    json_t *folders;  // inotify's number -> path, empty or with a slash at its end
-    int notify_fd;    // -1: every update scans everything
-    uint64_t due_ms;  // of the next scan of everything
+    // From the top of a git repository to the root; empty or with a slash at its end. The folders
+    // in `rules` begin with it, or with a part of it.
+    char above[PATH_MAX];
+    json_t *folders; // inotify's number -> path, empty or with a slash at its end
+    int notify_fd;   // -1: every update scans everything
+    uint64_t due_ms; // of the next scan of everything
 };
 
 /// @param watches Whether there will be many updates.
