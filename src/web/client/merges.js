@@ -86,7 +86,7 @@ export class Merges {
 
   /** @param {ReturnType<RichDocument["changes"]>} changes what notes have just changed; may be none */
   changed(changes) {
-    if (changes.length === 0) return;
+    if (changes.every(({ kind }) => kind === "root")) return;
     for (const agent of this.#host.editors()) this.#own.add(agent.toString(16));
     if (this.#own.size === 0) return;
     const searched = new Set();

@@ -128,8 +128,10 @@ export class Data extends Unwrapped {
   set(key, value) {
     if (typeof key !== "string" || key === "" || key.startsWith("$"))
       throw new TypeError('weft: a key is a string that does not start with "$"');
-    const text = (each) => (each === undefined ? "" : canonicalJson(each));
-    if (text(value) !== text(this.get(key))) this.#notes.edit(() => this.#notes.set(ROOT, { [key]: value }));
+    const old = this.get(key);
+    const isSame =
+      old === undefined || value === undefined ? old === value : canonicalJson(old) === canonicalJson(value);
+    if (!isSame) this.#notes.edit(() => this.#notes.set(ROOT, { [key]: value }));
   }
 
   /** @returns {Record<string, Json>} */
