@@ -101,6 +101,37 @@ const oneBinding = {
   setup: ({ onResolve }) => onResolve({ filter: /^\.\/prosemirror\.js$/ }, ({ path }) => ({ path, external: true })),
 };
 
+// esbuild makes a file of each set of modules that the same parts import. That would be forty files before the first
+// edit, and small files compress badly. So each part that loads on first use also imports what has loaded before it.
+const fewFiles = {
+  name: "few files",
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /^\./ }, ({ kind, path, resolveDir }) =>
+      kind === "dynamic-import" && path !== "./closed.js"
+        ? { path: relative(web, join(resolveDir, path)), namespace: "part" }
+        : undefined,
+    );
+    onLoad({ filter: /./, namespace: "part" }, ({ path }) => {
+      const before = [
+        "shell/main.js",
+        ...(/rich\/(import|export|image_tools)\.js/.test(path) ? ["rich/editor.js"] : []),
+      ];
+      const imports = before.map((each) => `import "./editor/${each}";`);
+      return { contents: `${imports.join("")} export * from "./${path}";`, resolveDir: web };
+    });
+  },
+};
+
+// The node converts Markdown, but a bundler cannot tell that these members of Tiptap's extensions are unused.
+const TIPTAP_MARKDOWN = /^\t(parseMarkdown|renderMarkdown|markdownTokenizer): .*\{\n(\t\t.*\n|\n)*\t\},?\n/gm;
+const withoutMarkdown = {
+  name: "without Markdown",
+  setup: ({ onLoad }) =>
+    onLoad({ filter: /@tiptap\/extension-.*\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, "utf8").replace(TIPTAP_MARKDOWN, ""),
+    })),
+};
+
 const inputs = new Set([fileURLToPath(import.meta.url), join(web, "package-lock.json")]);
 const assets = new Map();
 
@@ -154,12 +185,12 @@ async function bundleEditor() {
     absWorkingDir: web,
     logLevel: "warning",
     loader: { ".svg": "text" },
-    plugins: [pinnedCore],
+    plugins: [pinnedCore, fewFiles, withoutMarkdown],
     external: ["./closed.js"], // the page sends such edits itself
     // CodeMirror creates a segmenter for commands that the editor doesn't use, which costs 20 ms on every page load.
     define: { "Intl.Segmenter": "undefined", CORE_URL: urlOf("/weft_core_full.wasm") },
   });
-  for (const input of Object.keys(metafile.inputs)) if (!input.startsWith("<")) inputs.add(join(web, input));
+  for (const input of Object.keys(metafile.inputs)) if (!/^(<|\w+:)/.test(input)) inputs.add(join(web, input));
   for (const { path, contents } of outputFiles) assets.set(`/${relative(web, path)}`, Buffer.from(contents));
   const withImports = (path) => [
     `./${path}`,
@@ -170,7 +201,7 @@ async function bundleEditor() {
   const urlsOf = (...sources) => [
     ...new Set(
       sources.flatMap((source) =>
-        withImports(Object.keys(metafile.outputs).find((path) => metafile.outputs[path].entryPoint === source)),
+        withImports(Object.keys(metafile.outputs).find((path) => metafile.outputs[path].entryPoint?.endsWith(source))),
       ),
     ),
   ];
@@ -269,7 +300,10 @@ const folder = join(dirname(resolve(cPath)), "assets");
 rmSync(folder, { recursive: true, force: true });
 const pieces = [];
 let size = 0;
+// Over plain HTTP, a first visit gets gzip. One round of Zopfli saves nearly as much as its usual fifteen.
+const firstVisit = [...editorModules.main, ...editorModules.rich, "./weft_core_full.wasm"].map((url) => url.slice(1));
 const smaller = new Map();
+for (const path of firstVisit) smaller.set(path, Buffer.from(await gzipSlowly(assets.get(path), { numiterations: 1 })));
 for (const path of SMALLER) smaller.set(path, Buffer.from(await gzipSlowly(assets.get(path), {})));
 const rows = [...assets].map(([path, bytes]) => {
   const name = { "/": "index.html", "/cluster": "cluster.html" }[path] ?? path.slice(1);

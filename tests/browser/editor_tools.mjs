@@ -157,24 +157,31 @@ async function eachDocumentGetsTheEditorForItsKind() {
 }
 
 async function aFirstVisitLoadsOnlyTheEditorUntilThatIsReady() {
-  const page = await somebody(FOX, { serviceWorkers: "block" }), sizes = [];
+  const page = await somebody(FOX, { serviceWorkers: "block" }), urls = [];
   let sendCore;
   const held = new Promise((done) => (sendCore = done));
   await putRich("slow-line", "Hello");
   await page.addInitScript(() => (navigator.serviceWorker.register = async () => (window.isCaching = true)));
   await page.route(/\.wasm/, (route) => held.then(() => route.continue()));
-  page.on("requestfinished", (request) => sizes.push(request.sizes()));
+  page.on("request", (request) => urls.push(request.url()));
   await page.clock.install();
   await page.goto(`${cluster.nodes[0].origin}/?doc=slow-line`, { waitUntil: "commit" });
   await page.waitForSelector("#people li", { state: "attached" });
   await page.clock.fastForward(2000);
   expect(!await page.evaluate(() => window.isCaching), "the service worker competes with the editor");
+  const isList = (url) => url.includes("/editor/list-");
+  expect(!urls.some(isList), "the list competes with the editor");
   sendCore();
   await page.waitForSelector(TEXT);
-  const bytes = (await Promise.all(sizes)).reduce((sum, { responseBodySize }) => sum + responseBodySize, 0);
+  // Over plain HTTP, a browser gets gzip, which is larger than the Brotli that it has got here.
+  const sizes = await Promise.all(urls.filter((url) => !isList(url)).map(async (url) =>
+    Number((await fetch(url, { headers: { "Accept-Encoding": "gzip" } })).headers.get("Content-Length"))));
+  const bytes = sizes.reduce((sum, size) => sum + size, 0);
   console.log(`# a first visit: ${bytes} bytes in ${sizes.length} requests`);
   expect(bytes > 100000 && bytes <= FIRST_VISIT_BYTES_MAX, `it takes ${bytes} bytes`);
+  expect(sizes.length < 20, `it takes ${sizes.length} requests`);
   await until("the service worker is registered", () => page.evaluate(() => window.isCaching));
+  expect(urls.some(isList), "the way back to the list needs this node");
   await leave(page);
 }
 

@@ -22,7 +22,6 @@ import { isBackgroundUnsafe, noteOffline, sendUnsent, setBackgroundOffline, upda
 import { validateName } from "./words.js";
 
 const UNSENT_MS = 2000; // wait until the page has loaded its own content
-const LIST_MS = 5000; // after a document has opened, so that the way back works without a node
 const WORKER_MS = 1000; // after the list or the editor is ready; caching for the next visit must not slow down this one
 
 /** @type {Sheet | null} */
@@ -65,7 +64,7 @@ async function route() {
   if (mine !== turn) return;
   sheet = new Sheet(name, { ...known, offline });
   await sheet.opened;
-  setTimeout(() => loadList().catch(() => {}), LIST_MS);
+  loadList().catch(() => {}); // so that the way back works without this node
   if (mine === turn) workerTimer = setTimeout(registerWorker, WORKER_MS);
 }
 
