@@ -6,7 +6,7 @@ import { createRequire } from "node:module";
 import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { diagnostic } from "./support/tap.mjs";
-import { becomes, colleague, inspect, leave, request, runWithTeam, setOffline, weft } from "./support/team.mjs";
+import { becomes, colleague, inspectBoth, leave, request, runWithTeam, setOffline, weft } from "./support/team.mjs";
 
 const { zipSync } = createRequire(new URL("../../src/web/package.json", import.meta.url))("fflate");
 const TEXT = "#paper .text";
@@ -81,7 +81,7 @@ async function sourceCanBeEditedAndNeverRuns() {
   assert.equal(await download(page, "Markdown"), edited);
   assert.doesNotMatch(await download(page, "Web page"), /<script|<img/);
   assert.equal(await page.evaluate(() => window.ran), undefined);
-  await inspect(page, "verbatim");
+  await inspectBoth(page, "verbatim");
   await leave(page);
 }
 
@@ -128,6 +128,32 @@ async function webPagesKeepTheirWordsAndLines() {
   await leave(page);
 }
 
+async function aWikiKeepsItsLinksAndImages() {
+  const source = "See [[costs/Fares (2023)#By bus|the fares]], [[Nowhere]] and ![[gone.png]]\n\n";
+  const [page, said] = await importFiles(zip("wiki.zip", {
+    "Start here.md": `${source}![[my phone.png|120]]\n`,
+    "costs/Fares (2023).md": `${"text\n\n".repeat(80)}## By bus\n\nSix euros`,
+    "old/Fares (2023).md": "Five euros",
+    "old/Prices.html": Buffer.from('<meta charset="windows-1251"><title>\xd6\xe5\xed\xfb</title>a', "latin1"),
+    "attachments/my phone.png": readFileSync(join(DOCS, "images/editor-phone.png")),
+  }));
+  assert.equal(said, "Imported 4 documents.");
+  await page.waitForSelector("#documents .name:text-is('Цены')");
+  await page.click("#documents a:has(.name:text-is('Start here'))");
+  await page.waitForSelector(`${TEXT} .image[style*="120px"] img`);
+  await becomes(async () => (await get(nameOf(page))).startsWith(`${source}![](`), true);
+  await page.click(`${TEXT} >> text=the fares`);
+  await page.waitForSelector(".link-card :text-is('costs/Fares (2023)')");
+  await inspectBoth(page, "wiki-link");
+  await page.click(".link-card a");
+  await page.waitForFunction((text) => document.querySelector(`${text} h2`)?.getBoundingClientRect().top < innerHeight,
+    TEXT);
+  await page.goBack();
+  await page.click(`${TEXT} >> text=Nowhere`, { modifiers: ["Control"] });
+  await becomes(() => page.inputValue("#wanted"), "Nowhere");
+  await leave(page);
+}
+
 async function wordFilesAreImported() {
   const part = (root, xml) =>
     `<w:${root} xmlns:w="http://schemas.openxmlformats.org/wordprocessingml/2006/main">${xml}</w:${root}>`;
@@ -153,7 +179,7 @@ async function theDocsImportWithTheirLinksAndImages() {
     zip("docs.zip", Object.fromEntries(paths.map((path) => [relative(DOCS, path), readFileSync(path)]))));
   assert.match(said, new RegExp(`^Imported ${count} documents`));
   await page.click("text=Show what is missing");
-  await inspect(page, "import-problems");
+  await inspectBoth(page, "import-problems");
   const problems = (await page.locator(".problems li").allTextContents()).join("\n");
   await becomes(() => names().length, before.length + count);
   const folderOf = async (name) => (await (await request(name, "/data")).json()).folder;
@@ -182,6 +208,7 @@ await runWithTeam([
   pastedMarkdownStaysTextOffline,
   linksLeadToHeadings,
   webPagesKeepTheirWordsAndLines,
+  aWikiKeepsItsLinksAndImages,
   wordFilesAreImported,
   theDocsImportWithTheirLinksAndImages,
 ]);

@@ -3,7 +3,8 @@
 import { withInputMethod } from "./support/browser.mjs";
 import { expect } from "./support/tap.mjs";
 import {
-  becomes, colleague, inspect, leave, node, PHONE, request, runWithTeam, TEXT, visit, weft,
+  becomes, colleague, create, inspect, inspectBoth, leave, node, otherNode, PHONE, ready, request, runWithTeam, select,
+  TEXT, visit, weft,
 } from "./support/team.mjs";
 
 const texts = (page, selector) => page.locator(selector).allTextContents();
@@ -16,47 +17,16 @@ async function isColleague(person) {
   return (await response.json()).colleagues.some(({ name }) => name === person);
 }
 
-async function create(name, body, data = {}) {
-  await request(name, "?rich=1", { method: "PUT", body, headers: { "Content-Type": "text/markdown" } });
-  await request(name, "/data", { method: "PATCH", body: JSON.stringify({ title: name, ...data }) });
-}
-
-async function ready(page) {
-  await page.waitForSelector(`${TEXT} > :not(.is-editor-empty)`);
-  await page.waitForSelector("#comments[aria-label]");
-  return page;
-}
-
 const open = async (person, name, options) => ready(await colleague(person, "write", name, options));
-
-// Selects the first occurrence of some words, or puts the caret after them.
-const select = (page, words, after = false) => page.$eval(TEXT, ({ editor }, [wanted, isAfter]) => {
-  let from = null;
-  editor.state.doc.descendants((block, pos) => {
-    if (block.isTextblock && block.textContent.includes(wanted)) from ??= pos + 1 + block.textContent.indexOf(wanted);
-  });
-  editor.view.dom.focus();
-  editor.commands.setTextSelection({ from: isAfter ? from + wanted.length : from, to: from + wanted.length });
-  editor.view.focus();
-}, [words, after]);
 
 async function suggest(page) {
   await page.click("#mode");
   await press(page, "Suggesting", "dialog[open]");
 }
 
-// Checks a view in a wide window and in a narrow one.
-async function inspectBoth(page, view) {
-  const size = page.viewportSize();
-  await inspect(page, view);
-  await page.setViewportSize(PHONE.viewport);
-  await inspect(page, `${view}-narrow`);
-  await page.setViewportSize(size);
-}
-
 async function aMentionAndItsReplyAppearUnderForMe() {
   await create("Roof", "The roof leaks above the hall.\n");
-  const ben = await open("Ben Okafor", "Roof");
+  const ben = await open("Ben Okafor", "Roof", { at: otherNode });
   await select(ben, "hall.", true);
   await ben.keyboard.type(" Since May.");
   await ben.waitForSelector("#state:text-is('Saved')");
@@ -97,6 +67,37 @@ async function aMentionAndItsReplyAppearUnderForMe() {
   await becomes(() => texts(ada, "#documents .line"), ["You're mentioned in the text."]);
   await inspect(ben, "mention");
   await leave(ada, ben);
+}
+
+async function aMentionRevealsNothing() {
+  await create("open/Menu", "Soup today.\n");
+  await create("Salaries", "Nobody else may know.\n");
+  const [, key] = weft("link", "open/*", "write", "--name", "Cem").split("#k=");
+  const cem = await ready(await visit(`${otherNode.origin}/?doc=open%2FMenu#k=${key}`));
+  await select(cem, "today.", true);
+  await cem.keyboard.type(" Lentils.");
+  await cem.waitForSelector("#state:text-is('Saved')");
+  await cem.click(".bar > a");
+  await becomes(() => isColleague("Cem"), true);
+  // The node indexes in order, so once Cem finds the second mention, it has the first one too.
+  for (const [name, word] of [["Salaries", "know"], ["open/Menu", "today"]]) {
+    const dora = await open("Dora", name);
+    await select(dora, word);
+    await dora.keyboard.press("Control+Alt+m");
+    await dora.waitForSelector("#cards textarea:focus");
+    await dora.keyboard.type("@cem");
+    await dora.click("#choices :text('Cem')");
+    await dora.keyboard.type(`about ${name}`);
+    await dora.keyboard.press("Control+Enter");
+    await becomes(async () => (await (await request(name, "/comments")).json()).comments.length, 1);
+    await leave(dora);
+  }
+  await cem.click("#tab_me");
+  await becomes(() => texts(cem, "#documents .line"), ["Dora: @Cem about open/Menu"]);
+  await cem.goto(`${otherNode.origin}/?doc=Salaries`);
+  await cem.waitForSelector("#shut:not([hidden])");
+  expect(!(await cem.content()).includes("else may know"), "Cem sees the text");
+  await leave(cem);
 }
 
 async function documentsMoveToFoldersAndGetStars() {
@@ -221,6 +222,11 @@ Between\n\n${tableOf(["Room", ...months], ["Hall", ...months.map(() => "1,234,56
   expect(words > 4 * number, `the columns have ${number} and ${words} px`);
   await becomes(faults, []);
   await inspectBoth(page, "tables");
+  await create("Rooms", tableOf(["Room", "Seats", "Good for", "Price a day"],
+    ["Garden", "6", "Talks and parties", "€120"]));
+  const phone = await open("Ben", "Rooms", PHONE);
+  expect(await phone.$eval(".tableWrapper", (each) => each.scrollWidth <= each.clientWidth), "a small table scrolls");
+  await leave(phone);
   await page.evaluate(() => dispatchEvent(new Event("beforeprint")));
   await page.emulateMedia({ media: "print" });
   await page.setViewportSize({ width: 643, height: 800 }); // A4 within its margins
@@ -278,7 +284,8 @@ async function linksToDocumentsOpenInTheSameTabAndShareOffersTheAddress() {
   await leave(page, viewer);
 }
 
-await runWithTeam([aMentionAndItsReplyAppearUnderForMe, documentsMoveToFoldersAndGetStars,
+await runWithTeam([aMentionAndItsReplyAppearUnderForMe, aMentionRevealsNothing, documentsMoveToFoldersAndGetStars,
   aReloadKeepsTheModeTheDraftsAndThePlace, anInputMethodReplacesASelectionWhileSuggesting,
   slashKnowsCommonNamesAndOnlyCodeLoadsGrammars, tablesFitTheirContentAlsoInPrint,
-  findHasOptionsAndDrawsOnlyWhatIsNearTheScreen, linksToDocumentsOpenInTheSameTabAndShareOffersTheAddress]);
+  findHasOptionsAndDrawsOnlyWhatIsNearTheScreen, linksToDocumentsOpenInTheSameTabAndShareOffersTheAddress],
+{ nodes: 2 });

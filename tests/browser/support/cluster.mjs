@@ -175,7 +175,8 @@ export class Cluster {
 
   joined() {
     return until("all nodes see each other", async () => (await Promise.all(this.nodes.map(async (node) =>
-      (await (await node.get("/v1/cluster/members")).json()).members.filter(({ state }) => state === "up").length)))
+      (await node.operate("/v1/cluster/members", undefined, "GET")).members.filter(({ state }) => state === "up")
+        .length)))
       .every((up) => up === this.nodes.length - 1));
   }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A team on a node with access control. Each person has a browser of their own, and signs in with a link.
+// A team on one or two nodes with access control. Each person has a browser of their own, and signs in with a link.
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -15,7 +15,7 @@ const { source: AXE } = createRequire(new URL("../../../src/web/package.json", i
 export const TEXT = "#paper [contenteditable]";
 export const PHONE = { viewport: { width: 390, height: 800 }, isMobile: true, hasTouch: true };
 export const IS_PHONE = Boolean(process.env.WEFT_PHONE); // everybody has one
-export let node;
+export let node, otherNode;
 let browser;
 
 /** Runs a command on the node's data directory. */
@@ -41,10 +41,34 @@ export async function visit(link, options = {}) {
 }
 
 /** Someone with a right to all documents, who has opened one of them, or the list. */
-export function colleague(name, right, document = "", options = {}) {
+export function colleague(name, right, document = "", { at = node, ...options } = {}) {
   const [, key] = weft("link", "*", right, "--name", name).split("#k=");
-  return visit(`${node.origin}/${document && `?doc=${encodeURIComponent(document)}`}#k=${key}`, options);
+  return visit(`${at.origin}/${document && `?doc=${encodeURIComponent(document)}`}#k=${key}`, options);
 }
+
+/** Creates a rich document from Markdown. */
+export async function create(name, body, data = {}) {
+  await request(name, "?rich=1", { method: "PUT", body, headers: { "Content-Type": "text/markdown" } });
+  await request(name, "/data", { method: "PATCH", body: JSON.stringify({ title: name, ...data }) });
+}
+
+/** Waits until a page shows a rich text. */
+export async function ready(page) {
+  await page.waitForSelector(`${TEXT} > :not(.is-editor-empty)`);
+  await page.waitForSelector("#comments[aria-label]");
+  return page;
+}
+
+/** Selects the first occurrence of some words, or puts the caret after them. */
+export const select = (page, words, after = false) => page.$eval(TEXT, ({ editor }, [wanted, isAfter]) => {
+  let from = null;
+  editor.state.doc.descendants((block, pos) => {
+    if (block.isTextblock && block.textContent.includes(wanted)) from ??= pos + 1 + block.textContent.indexOf(wanted);
+  });
+  editor.view.dom.focus();
+  editor.commands.setTextSelection({ from: isAfter ? from + wanted.length : from, to: from + wanted.length });
+  editor.view.focus();
+}, [words, after]);
 
 /** Opens "history" or "share", whose button is in the menu on a phone. */
 export async function openFromBar(page, name) {
@@ -88,13 +112,22 @@ export async function inspect(page, view) {
   }
 }
 
-export async function runWithTeam(tests, options = {}) {
+/** Does the same in a wide window and in a narrow one. */
+export async function inspectBoth(page, view) {
+  const size = page.viewportSize();
+  await inspect(page, view);
+  await page.setViewportSize(PHONE.viewport);
+  await inspect(page, `${view}-narrow`);
+  await page.setViewportSize(size);
+}
+
+export async function runWithTeam(tests, { nodes = 1, ...options } = {}) {
   if (!there()) return run(tests, { skip: "no chromium" });
-  const folder = mkdtempSync(join(tmpdir(), "weft-team-")), secret = join(folder, "secret");
-  writeFileSync(secret, randomBytes(32).toString("hex"), { mode: 0o600 });
-  const cluster = await Cluster.start(1, { options: ["--auth-secret", secret] });
+  const folder = mkdtempSync(join(tmpdir(), "weft-team-")), secret = join(folder, "secret"), key = join(folder, "key");
+  for (const file of [secret, key]) writeFileSync(file, randomBytes(32).toString("hex"), { mode: 0o600 });
+  const cluster = await Cluster.start(nodes, { options: ["--auth-secret", secret, "--cluster-key", key] });
   try {
-    [node] = cluster.nodes;
+    [node, otherNode] = cluster.nodes;
     browser = await launch();
     await run(tests, options);
   } finally {

@@ -5,7 +5,7 @@ import { wordCount } from "./count.js";
 import { hide, show } from "../shell/dialogs.js";
 import { $, closest, query } from "../shell/dom.js";
 import { named, showKeys } from "../shell/keys_help.js";
-import { notice } from "../shell/notices.js";
+import { loadPart, notice } from "../shell/notices.js";
 import { newName, saveContent, withDocument } from "../list/new_document.js";
 import { memoryOf, updateMemory } from "./memory.js";
 
@@ -24,12 +24,6 @@ async function copyFormatted({ heading, text }) {
   );
 }
 
-const move = ({ doc }) =>
-  import("../list/move.js").then(
-    ({ moveToFolder }) => moveToFolder(doc),
-    () => notice("part", "That didn't load. Try again when you're online."),
-  );
-
 // The menu's actions. Each closes the menu first, and some take the focus.
 function initMenu(current) {
   /** @type {Record<string, { act: (sheet: Sheet) => unknown, elsewhere?: boolean }>} */
@@ -37,7 +31,7 @@ function initMenu(current) {
     menu_outline: { act: ({ editor }) => editor?.kind === "rich" && editor.outline.openMenu() },
     menu_share: { act: () => $("share").click() },
     star: { act: ({ name }) => updateMemory(name, { starred: !memoryOf(name).starred }) },
-    move: { act: move },
+    move: { act: ({ doc }) => loadPart(import("../list/move.js"), ({ moveToFolder }) => moveToFolder(doc)) },
     format_copy: { act: copyFormatted, elsewhere: true },
     menu_history: { act: (sheet) => sheet.switchPast() },
     search: { act: (sheet) => sheet.search(), elsewhere: true },

@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The ways to import files on the list: a button, and dropping them. rich/import.js does the work.
 import { $ } from "../shell/dom.js";
-import { notice } from "../shell/notices.js";
+import { loadPart } from "../shell/notices.js";
 
-function startImport(files) {
-  import("../rich/import.js").then(
-    ({ importFiles }) => importFiles(files),
-    () => notice("import", "Couldn't start the import. Try again when you're online."),
-  );
-}
+const startImport = (files) => loadPart(import("../rich/import.js"), ({ importFiles }) => importFiles(files));
 
 function folderOrFile(item) {
   const entry = item.webkitGetAsEntry();

@@ -11,7 +11,7 @@ import { findDocuments, findFolders, followDocuments, forgetStarredRows, isManag
 import { $, element, icon, query, queryAll, remembered, required } from "../shell/dom.js";
 import { firstMatch, withMarks } from "./matches.js";
 import { mayCreate, newDocument } from "./new_document.js";
-import { notice } from "../shell/notices.js";
+import { loadPart } from "../shell/notices.js";
 import { disc, personOf } from "../document/people.js";
 import { titleOf } from "../shell/titles.js";
 import { ago, plural, shortAuthor } from "../shell/words.js";
@@ -21,7 +21,7 @@ import { ownName } from "../account/me.js";
 import { entered, hasPasses } from "../account/passes.js";
 import { allMemories } from "../document/memory.js";
 import { showFolders } from "./folders.js";
-import { addressOfView, currentView, TABS } from "./view.js";
+import { addressOfView, currentView, TABS, wantedTitle } from "./view.js";
 
 /** @import { Found, Row } from "./documents.js" */
 /** @import { Memory } from "../document/memory.js" */
@@ -107,10 +107,6 @@ function lineOf({ kind, comment, excerpt, first_line: line = "" }) {
 const plain = (line) =>
   line.replace(/^(#{1,6}|>|[-*+]( \[[ xX]\])?|\d+[.)]) +/, "").replace(/(\*\*|~~|`)(.+?)\1/g, "$2");
 
-// Imports a module that is loaded on first use.
-const loadPart = (module, use) =>
-  module.then(use, () => notice("part", "That didn't load. Try again when you're online."));
-
 const signsOf = ({ starred, changed }) => [
   ...(starred ? [icon(star), element("span", { className: "spoken" }, "Starred.")] : []),
   ...(changed ? [element("span", { className: "spoken" }, "Changed since you last looked.")] : []),
@@ -126,7 +122,7 @@ function createItem(name) {
       "aria-haspopup": "dialog",
       onclick: () =>
         loadPart(import("./list_menu.js"), ({ openRowMenu }) =>
-          openRowMenu(menu, rowOf.get(item), found?.offline, reloadAll),
+          openRowMenu(menu, required(rowOf.get(item)), found?.offline === true, reloadAll),
         ),
     },
     icon(ellipsis),
@@ -407,6 +403,16 @@ function initTabs() {
   }
 }
 
+// Opens the document that a wiki link names. If there is none, or several, the results of the search stay.
+function followTitle(title, hash) {
+  const isMeant = (/** @type {Row} */ { name, title: own, folder = "" }) =>
+    `/${folder}/${titleOf(name, own)}`.replace(/\.md$/, "").toLowerCase().endsWith(`/${title.toLowerCase()}`);
+  const [row, another] = found?.rows.filter(isMeant) ?? [];
+  if (!row || another) return;
+  history.replaceState(null, "", addressOf(row.name) + hash);
+  dispatchEvent(new PopStateEvent("popstate"));
+}
+
 /** @param {string} wrong why the requested document cannot be opened, or "" */
 export function showList(wrong) {
   $("list").hidden = false;
@@ -427,7 +433,13 @@ export function showList(wrong) {
   $("wanted").value = view.search;
   if (matchMedia("(pointer: fine)").matches) $("wanted").focus(); // a phone would show its keyboard
   showTabs();
-  reloadAll().then(() => top > 0 && !$("list").hidden && scrollTo(0, top));
+  const title = wantedTitle();
+  const { hash } = location;
+  reloadAll().then(() => {
+    if ($("list").hidden) return;
+    if (title !== "") followTitle(title, hash);
+    if (top > 0) scrollTo(0, top);
+  });
   follow();
 }
 

@@ -7,21 +7,16 @@ import pencil from "lucide-static/icons/pencil.svg";
 import starIcon from "lucide-static/icons/star.svg";
 import trashIcon from "lucide-static/icons/trash-2.svg";
 import undoIcon from "lucide-static/icons/undo-2.svg";
-import { connect } from "../../client/index.js";
 import { mayWrite } from "../account/access.js";
 import { go } from "../shell/address.js";
 import { showQuestion } from "../shell/dialogs.js";
-import { element, remembered } from "../shell/dom.js";
+import { element } from "../shell/dom.js";
 import { copyFiles } from "../document/images.js";
-import { me } from "../account/me.js";
-import { newName } from "./new_document.js";
-import { nodes } from "../shell/nodes.js";
+import { newName, withDocument } from "./new_document.js";
 import { notice, removeNotice } from "../shell/notices.js";
-import { credentialsFor } from "../account/passes.js";
 import { openMenu } from "../rich/popup.js";
 import { titleOf } from "../shell/titles.js";
 import { announceTrashed, setTrashed } from "../shell/trash.js";
-import { closeWhenSent } from "../shell/unsent.js";
 import { plural } from "../shell/words.js";
 import { memoryOf, updateMemory } from "../document/memory.js";
 import { moveToFolder } from "./move.js";
@@ -50,25 +45,13 @@ const isSynced = (doc) =>
  * @param {boolean} isOffline
  * @param {(doc: WeftDocument) => unknown} work
  */
-async function withDocument(name, isOffline, work) {
-  const doc = connect((await nodes()).urls, name, {
-    rich: true,
-    author: me.author,
-    connect: !remembered("offline", false),
-    ...credentialsFor(name),
-  });
-  try {
-    await doc.ready;
-    if (!isOffline && !(await isSynced(doc))) {
-      notice("row", doc.access === "none" ? "You can only view this document." : "Couldn't open the document.");
-      return;
-    }
+const withSynced = (name, isOffline, work) =>
+  withDocument(name, async (doc) => {
+    if (!isOffline && !(await isSynced(doc)))
+      return notice("row", doc.access === "none" ? "You can only view this document." : "Couldn't open the document.");
     await work(doc);
     await (isOffline ? doc.flush({ level: "kept" }) : Promise.race([doc.flush(), wait(SEND_MS)])).catch(() => {});
-  } finally {
-    closeWhenSent(doc);
-  }
-}
+  });
 
 async function rename(doc) {
   const before = doc.data.get("title");
@@ -90,7 +73,7 @@ async function copy(from, isOffline) {
   let lost = 0;
   if (name === null) return;
   notice("row", "Making a copy…");
-  await withDocument(name, isOffline, async (doc) => {
+  await withSynced(name, isOffline, async (doc) => {
     if (from.rich.isRich) {
       lost = await copyFiles(from, doc);
       doc.rich.replace({ ...from.rich.toJSON(), attrs: { title } });
@@ -118,7 +101,7 @@ async function copy(from, isOffline) {
  * @param {() => void} changed
  */
 export function openRowMenu(button, { name, title, trashed }, isOffline, changed) {
-  const use = (work) => () => withDocument(name, isOffline, work).then(changed);
+  const use = (work) => () => withSynced(name, isOffline, work).then(changed);
   const edit = (work) =>
     use((doc) => (mayWrite(doc.access) ? work(doc) : notice("row", "You can't edit this document.")));
   const restore = edit((doc) => setTrashed(doc, false));

@@ -2,6 +2,8 @@
 // Which documents the list shows. That is a part of its address, so a reload, Back and a bookmark all bring it back:
 //
 //     /?tab=trash&folder=Projects/Roof&search=budget
+//
+// A wiki link leads to /?title=Roof/Budget, which searches for "Budget".
 import { homePath } from "../shell/address.js";
 
 /** @typedef {"all" | "me" | "starred" | "trash"} Tab */
@@ -27,11 +29,15 @@ export const folderFrom = (text) =>
  */
 export const isWithin = (path, folder) => folder === "" || `${path}/`.startsWith(`${folder}/`);
 
+/** The title that a wiki link asks for, perhaps after its folders; otherwise "". */
+export const wantedTitle = () => folderFrom(new URLSearchParams(location.search).get("title")).replace(/\.md$/, "");
+
 /** @returns {View} */
 export function currentView() {
   const query = new URLSearchParams(location.search);
   const tab = TABS.find((each) => each === query.get("tab")) ?? "all";
-  return { tab, folder: tab === "all" ? folderFrom(query.get("folder")) : "", search: query.get("search") ?? "" };
+  const search = query.get("search") ?? wantedTitle().split("/").at(-1) ?? "";
+  return { tab, folder: tab === "all" ? folderFrom(query.get("folder")) : "", search };
 }
 
 /** @param {Partial<View>} view */

@@ -99,6 +99,16 @@ function createFinder(sources) {
 
 // ------------------------------------------------------------------------------------------------------------- reading
 
+// A web page may name its encoding. Word and Notepad used to write windows-1252.
+function decodeOld(bytes) {
+  const text = new TextDecoder("windows-1252").decode(bytes);
+  try {
+    return new TextDecoder(/<meta[^>]*charset=["']?([\w-]+)/i.exec(text)?.[1] ?? "windows-1252").decode(bytes);
+  } catch {
+    return text;
+  }
+}
+
 async function textOf(blob) {
   const bytes = new Uint8Array(await blob.arrayBuffer());
   const encoding = { "255,254": "utf-16le", "254,255": "utf-16be" }[bytes.subarray(0, 2).join()] ?? "utf-8";
@@ -106,7 +116,7 @@ async function textOf(blob) {
   try {
     text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
   } catch {
-    text = new TextDecoder("windows-1252").decode(bytes); // as Word and Notepad used to write
+    text = decodeOld(bytes);
   }
   if (text.includes("\0")) throw new Refusal("It doesn't contain text.");
   return text.replace(/\r\n?/g, "\n");
@@ -138,13 +148,14 @@ async function convert({ path, blob }, converter) {
 // If there is no such heading, `fileTitle` tells them not to add one.
 function setTitle(json, path, named) {
   const folders = path.split("/");
-  const fileTitle = folders.pop().replace(/( ?\(\d+\))?\.\w+$/, ""); // browsers number repeated downloads
+  const fileTitle = folders.pop().replace(/\.\w+$/, "");
   const title = (named || fileTitle).slice(0, 200);
   const content = json.content ?? [];
   const index = content[0]?.attrs?.hidden ? 1 : 0; // after front matter
   const { type, attrs, content: [words, more] = [] } = content[index] ?? {};
   const isTitle = type === "heading" && attrs.level === 1 && words?.text && !words.marks && !more;
-  if (isTitle && fileNameOf(words.text) === fileNameOf(title)) {
+  const unnumbered = title.replace(/ ?\(\d\d?\)$/, ""); // browsers number repeated downloads
+  if (isTitle && [title, unnumbered].map(fileNameOf).includes(fileNameOf(words.text))) {
     content.splice(index, 1);
     json.attrs = { title: words.text };
   } else {
@@ -191,13 +202,32 @@ function rewriteLinks(json, source, findFile) {
 }
 
 /**
+ * Turns a wiki's ![[image.png]] and ![[image.png|width]] into an image, if that file was chosen too.
+ * @param {RichNode} json
+ * @param {(address: string) => unknown} isChosen
+ * @returns {RichNode[]}
+ */
+function withWikiImages(json, isChosen) {
+  const { text, marks = [], content } = json;
+  if (content) return [{ ...json, content: content.flatMap((child) => withWikiImages(child, isChosen)) }];
+  if (!text || !marks.some(({ type }) => type === "verbatim")) return [json];
+  return text.split(/(?=!\[\[)|(?<=\]\])/).map((part) => {
+    const [, name = "", width, alt] = /^!\[\[([^|]+)(?:\|(?:(\d+)(?:x\d+)?|(.*)))?\]\]$/.exec(part) ?? [];
+    const path = name.split("/").map(encodeURIComponent).join("/");
+    const src = IMAGE.test(name) && [path, `/${path}`].find(isChosen);
+    return src ? { type: "image", attrs: { src, alt, width: Number(width) || undefined } } : { ...json, text: part };
+  });
+}
+
+/**
  * @param {Source} source
  * @param {Finder} findFile
  * @param {string[]} problems
  */
 async function create(source, findFile, problems) {
   if (!source.document) return;
-  const { name, json } = source.document;
+  const { name } = source.document;
+  const [json] = withWikiImages(source.document.json, (address) => findFile(source, address));
   const find = (src) => {
     const image = findFile(source, src);
     if (!image) return null;
@@ -225,7 +255,7 @@ function showResult(count, problems) {
       "Not imported",
       {},
       element("ul", { className: "problems", tabIndex: 0 }, ...problems.map((text) => element("li", {}, text))),
-      element("form", { method: "dialog", className: "row" }, element("button", {}, "Close")),
+      element("form", { method: "dialog", className: "row" }, element("button", { autofocus: true }, "Close")),
     );
   const isLong = problems.length > PROBLEMS_SHOWN || problems.join().length > 400;
   const done = count > 0 ? [`Imported ${plural(count, "document")}.`] : [];

@@ -9,14 +9,15 @@ import { findDocuments, findTitle } from "../list/documents.js";
 import { $, button, element } from "../shell/dom.js";
 import { titleOf } from "../shell/titles.js";
 import { Choices } from "./choices.js";
-import { targetsIn } from "./headings.js";
+import { createIds, targetsIn } from "./headings.js";
 import { openPopup, showCard } from "./popup.js";
 import { refuse } from "./suggesting.js";
 
 /** @import { Editor } from "@tiptap/core" */
-/** @import { EditorState } from "@tiptap/pm/state" */
+/** @import { ResolvedPos } from "@tiptap/pm/model" */
 
 const OFFERED = 5; // documents
+const WIKI_LINK = /\[\[([^[\]|#]*)(?:#([^[\]|]*))?[^[\]]*\]\]/g; // [[Title#Heading|label]]
 
 const selectionOf = ({ view }) => ({
   contextElement: view.dom,
@@ -107,11 +108,8 @@ export function openLinkDialog(editor) {
 
 // A document is shown by its title.
 function labelOf(url) {
-  const label = element(
-    "span",
-    { className: "quiet", dir: "auto" },
-    url.href.replace(/^(https:\/\/|mailto:)|\/$/g, ""),
-  );
+  const text = (isOwnPage(url) && url.searchParams.get("title")) || url.href.replace(/^(https:\/\/|mailto:)|\/$/g, "");
+  const label = element("span", { className: "quiet", dir: "auto" }, text);
   if (isOwnPage(url) && nameOf(url) !== "")
     findTitle(nameOf(url)).then((title) => title && (label.textContent = title));
   return label;
@@ -120,19 +118,33 @@ function labelOf(url) {
 const cardOf = (editor, url) => [
   labelOf(url),
   element("a", { className: "button", ...linkTo(url) }, "Open"),
-  button("Edit", () => openLinkDialog(editor)),
-  button("Remove", () => editor.chain().focus().unsetLink().run()),
+  button("Edit", () => openLinkDialog(editor), { hidden: !editor.isActive("link") }),
+  button("Remove", () => editor.chain().focus().unsetLink().run(), { hidden: !editor.isActive("link") }),
 ];
 
 /**
- * The address of the link that the caret is in, or null. Its ends don't count, so that typing on shows no card.
- * @param {EditorState} state
+ * The address of the wiki link around a position, or null. It names a title, which the list looks up.
+ * @param {ResolvedPos} $pos
  */
-function addressAtCaret({ selection: { empty, $from }, schema }) {
-  const range = empty && getMarkRange($from, schema.marks.link);
-  return range && range.from < $from.pos && $from.pos < range.to
-    ? urlOf(schema.marks.link.isInSet($from.nodeAfter?.marks ?? [])?.attrs.href)
-    : null;
+function wikiAddressAt({ parent, parentOffset: at }) {
+  const text =
+    parent.inlineContent && !parent.type.spec.code ? parent.textBetween(0, parent.content.size, "", " ") : "";
+  const found = [...text.matchAll(WIKI_LINK)].find(({ index, 0: all }) => index < at && at < index + all.length);
+  if (!found) return null;
+  const [, title, heading] = found;
+  return urlOf((title && `?title=${encodeURIComponent(title)}`) + (heading ? `#${createIds()(heading)}` : ""));
+}
+
+/**
+ * The address of the link around a position, or null. Its ends don't count, so that typing on shows no card.
+ * @param {ResolvedPos} $pos
+ */
+function addressAt($pos) {
+  const { link } = $pos.doc.type.schema.marks;
+  const range = getMarkRange($pos, link);
+  return range && range.from < $pos.pos && $pos.pos < range.to
+    ? urlOf(link.isInSet($pos.nodeAfter?.marks ?? [])?.attrs.href)
+    : wikiAddressAt($pos);
 }
 
 function showCards(editor) {
@@ -141,7 +153,8 @@ function showCards(editor) {
   /** @type {(() => void) | null} */
   let remove = null;
   const update = (view) => {
-    const url = view.editable && view.hasFocus() ? addressAtCaret(view.state) : null;
+    const { empty, $from } = view.state.selection;
+    const url = view.editable && view.hasFocus() && empty ? addressAt($from) : null;
     if (url?.href === shown?.href) return;
     remove?.();
     shown = url;
@@ -159,11 +172,14 @@ export const Links = Extension.create({
   name: "links",
   addKeyboardShortcuts: () => ({
     "Mod-k": ({ editor }) => openLinkDialog(editor),
-    "Alt-Enter": ({ editor }) => editor.isActive("link") && open(urlOf(editor.getAttributes("link").href)),
+    "Alt-Enter": ({ editor }) =>
+      open(urlOf(editor.getAttributes("link").href) ?? wikiAddressAt(editor.state.selection.$from)),
   }),
   addProseMirrorPlugins() {
-    const handleClick = (view, pos, { target, ctrlKey, metaKey }) =>
-      view.editable && (ctrlKey || metaKey) && open(urlOf(target.closest("a")?.href));
+    // In a text that cannot be edited, the browser follows ordinary links.
+    const handleClick = ({ editable, state }, pos, { target, ctrlKey, metaKey }) =>
+      (ctrlKey || metaKey || !editable) &&
+      open((editable && urlOf(target.closest("a")?.href)) || wikiAddressAt(state.doc.resolve(pos)));
     return [new Plugin({ view: () => showCards(this.editor), props: { handleClick } })];
   },
 });

@@ -59,3 +59,12 @@ export function notice(kind, text, { tone = "", actions = {}, done = () => {} } 
 export function clearNotices() {
   for (const kind of [...shown.keys()]) removeNotice(kind);
 }
+
+/**
+ * Uses a part of the page that is loaded on first use, or says that it could not be loaded.
+ * @template Module
+ * @param {Promise<Module>} loading
+ * @param {(module: Module) => unknown} use
+ */
+export const loadPart = (loading, use) =>
+  loading.then(use, () => notice("part", "That didn't load. Try again when you're online."));
