@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: MIT
 // Records what a release writes, for open.mjs. The files of a release that has been published never change.
 //
-//     node tests/releases/make.mjs VERSION CHECKOUT     CHECKOUT: the source of that release, built in build/
+//     node tests/releases/make.mjs VERSION CHECKOUT     such as 1.0, and the source of that release, built in build/
 //
 // It writes into tests/releases/VERSION:
 //
 //     data.tar.gz    the data directory of a node that was killed, so some edits are only in the journal
 //     backup.gz      a backup from just before
+//     archive.weft   the documents of that backup; 0.10 has no archives
 //     storage.json   a browser's IndexedDB, with edits and a file that the node does not have
 //     expected.json  links, and what the node answered
 import { execFileSync } from "node:child_process";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 
 const [version, checkout] = process.argv.slice(2);
+if (!/^\d+\.\d+$/.test(version) || !checkout) throw new Error("usage: make.mjs MAJOR.MINOR CHECKOUT");
 process.env.WEFT_BINARY = resolve(checkout, "build/weft");
 process.env.WEFT_CORE = resolve(checkout, "build/src/web/core/weft_core.wasm");
 const { connect, IndexedDBStore } = await import(pathToFileURL(resolve(checkout, "src/web/client/index.js")));
@@ -64,7 +66,8 @@ async function visit(name, token, online, offline) {
 }
 
 try {
-  mkdirSync(folder, { recursive: true });
+  rmSync(folder, { recursive: true, force: true });
+  mkdirSync(folder);
   put("notes", "Grüße, 世界 👋\n");
   weft("label", "notes", "first");
   put("notes", "Grüße, liebe 世界\nsecond line\n");
@@ -97,6 +100,7 @@ try {
   writeFileSync(join(folder, "expected.json"), `${JSON.stringify({ links, grants, browser, answers }, null, 1)}\n`);
   writeFileSync(join(folder, "storage.json"), await dumpStorage(factory, node));
   writeFileSync(join(folder, "backup.gz"), execFileSync(node.binary, ["backup", node.data, "-"], { env: {} }));
+  if (version !== "0.10") weft("copy", "--prefix", "", join(folder, "archive.weft"));
   await node.kill();
   execFileSync("tar", ["--create", "--gzip", "--owner=0", "--group=0", "--warning=no-file-ignored",
     "--file", join(folder, "data.tar.gz"), "--directory", node.data, "."]);

@@ -3,7 +3,7 @@
 // describes the files.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -41,9 +41,13 @@ const unpack = (node, version) =>
   execFileSync("tar", ["--extract", "--no-same-owner", "--file", fileOf(version, "data.tar.gz"), "-C", node.data]);
 const restore = (node, version) => node.weft(["backup", "restore", fileOf(version, "backup.gz"), node.data]);
 
-async function hasEverything(node, { links, grants, answers }) {
+async function hasDocuments(node, { links, answers }) {
   for (const [question, then] of Object.entries(answers))
     assert.deepEqual(alike(await node.ask(question, links.manage), then), then, question);
+}
+
+async function hasEverything(node, { links, grants, answers }) {
+  await hasDocuments(node, { links, answers });
   assert.deepEqual(alike(JSON.parse(node.weft(["access", "ls", node.data, "--output", "json"])), grants), grants);
   const status = async (name, link, more) => (await node.request(`/v1/docs/${name}`, link, more)).status;
   const put = { method: "PUT", body: "changed" };
@@ -51,6 +55,12 @@ async function hasEverything(node, { links, grants, answers }) {
   assert.deepEqual([await status("notes", links.read), await status("notes", links.read, put)], [200, 403]);
   assert([401, 403].includes(await status("notes", links.revoked)));
   assert.equal(await status("notes", links.manage, put), 200);
+}
+
+async function readsArchive(version, node, expected) {
+  node.weft(["copy", fileOf(version, "archive.weft"), "--prefix", "", node.data]);
+  delete expected.answers["renewed/digest"]; // a copy has the epoch of its target
+  await hasDocuments(node, expected);
 }
 
 async function sendsOfflineEdits(version, node, { links, browser }) {
@@ -77,4 +87,8 @@ await run(readdirSync(here).filter((name) => /^\d/.test(name)).flatMap((version)
   [`a backup of ${version} can be restored`]: () => withNode(version, restore, hasEverything),
   [`a browser of ${version} shows and sends its offline edits`]: () =>
     withNode(version, unpack, (...args) => sendsOfflineEdits(version, ...args)),
+  ...(existsSync(fileOf(version, "archive.weft")) && {
+    [`an archive of ${version} can be read`]: () =>
+      withNode(version, () => {}, (...args) => readsArchive(version, ...args)),
+  }),
 })));
