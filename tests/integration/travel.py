@@ -179,6 +179,14 @@ def interrupted():
         refused("cannot write", home.url, "a", file, prefix=["sh", "-c", 'trap "" XFSZ; ulimit -f 20; exec "$0" "$@"'])
         expect((file.read_bytes(), list(file.parent.glob("x.weft.*"))), (before, []), "the archive")
 
+        ship.stop()
+        ship.options = ["--max-data-bytes", "16MiB"]
+        ship.start()
+        for name in ("big/1", "big/2", "big/3"):
+            put(home, name, random.randbytes(8_000_000).hex())
+        refused("stopped early", home.url, "--prefix", "big/", ship.url)
+        expect(ship.text("a"), "text", "what the full node had")
+
 
 def drafts():
     """a draft is refreshed and merged back, and a dry run shows the changes without making them"""
@@ -190,9 +198,12 @@ def drafts():
         copy(node.url, "plan", node.url, "draft")
         put_rich(node, "draft", "# Plan\n\nLeave on **Monday**.\n")
         put_rich(node, "plan", "# Our plan\n\nLeave on Friday.\n")
+        for name in ("plan", "draft"):
+            call(node, "POST", name, "/comments", json.dumps({"from": 1, "to": 3, "body": f"In the {name}"}))
         before = digest(node.url, "plan")
         shown = weft("copy", node.url, "draft", node.url, "plan", "--dry-run").stdout.decode()
-        expect(all(part in shown for part in ("[-Fri", "{+Mon", "{+bold+}")) and "{+Our" not in shown, True, shown)
+        expect([part in shown for part in ("[-Fri", "{+Mon", "{+bold+}", "In the draft", "{+Our", "In the plan")],
+               [True] * 4 + [False] * 2, shown)
         expect(digest(node.url, "plan"), before, "after a dry run")
         for source, target in (("plan", "draft"), ("draft", "plan"), ("draft", "plan")):
             copy(node.url, source, node.url, target)
@@ -203,15 +214,16 @@ def refusals():
     """unrelated, renewed and forked histories are refused, and so are names that were deleted or erased"""
     with two_clusters() as (folder, home, ship):
         long = random.Random(3).randbytes(10_000).hex()
-        for name in ("renewed", "deleted", "erased", "again", "forked"):
+        for name in ("renewed", "deleted", "erased", "again", "forked", "twin"):
             put(home, name, long, If_None_Match="*")
         copy(home.url, "--prefix", "", ship.url)
         put(home, "renewed", long + "more")  # its first run of initial text will stay the same
         for node in (home, ship):
             put(node, "unrelated", node.name)
-            call(node, "PATCH", "forked", "", json.dumps([{"append": node.name[::-1] * (1 + (node is ship))}]),
-                 X_Weft_Id="0000000000000007.0", Content_Type="application/json",
-                 If_Match=f'"{digest(node.url, "forked")}"')
+            for name, count in (("forked", 1 + (node is ship)), ("twin", 1)):
+                call(node, "PATCH", name, "", json.dumps([{"append": node.name[::-1] * count}]),
+                     X_Weft_Id="0000000000000007.0", Content_Type="application/json",
+                     If_Match=f'"{digest(node.url, name)}"')
         copy(home.url, "unrelated", f"{folder}/x.weft")
         weft("renew", home.url, "renewed")
         weft("rm", home.url, "deleted")
@@ -223,14 +235,15 @@ def refusals():
         for extra in ((), ("--dry-run",)):
             for name, words in (("renewed", "no common operation"), ("unrelated", "no common operation"),
                                 ("deleted", "deleted or erased"), ("erased", "deleted or erased"),
-                                ("again", "erased at the target"), ("forked", "different edits under one id")):
+                                ("again", "erased at the target"), ("forked", "different edits under one id"),
+                                ("twin", "different edits under one id")):
                 refused(words, ship.url, name, home.url, *extra)
                 refused("another name", ship.url, name, home.url, *extra)
         refused("no common operation", ship.url, "unrelated", f"{folder}/x.weft")
         refused("no common operation", home.url, "renewed", ship.url)
         expect(weft("ls", home.url).stdout, before, "the target")
         put(ship, "new", "text")
-        refused("1 new, 0 merged, 0 already up to date, 6 failed", ship.url, "--prefix", "", home.url)
+        refused("1 new, 0 merged, 0 already up to date, 7 failed", ship.url, "--prefix", "", home.url)
         # A copy that was made after the renewal can be merged back.
         copy(home.url, "renewed", ship.url, "later")
         put(ship, "later", long + "more and more")
@@ -289,6 +302,11 @@ def with_access_control():
         copy(home.data, "--prefix", "", ship.data)
         expect(authors(ship.data, "plan"), {"one\n": "Ada, passed on by Bob", "two\n": "Cem", "three\n": "Dee"},
                "through the control socket")
+
+        weft("access", "grant", home.data, "Eve", "read", "plan")  # the access list stays at home
+        copy(home.data, "--prefix", "", f"{folder}/all.weft")
+        expect(len(weft("ls", f"{folder}/all.weft").stdout.splitlines()), 1, "documents in an archive")
+        weft("verify", "--all", "--nodes", f"{home.data},{folder}/all.weft")
 
         # Receipts from a node that Mallory runs prove nothing, and she cannot moderate comments there either.
         put(ship, "plan", "one\ntwo\nthree\nforged\n", **signed(ship, "Ada"))

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <weft/version.h>
+
 #include "base/spans.h"
 #include "programs/cli/ids.h"
 #include "programs/cli/output.h"
@@ -287,9 +289,28 @@ static enum weft_status print_node(void *context, const struct weft_rich_node *n
     return WEFT_OK;
 }
 
+struct comment_printer {
+    struct people people;
+    struct span since; // a version
+    struct weft_id id; // of the current comment
+    bool is_in_version;
+};
+
+static bool find_comment(void *context, uint64_t agent, uint64_t next)
+{
+    struct comment_printer *printer = context;
+    printer->is_in_version = agent == printer->id.agent && printer->id.seq < next;
+    return agent < printer->id.agent;
+}
+
 static bool print_comment(void *context, const struct weft_rich_comment *comment)
 {
-    const char *author = people_name(context, comment->id.agent);
+    struct comment_printer *printer = context;
+    const char *author = people_name(&printer->people, comment->id.agent);
+    printer->id = comment->id;
+    if (weft_version_visit(printer->since.data, printer->since.size, find_comment, printer) ||
+        printer->is_in_version)
+        return true;
     if (comment->thread.agent == 0)
         printf("comment on characters %" PRIu64 " to %" PRIu64, comment->index,
                comment->index + comment->length);
@@ -303,20 +324,24 @@ static bool print_comment(void *context, const struct weft_rich_comment *comment
     return true;
 }
 
+enum weft_status notes_print_comments(const struct weft_doc *doc, struct span since)
+{
+    struct comment_printer printer = {.since = since};
+    enum weft_status status = people_init(&printer.people, doc);
+    if (status == WEFT_OK)
+        status = weft_rich_comments(doc, WEFT_SCALARS, print_comment, &printer);
+    people_finish(&printer.people);
+    return status;
+}
+
 enum weft_status notes_print_tree(const struct weft_doc *doc)
 {
-    struct people people;
     bool is_rich = false;
-    enum weft_status status = people_init(&people, doc);
-    if (status == WEFT_OK)
-        status = weft_rich_is_rich(&is_rich, doc);
-    if (is_rich) {
-        putchar('\n');
-        status = weft_rich_visit(doc, WEFT_SCALARS, 0, UINT64_MAX,
-                                 &(struct weft_rich_visitor){.enter = print_node});
-    }
-    if (is_rich && status == WEFT_OK)
-        status = weft_rich_comments(doc, WEFT_SCALARS, print_comment, &people);
-    people_finish(&people);
-    return status;
+    enum weft_status status = weft_rich_is_rich(&is_rich, doc);
+    if (status || !is_rich)
+        return status;
+    putchar('\n');
+    status = weft_rich_visit(doc, WEFT_SCALARS, 0, UINT64_MAX,
+                             &(struct weft_rich_visitor){.enter = print_node});
+    return status ? status : notes_print_comments(doc, (struct span){0});
 }

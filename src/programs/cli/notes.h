@@ -8,6 +8,8 @@
 
 #include <weft/rich.h>
 
+#include "base/bytes.h"
+
 /// Returns every note that was ever written, as an object by id. A row has id, lamport, kind
 /// ("notes" or "comments"), form ("new", "set", "mark", "cancel" or "void"), undone, target and
 /// values. The caller owns it.
@@ -31,6 +33,10 @@ WEFT_MUST_USE enum weft_status notes_formatting(json_t **rows_out, const struct 
 /// nothing for a plain one.
 /// @return As weft_rich_visit().
 WEFT_MUST_USE enum weft_status notes_print_tree(const struct weft_doc *doc);
+
+/// Prints the comments and replies that a version lacks, one on each line.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status notes_print_comments(const struct weft_doc *doc, struct span since);
 
 /// Reads all notes and the tree that they form.
 /// @param void_out The number of notes that are malformed, and therefore have no effect.

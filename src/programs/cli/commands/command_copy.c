@@ -58,7 +58,8 @@ static enum weft_status carry(struct job *job)
 /// How the source's history relates to the target's.
 struct comparison {
     const struct weft_doc *doc;
-    uint64_t atoms;            // that both have
+    uint64_t atoms; // that both have
+    uint64_t atoms_there;
     uint64_t agents;           // that both have, without the reserved ones of initial content
     uint64_t initial;          // reserved agents that both have
     uint64_t initial_there;    // reserved agents of the target
@@ -72,6 +73,7 @@ static bool compare_agent(void *context, uint64_t agent, uint64_t next)
     struct comparison *comparison = context;
     uint64_t here = weft_doc_next_seq(comparison->doc, agent);
     bool is_initial = agent & WEFT_AGENT_RESERVED_BIT;
+    comparison->atoms_there += next;
     next = here < next ? here : next;
     comparison->atoms += next;
     comparison->agents += !is_initial && next > 0;
@@ -128,6 +130,19 @@ static int check_related(const struct job *job, const struct comparison *compari
     return EXIT_FINE;
 }
 
+/// Refuses a fork that no delta would show, because both sides have the same version.
+static int check_same(struct job *job, const struct comparison *comparison)
+{
+    struct source_document here = {0};
+    if (comparison->atoms != comparison->atoms_there || job->there.digest[0] == '\0' ||
+        comparison->atoms != weft_doc_stats(job->doc).atoms)
+        return EXIT_FINE;
+    int code = print_status_error(source_describe(&here, job->doc));
+    if (code != EXIT_FINE || strcmp(here.digest, job->there.digest) == 0)
+        return code;
+    return print_error(EXIT_REFUSED, "%s: " DOC_STORE_FORKED, job->there.name);
+}
+
 /// Appends what the target lacks, unless that is only receipts. A node answers receipts from
 /// elsewhere with its own, so copying them back and forth would never end.
 static enum weft_status find_missing(struct weft_buffer *delta_out, const struct job *job,
@@ -174,6 +189,8 @@ static int copy_history(struct copying *copying, struct job *job)
         code = print_status_error(compare(&comparison, &job->there.version));
     if (code == EXIT_FINE)
         code = check_related(job, &comparison, &epoch);
+    if (code == EXIT_FINE)
+        code = check_same(job, &comparison);
     if (code == EXIT_FINE)
         code = print_status_error(find_missing(&delta, job, &comparison.shared));
     if (code == EXIT_FINE)
@@ -260,7 +277,8 @@ static int copy_document(struct copying *copying, const char *name, const char *
     struct job job = {.name = name};
     times_init(&job.times, NULL);
     int code = copy_state_init(&job.there, &copying->target, new_name);
-    bool is_equal = digest[0] != '\0' && strcmp(digest, job.there.digest) == 0;
+    bool is_equal =
+        !copying->target.is_archive && digest[0] != '\0' && strcmp(digest, job.there.digest) == 0;
     if (code == EXIT_FINE && !is_equal)
         code = copy_history(copying, &job);
     if (code == EXIT_FINE)

@@ -413,7 +413,9 @@ int copy_print_changes(const struct arguments *arguments, struct weft_doc *doc,
     if (code == EXIT_FINE)
         code = diff(&look, &now);
     weft_buffer_finish(&now);
-    return code == EXIT_DIFFERENT ? EXIT_FINE : code;
+    if (code != EXIT_FINE && code != EXIT_DIFFERENT)
+        return code;
+    return print_status_error(notes_print_comments(doc, span_of_buffer(version)));
 }
 
 static int run_diff(const struct arguments *arguments)

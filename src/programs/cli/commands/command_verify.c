@@ -31,7 +31,7 @@ struct verification {
     uint64_t copies_until_ms; // how long to wait for all recovery copies, or all files
     struct output output;
     bool different;
-    bool has_archive; // which knows neither shards nor recovery copies
+    bool has_archive; // which knows no shards, rights or recovery copies
 };
 
 /// Reports a difference that has no digest.
@@ -319,6 +319,7 @@ static int verify_file(struct verification *verification, const char *name)
 struct listing {
     json_t *entries; // key -> [the first node's fingerprint, how many nodes have the same]
     bool failed;     // memory ran out
+    bool skips_access_list;
 };
 
 static void add_entry(struct listing *listing, const char *key, const char *fingerprint)
@@ -336,7 +337,9 @@ static void add_entry(struct listing *listing, const char *key, const char *fing
 
 static void add_document(void *context, const struct source_document *document)
 {
-    add_entry(context, document->name, document->digest);
+    struct listing *listing = context;
+    if (!listing->skips_access_list || !slot_is_shared(span_of_text(document->name)))
+        add_entry(listing, document->name, document->digest);
 }
 
 static void add_file(void *context, const struct source_document *file)
@@ -388,7 +391,8 @@ static int verify_listed(struct verification *verification,
                          int (*verify)(struct verification *verification, const char *key),
                          size_t *count_out)
 {
-    struct listing listing = {.entries = json_object()};
+    struct listing listing = {.entries = json_object(),
+                              .skips_access_list = verification->has_archive};
     const char *key;
     json_t *entry;
     int code = EXIT_FINE;

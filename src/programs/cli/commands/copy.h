@@ -28,10 +28,10 @@ struct copy_target {
 struct copy_state {
     const char *name; // borrowed
     struct weft_epoch epoch;
-    struct weft_buffer version;    // empty: the document does not exist
-    char digest[HEX_DIGEST_BYTES]; // only at a node
-    struct weft_doc *doc;          // owned; only in an archive or a dry run
-    struct times times;            // of `doc`
+    struct weft_buffer version; // empty: the document does not exist
+    char digest[HEX_DIGEST_BYTES];
+    struct weft_doc *doc; // owned; only in an archive or a dry run
+    struct times times;   // of `doc`
 };
 
 /// Opens the target that a command line names. Always call copy_target_close() afterwards.
@@ -55,7 +55,8 @@ int copy_target_lacks_file(bool *lacks_out, struct copy_target *target, const ch
 int copy_target_put_file(struct copy_target *target, const char *name, const char *hash,
                          struct span bytes);
 
-/// Prints how a document has changed since a version, like weft diff (command_past.c).
+/// Prints how a document has changed since a version, like weft diff, and its new comments. It is in
+/// command_past.c.
 int copy_print_changes(const struct arguments *arguments, struct weft_doc *doc,
                        const struct weft_buffer *version);
 

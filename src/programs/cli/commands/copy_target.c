@@ -226,7 +226,10 @@ int copy_state_init(struct copy_state *state, struct copy_target *target, const 
         return code;
     state->epoch = weft_doc_epoch(state->doc);
     state->version.size = 0;
-    return print_status_error(weft_doc_version(&state->version, state->doc));
+    struct source_document row = {0};
+    enum weft_status status = source_describe(&row, state->doc);
+    memcpy(state->digest, row.digest, sizeof(state->digest));
+    return print_status_error(status ? status : weft_doc_version(&state->version, state->doc));
 }
 
 void copy_state_finish(struct copy_state *state)
