@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Searches for the document that makes a node do the most work for each byte that was sent.
 //
-//     cost [MILLIONS OF STEPS [SEED]]
+//     cost [MILLIONS OF STEPS [SEED [CANDIDATE]]]
 //
 // A candidate is a few rules, each of which repeats one kind of operation. They are applied as a
 // node would, and then each task runs on the result. A step is a basic block of weft's own code, so
@@ -18,6 +18,7 @@
 #include "base/varint.h"
 #include "codec/notes.h"
 #include "node/formats/format.h"
+#include "node/requests/search_tags.h"
 #include "node/storage/summary.h"
 #include "tests/support/deltas.h"
 
@@ -28,21 +29,55 @@ enum {
     ATOMS_MAX = INPUT_BYTES,
     RESPONSE_BYTES = 32 << 20,
     RECORDER = 999,
+    SHARED_STRINGS_MAX = 8,
+    NEAR_ATOMS = 63, // as far as a mark with $exact reaches
 };
 
-enum task { APPLY, LOAD, SUMMARIZE, AUTHORS, COMMENTS, RENDER, INDEX, RENEW, TASKS };
+enum task { APPLY, LOAD, SUMMARIZE, AUTHORS, COMMENTS, RENDER, INDEX, RENEW, RESTORE, TASKS };
 
 static const struct {
     const char *name;
     uint64_t steps_per_byte_max;
-} tasks[] = {{"apply", 1000},    {"load", 1000},    {"summarize", 1000}, {"authors", 1000},
-             {"comments", 1000}, {"render", 30000}, {"index", 1000},     {"renew", 10000}};
+} tasks[] = {{"apply", 1000},   {"load", 1000},     {"summarize", 1000},
+             {"authors", 1000}, {"comments", 1000}, {"render", 30000},
+             {"index", 10000},  {"renew", 10000},   {"restore", 1000}};
 
 // ----------------------------------------------------------------------------------------- grammar
 
 enum operation { INSERT, DELETE, UNDELETE, NAME, RECEIPT, NOTE, COMMENT, OPERATIONS };
 enum pool { ELEMENTS, DELETES, BOXES, THREADS, RECEIPTS, NOTES, POOLS };
-enum order { FIRST, LAST, ASCENDING, DESCENDING, RANDOM, ORDERS };
+enum order { FIRST, LAST, ASCENDING, DESCENDING, RANDOM, NEAR, ORDERS };
+
+static const char *const keys[] = {
+    "$type",   "$parent",  "$shape", "$order", "$column",  "$from",  "$to",       "body",
+    "removed", "resolved", "bold",   "link",   "colspan",  "$shown", "insertion", "$gone",
+    "$moved",  "$last",    "$exact", "$until", "$content", "data",   "id"};
+static const char *const values[] = {"true",
+                                     "{}",
+                                     "4",
+                                     "\"paragraph\"",
+                                     "\"heading\"",
+                                     "\"bulletList\"",
+                                     "\"listItem\"",
+                                     "\"table\"",
+                                     "\"row\"",
+                                     "\"column\"",
+                                     "\"cell\"",
+                                     "\"blockquote\"",
+                                     "false",
+                                     "\"pre\"",
+                                     "\"$end\"",
+                                     "\"mention\"",
+                                     "{\"mentions\":{\"0123456789abcdef0123456789abcdef\":0}}"};
+
+enum { NEW_KEY = sizeof(keys) / sizeof(*keys), KEYS };
+enum {
+    FIRST_ATOM = sizeof(values) / sizeof(*values), // refers to one of the rule's three atoms
+    PREVIOUS_NOTE = FIRST_ATOM + 3,
+    NEW_VALUE,
+    LONG_VALUE,
+    VALUES
+};
 
 enum gene {
     OPERATION,
@@ -55,14 +90,21 @@ enum gene {
     ORDER,
     OTHER_POOL, // the same for its second atom
     OTHER_ORDER,
-    LENGTH, // 4 to this power
+    THIRD_ORDER, // its third atom is an element
+    LENGTH,      // 4 to this power
     KEY,
     VALUE,
+    MORE,     // a note has 3 to this power pairs
+    MORE_KEY, // of all but the first
+    MORE_VALUE,
     GENES
 };
 
-static const uint8_t gene_ends[GENES] = {OPERATIONS, 5,     2,      4, 3,  5, POOLS,
-                                         ORDERS,     POOLS, ORDERS, 6, 16, 16};
+static const uint8_t gene_ends[GENES] = {OPERATIONS, 5,      2,     4,      3,      5,
+                                         POOLS,      ORDERS, POOLS, ORDERS, ORDERS, 6,
+                                         KEYS,       VALUES, 5,     KEYS,   VALUES};
+static const uint32_t powers_of_three[] = {1, 3, 9, 27, 81};
+static const char digits[] = "0123456789abcdefghijklmnopqrstuvwxyz";
 
 struct candidate {
     uint8_t rules[RULES][GENES];
@@ -85,7 +127,7 @@ static void print_candidate(const struct candidate *candidate)
 {
     for (int i = 0; i < RULES; i++)
         for (int gene = 0; gene < GENES; gene++)
-            printf("%s%x", gene == 0 ? " " : "", candidate->rules[i][gene]);
+            printf("%s%c", gene == 0 ? " " : "", digits[candidate->rules[i][gene]]);
     printf("\n");
 }
 
@@ -119,6 +161,9 @@ struct builder {
     uint32_t turn;  // counts the operations
     struct weft_id atoms[POOLS][ATOMS_MAX];
     uint32_t counts[POOLS];
+    uint32_t picked;                        // the place of the last atom in its pool
+    uint32_t strings;                       // that the run has spelled out
+    const char *shared[SHARED_STRINGS_MAX]; // the first of them; NULL if it is not constant
     struct weft_buffer payload;
     struct weft_buffer delta;
 };
@@ -128,9 +173,14 @@ static struct weft_id pick(struct builder *builder, enum pool pool, enum order o
     uint32_t count = builder->counts[pool];
     if (count == 0)
         return WEFT_ID_ROOT;
-    const uint32_t places[] = {0, count - 1, builder->turn % count,
-                               count - 1 - builder->turn % count, draw(&builder->random, count)};
-    return builder->atoms[pool][places[order]];
+    const uint32_t places[] = {0,
+                               count - 1,
+                               builder->turn % count,
+                               count - 1 - builder->turn % count,
+                               draw(&builder->random, count),
+                               (builder->picked + NEAR_ATOMS) % count};
+    builder->picked = places[order];
+    return builder->atoms[pool][builder->picked];
 }
 
 static void put(struct builder *builder, const void *bytes, size_t size)
@@ -144,51 +194,55 @@ static void put_number(struct builder *builder, uint64_t number)
     put(builder, bytes, varint_put(bytes, number));
 }
 
-static void put_string(struct builder *builder, const char *text)
+/// @param is_constant Whether later notes of the run may share the string.
+static void put_string(struct builder *builder, const char *text, bool is_constant)
 {
-    uint32_t word = notes_find_word((struct span){(const uint8_t *)text, strlen(text)});
-    put_number(builder, word < NOTES_TABLE_COUNT ? word << 1 | 1 : strlen(text) << 1);
-    if (word == NOTES_TABLE_COUNT)
-        put(builder, text, strlen(text));
+    uint32_t word = notes_find_word(span_of_text(text));
+    word = word < NOTES_TABLE_COUNT ? word : UINT32_MAX;
+    for (uint32_t i = 0; i < builder->strings && i < SHARED_STRINGS_MAX; i++)
+        word = builder->shared[i] == text ? NOTES_TABLE_COUNT + i : word;
+    put_number(builder, word < UINT32_MAX ? word << 1 | 1 : strlen(text) << 1);
+    if (word < UINT32_MAX)
+        return;
+    put(builder, text, strlen(text));
+    if (builder->strings++ < SHARED_STRINGS_MAX)
+        builder->shared[builder->strings - 1] = is_constant ? text : NULL;
 }
 
-/// Writes one pair. All notes of a run share a long value.
-static void put_pair(struct builder *builder, const uint8_t *rule, uint32_t note)
+static void put_pair(struct builder *builder, uint8_t key, uint8_t value, uint32_t note)
 {
-    static const char *const keys[] = {"$type", "$parent", "$shape",  "$order",  "$column",
-                                       "$from", "$to",     "body",    "removed", "resolved",
-                                       "bold",  "link",    "colspan", "$shown",  "insertion"};
-    static const char *const values[] = {
-        "true",         "{}",        "4",       "\"paragraph\"", "\"heading\"", "\"bulletList\"",
-        "\"listItem\"", "\"table\"", "\"row\"", "\"column\"",    "\"cell\"",    "\"blockquote\""};
-    static char text[4000];
-    uint32_t value = rule[VALUE];
-    bool spells_key = rule[KEY] >= 14;
-    snprintf(text, sizeof(text), "k%u.%u", builder->turn, note);
-    put_string(builder, rule[KEY] < 15 ? keys[rule[KEY]] : text);
-    put_number(builder, value == 12 || value == 13 ? WEFT_RICH_REF : WEFT_RICH_JSON);
-    snprintf(text, sizeof(text), value == 15 ? "\"%03000u\"" : "%u", builder->turn);
-    if (value < 12)
-        put_string(builder, values[value]);
-    else if (value < 14)
-        put_number(builder, value == 13 && note > 0 ? 3 : 2); // the previous note, or a name
-    else if (note == 0)
-        put_string(builder, text);
+    static char long_value[3001];
+    char fresh[32];
+    snprintf(fresh, sizeof(fresh), "%u%u", builder->turn + 1, builder->strings);
+    put_string(builder, key < NEW_KEY ? keys[key] : fresh, key < NEW_KEY);
+    put_number(builder, value >= FIRST_ATOM && value < NEW_VALUE ? WEFT_RICH_REF : WEFT_RICH_JSON);
+    if (value < FIRST_ATOM)
+        put_string(builder, values[value], true);
+    else if (value < PREVIOUS_NOTE)
+        put_number(builder, (value - FIRST_ATOM) << 1);
+    else if (value == PREVIOUS_NOTE)
+        put_number(builder, note > 0 ? 3 : 2);
+    else if (value == NEW_VALUE)
+        put_string(builder, fresh, false);
     else
-        put_number(builder, (NOTES_TABLE_COUNT + spells_key) << 1 | 1);
+        put_string(builder, memset(long_value, '1', sizeof(long_value) - 1), true);
 }
 
 static void put_notes(struct builder *builder, const uint8_t *rule, uint32_t count)
 {
     uint8_t form = rule[FORM] % 4;
+    uint32_t pairs = powers_of_three[rule[MORE]];
+    builder->strings = 0;
     for (uint32_t note = 0; note < count; note++) {
         put(builder, &form, 1);
         for (uint32_t ref = 0; ref < notes_ref_count(form); ref++)
             put_number(builder, ref << 1);
         if (form == WEFT_NOTE_CANCEL)
             continue;
-        put_number(builder, 1);
-        put_pair(builder, rule, note);
+        put_number(builder, pairs);
+        put_pair(builder, rule[KEY], rule[VALUE], note);
+        for (uint32_t pair = 1; pair < pairs; pair++)
+            put_pair(builder, rule[MORE_KEY], rule[MORE_VALUE], note);
     }
 }
 
@@ -196,11 +250,14 @@ static void put_notes(struct builder *builder, const uint8_t *rule, uint32_t cou
 static enum pool compose(struct builder *builder, struct weft_run *run, const uint8_t *rule)
 {
     static const char *const texts[] = {"x", "\n", WEFT_RICH_EMBED, "*", " "};
-    struct weft_id names[] = {pick(builder, rule[POOL], rule[ORDER]),
-                              pick(builder, rule[OTHER_POOL], rule[OTHER_ORDER])};
+    struct weft_id names[3];
+    names[0] = pick(builder, rule[POOL], rule[ORDER]);
+    names[1] = pick(builder, rule[OTHER_POOL], rule[OTHER_ORDER]);
+    names[2] = pick(builder, ELEMENTS, rule[THIRD_ORDER]);
     uint8_t body[1 + WEFT_PERSON_BYTES + 9] = {rule[FORM], rule[VALUE] % 4};
     if (rule[OPERATION] >= RECEIPT)
-        require(!names_encode(&builder->payload, (struct weft_id){run->agent, run->seq}, names, 2),
+        require(!names_encode(&builder->payload, (struct weft_id){run->agent, run->seq}, names,
+                              rule[OPERATION] == RECEIPT ? 2 : 3),
                 "allocating");
     switch (rule[OPERATION]) {
     case INSERT:
@@ -273,8 +330,7 @@ static uint64_t send(struct builder *builder, const uint8_t *rule)
 
 static uint32_t weight_of(const uint8_t *rule)
 {
-    static const uint32_t powers[] = {1, 3, 9, 27, 81};
-    return powers[rule[WEIGHT]];
+    return powers_of_three[rule[WEIGHT]];
 }
 
 /// Builds the document of a candidate, and returns the steps for applying its operations.
@@ -283,7 +339,7 @@ static uint64_t build(struct builder *builder, const struct candidate *candidate
     static const uint8_t first_line[GENES] = {[AGENT] = 1, [SENDER] = 1, [LENGTH] = 1};
     uint32_t total = 0;
     memset(builder->counts, 0, sizeof(builder->counts));
-    builder->random = builder->bytes = builder->turn = 0;
+    builder->random = builder->bytes = builder->turn = builder->picked = 0;
     builder->lamport = 1;
     require(weft_doc_create(&builder->doc, NULL) == WEFT_OK, "creating");
     uint64_t spent = send(builder, first_line);
@@ -364,11 +420,22 @@ static void run_task(struct builder *builder)
         status = WEFT_OK;
     } else if (task == INDEX) {
         status = format_write_accepted(out, doc, weft_doc_length(doc, WEFT_SCALARS));
+        struct weft_buffer *tags = &builder->delta;
+        tags->size = 0;
+        status = status ? status : search_tags_of(tags, doc, (struct span){0}, span_of_buffer(out));
+    } else if (task == RESTORE) {
+        require(weft_doc_version_after(out, doc, weft_doc_stats(doc).atoms / 2) == WEFT_OK &&
+                    weft_doc_set_agent(doc, RECORDER) == WEFT_OK,
+                "finding a version");
+        status = weft_doc_restore(doc, out->data, out->size);
+        status = status == WEFT_LIMIT ? WEFT_OK : status;
     } else {
         require(weft_doc_create(&copy, NULL) == WEFT_OK, "creating");
         status = weft_rich_copy_trimmed(&left_out, copy, doc);
         weft_doc_destroy(copy);
     }
+    if (status != WEFT_OK)
+        printf("%s: ", weft_status_text(status));
     require(status == WEFT_OK, tasks[task].name);
 }
 
@@ -423,15 +490,26 @@ static struct candidate parse(const char *text)
     struct candidate candidate;
     for (int i = 0; i < RULES; i++, text++)
         for (int gene = 0; gene < GENES; gene++, text++)
-            candidate.rules[i][gene] = (uint8_t)(*text <= '9' ? *text - '0' : *text - 'a' + 10);
+            candidate.rules[i][gene] = (uint8_t)(strchr(digits, *text) - digits);
     return candidate;
 }
 
-// The search starts from these: typing, forged receipts, and shared strings.
+// The search starts from these.
 static const char *const seeds[] = {
-    "0011100000000 0011100000000 0011100000000 0011100000000 0011100000000",
-    "0001100000000 4302200000001 4403200000002 0001100000000 0001100000000",
-    "001120030300e 640220000057f 0001100000000 0001100000000 0001100000000",
+    // typing
+    "00111000000000000 00111000000000000 00111000000000000 00111000000000000 00111000000000000",
+    // forged receipts
+    "00011000000000000 43022000000001000 44032000000002000 00011000000000000 00011000000000000",
+    // comments that share a string
+    "00112003030000000 6402200000057m000 00011000000000000 00011000000000000 00011000000000000",
+    // comments on text that was moved very often
+    "00011001000300000 10011000000300000 540112000553gj000 6402100005035h16i 00011000000000000",
+    // exact marks with many pairs, on elements that others are between
+    "00011001000300000 01021002000000000 540112000502i03a0 00011000000000000 00011000000000000",
+    // removed lines that refer to each other
+    "03011101000100000 540111020000fj000 13011002000000000 02021004000000000 00011000000000000",
+    // comments behind a replacement that has many rows
+    "10011000000000000 03011000000010000 6402100005035h16i 00011000000000000 00011000000000000",
 };
 
 int main(int argc, char **argv)
@@ -440,8 +518,8 @@ int main(int argc, char **argv)
     uint64_t budget = 1000000 * (argc > 1 ? strtoull(argv[1], NULL, 10) : 1000);
     uint64_t random = argc > 2 ? strtoull(argv[2], NULL, 10) : 1;
     uint32_t tried = 0;
-    for (size_t i = 0; i < sizeof(seeds) / sizeof(*seeds); i++) {
-        struct candidate candidate = parse(seeds[i]);
+    for (size_t i = 0; i < (argc > 3 ? 1 : sizeof(seeds) / sizeof(*seeds)); i++) {
+        struct candidate candidate = parse(argc > 3 ? argv[3] : seeds[i]);
         try(champions, &candidate);
     }
     for (; steps < budget; tried++) {

@@ -1,11 +1,22 @@
 // SPDX-License-Identifier: MIT
 // Adds comments and lists them. A comment is a box of kind WEFT_RUN_COMMENTS.
+#include "doc/rich/rich_comments.h"
+
 #include <stdlib.h>
 
+#include "base/hex.h"
+#include "base/json_scan.h"
 #include "doc/rich/rich_index.h"
 #include "doc/rich/rich_values.h"
 
-enum { REPLACEMENT_ROWS_MAX = 256 }; // each key can be a row, if others type at the same time
+enum {
+    REPLACEMENT_ROWS_MAX = 256, // each key can be a row, if others type at the same time
+    // What one listing may spend on finding text that was moved or replaced: this much in all, and
+    // some more for each thread. Beyond that, a thread stays where its text was.
+    LISTING_BUDGET = 32768 * RICH_MOVE_COST,
+    ROW_COST = 4,
+    THREAD_BUDGET = 2 * RICH_MOVE_COST,
+};
 
 // Writes a comment with the caller's values and those that anchor it.
 static enum weft_status add(struct weft_id *id_out, struct weft_doc *doc,
@@ -125,7 +136,7 @@ static const struct op *row_of(struct rga *rga, uint32_t agent, uint32_t seq)
 
 // If the first element of a range was deleted, and its deleter typed something in its place right
 // away, moves `from` to the start of that. New text goes before the deleted text.
-static void include_replacement(struct weft_cursor *from, struct weft_cursor to,
+static void include_replacement(struct weft_cursor *from, struct weft_cursor to, uint64_t *budget,
                                 const struct weft_doc *doc)
 {
     struct rga *rga = doc_rga(doc);
@@ -137,8 +148,9 @@ static void include_replacement(struct weft_cursor *from, struct weft_cursor to,
         return;
     uint32_t agent = agents_find(&rga->agents, id.agent);
     const struct op *op = row_of(rga, agent, (uint32_t)id.seq);
-    for (int rows = 0; rows < REPLACEMENT_ROWS_MAX && op_kind(op) != WEFT_RUN_DELETE && op->seq > 0;
-         rows++) {
+    for (int rows = 0; rows < REPLACEMENT_ROWS_MAX && op_kind(op) != WEFT_RUN_DELETE &&
+                       op->seq > 0 && *budget >= ROW_COST;
+         rows++, *budget -= ROW_COST) {
         if (op_kind(op) == WEFT_RUN_INSERT)
             id.seq = op->seq;
         op = row_of(rga, agent, op->seq - 1);
@@ -156,7 +168,7 @@ static void include_replacement(struct weft_cursor *from, struct weft_cursor to,
 
 // Finds the range of a thread, wherever its text is now.
 static enum weft_status find_range(struct weft_rich_comment *comment, const struct weft_doc *doc,
-                                   enum weft_unit unit, uint64_t thread)
+                                   enum weft_unit unit, uint64_t thread, uint64_t *budget)
 {
     struct rich_index *index = doc->rich->index;
     struct weft_cursor from = {rich_index_id(index, rich_index_ref(index, thread, NOTES_FROM)),
@@ -164,23 +176,14 @@ static enum weft_status find_range(struct weft_rich_comment *comment, const stru
     struct weft_cursor to = {rich_index_id(index, rich_index_ref(index, thread, NOTES_TO)),
                              WEFT_AFTER};
     uint64_t end;
-    enum weft_status status = weft_rich_follow(&from.id, &to.id, doc);
-    include_replacement(&from, to, doc);
+    *budget += THREAD_BUDGET;
+    enum weft_status status = rich_moves_follow(&from.id, &to.id, budget, doc);
+    include_replacement(&from, to, budget, doc);
+    comment->index = comment->length = 0;
     if (weft_doc_cursor_index(&comment->index, doc, unit, from) == WEFT_OK &&
         weft_doc_cursor_index(&end, doc, unit, to) == WEFT_OK && end > comment->index)
         comment->length = end - comment->index;
     return status;
-}
-
-static struct weft_rich_comment describe(const struct listed *listed, struct rich_index *index)
-{
-    uint64_t atom = rich_note_at(index, listed->note)->atom;
-    uint64_t thread = rich_note_at(index, listed->thread)->atom;
-    return (struct weft_rich_comment){
-        .id = rich_index_id(index, atom),
-        .thread = atom == thread ? WEFT_ID_ROOT : rich_index_id(index, thread),
-        .resolved = rich_index_flag(index, thread, NOTES_RESOLVED),
-    };
 }
 
 enum weft_status weft_rich_comments(const struct weft_doc *doc, enum weft_unit unit,
@@ -198,13 +201,20 @@ enum weft_status weft_rich_comments(const struct weft_doc *doc, enum weft_unit u
     weft_buffer_init(&values, &index->rga->allocator);
     status = list(&all, index);
     const struct listed *listed = (const void *)all.data;
+    struct weft_rich_comment comment = {.thread = WEFT_ID_ROOT};
+    uint64_t budget = LISTING_BUDGET;
     for (size_t i = 0; i < all.size / sizeof(*listed) && status == WEFT_OK; i++) {
-        struct weft_rich_comment comment = describe(&listed[i], index);
+        uint64_t atom = rich_note_at(index, listed[i].note)->atom;
+        uint64_t thread = rich_note_at(index, listed[i].thread)->atom;
+        comment.id = rich_index_id(index, atom);
+        comment.thread = atom == thread ? WEFT_ID_ROOT : rich_index_id(index, thread);
+        if (atom == thread) { // its replies follow, and share these
+            comment.resolved = rich_index_flag(index, thread, NOTES_RESOLVED);
+            status = find_range(&comment, doc, unit, thread, &budget);
+        }
         values.size = 0;
-        status = find_range(&comment, doc, unit, rich_note_at(index, listed[i].thread)->atom);
         if (status == WEFT_OK)
-            status =
-                rich_index_values(&values, NULL, index, rich_note_at(index, listed[i].note)->atom);
+            status = rich_index_values(&values, NULL, index, atom);
         comment.values = rich_values_of(&values);
         if (status == WEFT_OK && !visit(context, &comment))
             break;
@@ -212,4 +222,28 @@ enum weft_status weft_rich_comments(const struct weft_doc *doc, enum weft_unit u
     weft_buffer_finish(&values);
     weft_buffer_finish(&all);
     return status;
+}
+
+enum weft_status rich_comments_find_author(struct weft_author *author_out,
+                                           struct weft_buffer *scratch, const struct weft_doc *doc,
+                                           const struct weft_rich_comment *comment)
+{
+    struct span text = rich_values_get(comment->values, NOTES_AUTHOR);
+    struct span person = rich_values_get(comment->values, NOTES_PERSON);
+    enum weft_status status = weft_doc_find_author(author_out, doc, comment->id);
+    if (status || author_out->status != WEFT_AUTHOR_UNVERIFIED || author_out->name_size > 0)
+        return status;
+    if (person.size == 2 * WEFT_PERSON_BYTES + 2 &&
+        hex_decode(author_out->person, person.data + 1, WEFT_PERSON_BYTES))
+        author_out->status = WEFT_AUTHOR_VERIFIED;
+    scratch->size = 0;
+    if (text.size == 0 || text.data[0] != '"')
+        return WEFT_OK;
+    if (json_scan_unquote(scratch, text))
+        return WEFT_NO_MEMORY;
+    if (scratch->size > 0)
+        weft_author_parse(author_out, scratch->data, scratch->size);
+    if (author_out->name_size > WEFT_NAME_BYTES_MAX || author_out->via_size > WEFT_NAME_BYTES_MAX)
+        author_out->name_size = author_out->via_size = 0;
+    return WEFT_OK;
 }

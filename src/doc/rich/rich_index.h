@@ -24,6 +24,7 @@
 
 enum {
     RICH_PAGE_SHIFT = 8,
+    RICH_MOVE_COST = 32,        // of following a move; looking at a mark costs 1
     RICH_EXACT_LENGTH_MAX = 64, // elements of a mark with $exact; readers look up each of them
 };
 
@@ -200,6 +201,11 @@ uint64_t rich_marks_rank(struct rga *rga, uint64_t atom);
 /// @return false if memory runs out.
 bool rich_marks_find_moves(struct weft_buffer *out, uint64_t *budget, struct rich_index *index,
                            uint64_t first, uint64_t last);
+
+/// Like weft_rich_follow(), for a document whose index is up to date.
+/// @param budget As for rich_marks_find_moves().
+enum weft_status rich_moves_follow(struct weft_id *first, struct weft_id *last, uint64_t *budget,
+                                   const struct weft_doc *doc);
 
 /// The marks of [start, end), as the pairs that win there, sorted by key.
 struct rich_stretch {

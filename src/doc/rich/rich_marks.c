@@ -157,6 +157,10 @@ bool rich_marks_add(struct rich_index *index, uint32_t note)
 
 // ----------------------------------------------------------------------------------------- queries
 
+// A mark with $exact costs its elements times its pairs. A query spends at most this much on them,
+// plus some for each character. Further ones cover their whole range, like other marks.
+enum { EXACT_BUDGET = 1 << 17, EXACT_BUDGET_PER_CHARACTER = 4 };
+
 // A pair of a mark in force, limited to the range of the query.
 struct piece {
     struct span key;
@@ -178,6 +182,7 @@ struct query {
     enum weft_unit unit;
     bool hidden;                                      // keys that begin with "$" count
     uint64_t budget;                                  // marks that may still be looked at
+    uint64_t exact_budget;                            // what is left of EXACT_BUDGET
     bool (*take)(struct query *query, uint32_t mark); // called for those in force that it finds
     uint32_t start;
     uint32_t end;
@@ -301,23 +306,28 @@ static bool take_mark(struct query *query, uint32_t at)
     const struct rich_index *index = query->index;
     uint32_t number = mark_at(index, at)->note;
     const struct rich_note *note = rich_note_at(index, number);
-    if (note->refs[0] <= note->refs[1] && note->refs[1] < RICH_NOTHING &&
-        note->refs[1] - note->refs[0] < RICH_EXACT_LENGTH_MAX &&
-        rich_index_note_pair(index, number, NOTES_EXACT, WEFT_RICH_JSON))
-        return take_exact(query, note);
-    const struct rich_pair *last = rich_index_note_pair(index, number, NOTES_LAST, WEFT_RICH_REF);
+    uint32_t start = position_of(query, at, 0);
     uint32_t end = position_of(query, at, 1);
+    uint64_t distance = note->refs[1] - note->refs[0];
+    if (start < end && note->refs[0] <= note->refs[1] && note->refs[1] < RICH_NOTHING &&
+        distance < RICH_EXACT_LENGTH_MAX && distance * note->pair_count <= query->exact_budget &&
+        rich_index_note_pair(index, number, NOTES_EXACT, WEFT_RICH_JSON)) {
+        query->exact_budget -= distance * note->pair_count;
+        return take_exact(query, note);
+    }
+    const struct rich_pair *last = rich_index_note_pair(index, number, NOTES_LAST, WEFT_RICH_REF);
     uint32_t own_end = last ? position_at(query, last->ref, WEFT_AFTER) : end;
     if (own_end < end) { // it has grown, but does so only within one line
         uint32_t line_end = find_line_end(query, last->ref, own_end);
         end = line_end < end ? line_end : end;
     }
-    return !query->failed && add_pieces(query, note, position_of(query, at, 0), end);
+    return !query->failed && add_pieces(query, note, start, end);
 }
 
 static bool take_move(struct query *query, uint32_t at)
 {
     uint32_t note = mark_at(query->index, at)->note;
+    query->budget -= query->budget < RICH_MOVE_COST ? query->budget : RICH_MOVE_COST;
     return weft_buffer_append(&query->pieces, &note, sizeof(note)) == WEFT_OK;
 }
 
@@ -522,6 +532,8 @@ enum weft_status rich_marks_visit(
     enum weft_status status = rich_index_open(&query.index, doc);
     if (status != WEFT_OK || length == 0)
         return status;
+    query.exact_budget =
+        EXACT_BUDGET + (uint64_t)EXACT_BUDGET_PER_CHARACTER * rga->tree.total.units[WEFT_SCALARS];
     query.start = (uint32_t)start;
     query.end = (uint32_t)(start + length);
     query.ranks[0] = rank_of_visible(rga, first);

@@ -98,25 +98,23 @@ static uint64_t count_visible(const struct weft_doc *doc, struct weft_id first, 
     return end + visible - start;
 }
 
-enum weft_status weft_rich_follow(struct weft_id *first, struct weft_id *last,
-                                  const struct weft_doc *doc)
+enum weft_status rich_moves_follow(struct weft_id *first, struct weft_id *last, uint64_t *budget,
+                                   const struct weft_doc *doc)
 {
-    struct rich_index *index;
+    struct rich_index *index = doc->rich->index;
     struct weft_buffer notes;
-    enum weft_status status = rich_index_open(&index, doc);
-    if (status != WEFT_OK || index->moves_root == RICH_NONE)
-        return status;
+    enum weft_status status = WEFT_OK;
     struct rga *rga = index->rga;
     struct range range = {{rich_index_atom(rga, *first), rich_index_atom(rga, *last)}, 0};
     weft_buffer_init(&notes, &rga->allocator);
-    for (uint64_t budget = FOLLOW_NOTES_MAX;; notes.size = 0) {
+    for (; index->moves_root != RICH_NONE; notes.size = 0) {
         uint64_t from = rich_marks_rank(rga, range.atoms[0]);
         uint64_t to = rich_marks_rank(rga, range.atoms[1]);
         if (from > to || to == UINT64_MAX)
             break;
         *first = rich_index_id(index, range.atoms[0]);
         *last = rich_index_id(index, range.atoms[1]);
-        if (!rich_marks_find_moves(&notes, &budget, index, from, to))
+        if (!rich_marks_find_moves(&notes, budget, index, from, to))
             status = WEFT_NO_MEMORY;
         range = find_copy(index, &notes, from, to);
         if (status != WEFT_OK || range.count <= count_visible(doc, *first, *last))
@@ -124,6 +122,15 @@ enum weft_status weft_rich_follow(struct weft_id *first, struct weft_id *last,
     }
     weft_buffer_finish(&notes);
     return status;
+}
+
+enum weft_status weft_rich_follow(struct weft_id *first, struct weft_id *last,
+                                  const struct weft_doc *doc)
+{
+    struct rich_index *index;
+    uint64_t budget = FOLLOW_NOTES_MAX * RICH_MOVE_COST;
+    enum weft_status status = rich_index_open(&index, doc);
+    return status != WEFT_OK ? status : rich_moves_follow(first, last, &budget, doc);
 }
 
 // Returns the rank of the element at a cursor; `otherwise` at either end of the text.

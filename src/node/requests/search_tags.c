@@ -13,6 +13,7 @@
 #include "base/json_scan.h"
 #include "base/spans.h"
 #include "base/utf8.h"
+#include "doc/rich/rich_comments.h"
 #include "node/limits.h"
 
 #define THREAD_PEOPLE_MAX 64U
@@ -34,6 +35,7 @@ struct tagging {
     uint32_t people_count;
     struct person last;        // who wrote its latest comment; zeros: not known
     struct weft_buffer detail; // of that comment
+    struct weft_buffer scratch;
 };
 
 /// @return Whether there is room for more.
@@ -183,17 +185,15 @@ static bool tag_comment(void *context, const struct weft_rich_comment *comment)
     }
     if (tagging->resolved)
         return true;
-    if (weft_doc_find_author(&author, tagging->doc, comment->id)) {
+    if (rich_comments_find_author(&author, &tagging->scratch, tagging->doc, comment)) {
         tagging->failed = true;
         return false;
     }
     tagging->last = (struct person){0};
-    if (author.status == WEFT_AUTHOR_VERIFIED || author.status == WEFT_AUTHOR_GUEST)
+    if (author.status == WEFT_AUTHOR_VERIFIED || author.status == WEFT_AUTHOR_GUEST) {
         hex_encode(tagging->last.digits, author.person, WEFT_PERSON_BYTES);
-    else if (comment->id.agent & WEFT_AGENT_RESERVED_BIT) // it was written before a renewal
-        read_person(&tagging->last, find_json(comment->values, "$person"));
-    if (tagging->last.digits[0] != '\0')
         join_thread(tagging, tagging->last);
+    }
     join_mentioned(tagging, find_json(comment->values, "data"));
     describe_comment(tagging, comment, &author);
     return !tagging->failed;
@@ -216,9 +216,11 @@ enum weft_status search_tags_of(struct weft_buffer *out, const struct weft_doc *
             weft_rich_visit(doc, WEFT_SCALARS, 0, UINT64_MAX, &visitor) == WEFT_NO_MEMORY;
     tagging.count = 0;
     weft_buffer_init(&tagging.detail, NULL);
+    weft_buffer_init(&tagging.scratch, NULL);
     tagging.failed |=
         weft_rich_comments(doc, WEFT_SCALARS, tag_comment, &tagging) == WEFT_NO_MEMORY;
     end_thread(&tagging);
+    weft_buffer_finish(&tagging.scratch);
     weft_buffer_finish(&tagging.detail);
     return tagging.failed ? WEFT_NO_MEMORY : WEFT_OK;
 }

@@ -9,10 +9,10 @@
 #include <weft/labels.h>
 #include <weft/rich.h>
 
-#include "base/hex.h"
 #include "base/json_scan.h"
 #include "base/spans.h"
 #include "codec/notes.h"
+#include "doc/rich/rich_comments.h"
 #include "node/access/principal.h"
 #include "node/access/sender.h"
 #include "node/basics/json.h"
@@ -294,32 +294,6 @@ enum weft_status handle_patch_data(struct node *node, const struct request_param
 
 // -------------------------------------------------------------------------------- listing comments
 
-/// Finds the author of a comment. One that was written before a renewal names its own.
-/// @param scratch Overwritten; the author may borrow from it.
-static enum weft_status find_author(struct weft_author *author_out, struct weft_buffer *scratch,
-                                    const struct weft_doc *doc,
-                                    const struct weft_rich_comment *comment)
-{
-    struct span text = json_of(weft_rich_values_find(comment->values, "$author"));
-    struct span person = json_of(weft_rich_values_find(comment->values, "$person"));
-    enum weft_status status = weft_doc_find_author(author_out, doc, comment->id);
-    if (status || author_out->status != WEFT_AUTHOR_UNVERIFIED || author_out->name_size > 0)
-        return status;
-    if (person.size == 2 * WEFT_PERSON_BYTES + 2 &&
-        hex_decode(author_out->person, person.data + 1, WEFT_PERSON_BYTES))
-        author_out->status = WEFT_AUTHOR_VERIFIED;
-    scratch->size = 0;
-    if (text.data[0] != '"')
-        return WEFT_OK;
-    if (json_scan_unquote(scratch, text))
-        return WEFT_NO_MEMORY;
-    if (scratch->size > 0)
-        weft_author_parse(author_out, scratch->data, scratch->size);
-    if (author_out->name_size > WEFT_NAME_BYTES_MAX || author_out->via_size > WEFT_NAME_BYTES_MAX)
-        author_out->name_size = author_out->via_size = 0;
-    return WEFT_OK;
-}
-
 static bool read_number(uint64_t *number_out, struct span digits)
 {
     *number_out = 0;
@@ -342,7 +316,7 @@ struct comment_list {
 static void put_author(struct comment_list *list, const struct weft_rich_comment *comment)
 {
     struct weft_author author;
-    if (find_author(&author, &list->scratch, list->room->doc, comment))
+    if (rich_comments_find_author(&author, &list->scratch, list->room->doc, comment))
         list->json.failed = true;
     else
         request_put_author(&list->json, &author);
@@ -492,8 +466,8 @@ static bool visit_wanted(void *context, const struct weft_rich_comment *comment)
     struct weft_author author;
     if (!names_equal(comment->id, commenting->id))
         return true;
-    commenting->found =
-        find_author(&author, &commenting->node->scratch, commenting->room->doc, comment);
+    commenting->found = rich_comments_find_author(&author, &commenting->node->scratch,
+                                                  commenting->room->doc, comment);
     commenting->is_thread = comment->thread.agent == WEFT_ID_ROOT.agent;
     commenting->is_own = commenting->found == WEFT_OK && is_own(commenting, &author);
     return false;
@@ -514,9 +488,12 @@ static enum weft_status find_comment(struct commenting *commenting, struct span 
 static enum weft_status check_quota(struct commenting *commenting)
 {
     struct node *node = commenting->node;
-    // The other pairs of a new comment take less than eight empty ones.
-    struct comment_usage more = {
-        .notes = 1, .value_bytes = commenting->params->body.size + 8 * NOTES_PAIR_BYTES};
+    bool is_new = weft_doc_next_seq(commenting->room->doc, commenting->agent) == 0;
+    // The header and the other pairs of a new comment take less than eight empty pairs.
+    struct comment_usage more = {.notes = 1,
+                                 .value_bytes =
+                                     commenting->params->body.size + 8 * NOTES_PAIR_BYTES,
+                                 .agents = is_new && commenting->right < RIGHT_WRITE};
     return sender_check_comments(&node->requests.outcome.problem, node, commenting->room,
                                  &commenting->sender, commenting->right, more);
 }

@@ -13,6 +13,7 @@
 
 #include "base/spans.h"
 #include "codec/times.h"
+#include "doc/rich/rich_comments.h"
 #include "node/basics/epoch_hex.h"
 #include "node/basics/erasure.h"
 
@@ -229,22 +230,14 @@ static void add_mentions(struct comparison *comparison, const struct weft_rich_c
 
 // ---------------------------------------------------------------------------------------- comments
 
-/// Returns the author that a comment from before a renewal names. The caller owns it.
-static json_t *renewed_author(const struct weft_rich_comment *comment)
+static json_t *find_commenter(const struct weft_doc *doc, const struct weft_rich_comment *comment)
 {
-    json_t *name = find_value(comment->values, "$author");
-    json_t *person = find_value(comment->values, "$person");
-    struct weft_author author = {.status = WEFT_AUTHOR_UNVERIFIED};
-    if (json_is_string(person) &&
-        sodium_hex2bin(author.person, WEFT_PERSON_BYTES, json_string_value(person),
-                       json_string_length(person), NULL, NULL, NULL) == 0)
-        author.status = WEFT_AUTHOR_VERIFIED;
-    if (json_string_length(name) > 0)
-        weft_author_parse(&author, (const uint8_t *)json_string_value(name),
-                          json_string_length(name));
-    json_t *json = author_json(&author);
-    json_decref(person);
-    json_decref(name);
+    struct weft_author author;
+    struct weft_buffer scratch;
+    weft_buffer_init(&scratch, NULL);
+    json_t *json =
+        rich_comments_find_author(&author, &scratch, doc, comment) ? NULL : author_json(&author);
+    weft_buffer_finish(&scratch);
     return json;
 }
 
@@ -252,9 +245,7 @@ static bool visit_comment(void *context, const struct weft_rich_comment *comment
 {
     struct comparison *comparison = context;
     bool is_reply = comment->thread.agent != WEFT_ID_ROOT.agent;
-    bool is_renewed = is_initial(comment->id);
-    json_t *author =
-        is_renewed ? renewed_author(comment) : find_author(comparison->doc, comment->id);
+    json_t *author = find_commenter(comparison->doc, comment);
     if (!is_reply)
         json_array_clear(comparison->participants);
     if (is_new(comparison, comment->id)) {

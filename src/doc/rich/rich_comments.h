@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: MIT
+// Finds out who wrote a comment. May include: weft/.
+#ifndef WEFT_DOC_RICH_COMMENTS_H
+#define WEFT_DOC_RICH_COMMENTS_H
+
+#include <weft/labels.h>
+#include <weft/rich.h>
+
+/// Like weft_doc_find_author(). A comment that a renewal has copied names its own author. That
+/// counts only if the comment has no receipt, because any writer can send such a copy.
+/// @param scratch Overwritten; the author may borrow from it.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status rich_comments_find_author(struct weft_author *author_out,
+                                                         struct weft_buffer *scratch,
+                                                         const struct weft_doc *doc,
+                                                         const struct weft_rich_comment *comment);
+
+#endif
