@@ -118,7 +118,7 @@ bool notes_read_pair(struct notes_pair *pair_out, struct notes_reader *reader);
 
 /// What a run of notes amounts to.
 struct notes_extent {
-    uint64_t value_bytes; // of all pairs, with shared strings counted each time
+    uint64_t value_bytes; // of its header and its pairs; shared strings count each time
     bool creates;         // it has a NEW
     bool sets_shown;      // it has a value for $shown
 };

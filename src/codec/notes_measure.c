@@ -60,6 +60,7 @@ enum weft_status notes_measure(struct notes_extent *extent_out, const struct wef
     struct weft_buffer strings;
     enum weft_status status = names_reader_init(&names, run) ? WEFT_OK : WEFT_MALFORMED;
     struct notes_reader reader = notes_reader_make(&names);
+    extent.value_bytes = run->text_size - reader.rest.size;
     weft_buffer_init(&strings, allocator);
     for (uint32_t i = 0; i < run->length && status == WEFT_OK; i++) {
         struct notes_head head = {0};

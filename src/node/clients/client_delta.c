@@ -116,6 +116,18 @@ static struct refusal newer(const char *detail)
         .code = WIRE_NEWER_FORMAT, .reason = METRICS_REJECT_INVALID, .detail = detail};
 }
 
+/// Returns whether a run leaves room for the Lamport times of later edits. They may be ahead of the
+/// document's atoms by a fixed amount. So only those atoms count here that the document is sure to
+/// have when the run is applied; the rest of its delta may be repeated or invalid.
+static bool is_timely(const struct node *node, const struct queue_item *item,
+                      const struct weft_run *run)
+{
+    const struct weft_doc *doc = item->room->doc;
+    uint64_t atoms = weft_doc_stats(doc).atoms + run->seq - weft_doc_next_seq(doc, run->agent);
+    uint64_t lead = node->limits.document_atoms_max / (item->right < RIGHT_WRITE ? 2 : 1);
+    return run->lamport <= atoms + 1 + lead;
+}
+
 /// Adds a run to the news, or says why it is refused.
 static struct refusal survey_run(struct news *news, struct node *node,
                                  const struct queue_item *item, const struct weft_run *run)
@@ -129,13 +141,15 @@ static struct refusal survey_run(struct news *news, struct node *node,
         return newer("this cluster does not write that kind of operation");
     if (room_is_newer(item->room, item->level))
         return newer("a newer version of weft has edited this document; upgrade to edit it");
+    if (!is_timely(node, item, run))
+        return client_delta_refusal(WEFT_LIMIT, &(struct weft_apply_result){0});
     if (run->kind >= WEFT_RUN_LABEL && run->kind <= WEFT_RUN_RECEIPT && run->length != 1)
         return invalid("a label, a name or a receipt must be one operation");
     news->passed_on |= item->sender.recorded && run->kind == WEFT_RUN_RECEIPT;
     if (!news->passed_on && run->agent != news->checked)
         news->passed_on = sender_is_other(&item->sender, item->room->doc, run->agent);
     news->checked = run->agent;
-    news->comments.agents += run->kind == WEFT_RUN_AUTHOR && item->right < RIGHT_WRITE;
+    news->comments.agents += run->seq == 0 && item->right < RIGHT_WRITE;
     if (!(WEFT_RICH_KINDS >> run->kind & 1))
         return (struct refusal){0};
     enum weft_status status = notes_measure(&extent, run, &node->allocator);

@@ -44,7 +44,8 @@ struct attribution {
     struct sender sender;
     struct span on_behalf; // the name in X-Weft-Author, if it counts
     bool has_receipt;      // if not, the document only gets a name for the agent
-    struct span name;      // for the agent; may point into `sender`
+    struct span name;      // for the agent; may point into this struct
+    char unnamed[PEER_NAME_BYTES_MAX + 16];
 };
 
 /// With access control, the credential says who the author is. Only guests, whose names are marked,
@@ -54,7 +55,6 @@ static void attribute(struct attribution *out, struct node *node,
 {
     const struct endpoint *endpoint = params->endpoint;
     struct sender *sender = &out->sender;
-    char unnamed[PEER_NAME_BYTES_MAX + 16];
     *out = (struct attribution){.name = params->display_name};
     if (!request_edits_list(params) && !(endpoint->flags & ENDPOINT_ENDS_EPOCH))
         *sender = sender_of(node, params->principal);
@@ -70,8 +70,12 @@ static void attribute(struct attribution *out, struct node *node,
         !span_equal(params->display_name, (struct span){sender->name, sender->name_size}))
         out->on_behalf = params->display_name;
     if (is_guest && out->on_behalf.size == 0) {
-        snprintf(unnamed, sizeof(unnamed), "HTTP via %s", node->name);
-        sender_set_name(sender, span_of_text(unnamed));
+        snprintf(out->unnamed, sizeof(out->unnamed), "HTTP via %s", node->name);
+        sender_set_name(sender, span_of_text(out->unnamed));
+        if (!principal_signed_in(params->principal)) { // a guest only claims that name
+            out->on_behalf = (struct span){(const uint8_t *)out->unnamed, sender->name_size};
+            sender->name_size = 0;
+        }
     } else if (is_guest && may_name) {
         sender_set_name(sender, principal_claims(params->principal).subject);
     }

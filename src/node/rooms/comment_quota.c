@@ -48,13 +48,14 @@ static bool count_run(void *context, const struct weft_run *run)
 {
     struct counting *counting = context;
     struct comment_quota *quota = counting->quota;
-    struct comment_usage more = {.agents = run->kind == WEFT_RUN_AUTHOR};
+    struct comment_usage more = {.agents = run->seq == 0};
     struct notes_extent extent = {.value_bytes = run->text_size};
     struct weft_author owner;
     if (run->kind == WEFT_RUN_COMMENTS) {
         counting->failed = notes_measure(&extent, run, &quota->people.allocator) == WEFT_NO_MEMORY;
-        more = (struct comment_usage){.notes = run->length, .value_bytes = extent.value_bytes};
-    } else if (more.agents == 0) {
+        more.notes = run->length;
+        more.value_bytes = extent.value_bytes;
+    } else if (run->kind != WEFT_RUN_AUTHOR) {
         return true;
     }
     add(&quota->all, more);

@@ -8,6 +8,7 @@
 
 #include "base/varint.h"
 #include "node/rooms/room.h"
+#include "node/state.h"
 #include "rig_access.h"
 #include "tests/support/deltas.h"
 
@@ -55,15 +56,11 @@ static void encode(struct weft_buffer *delta, const struct weft_doc *doc, struct
     delta_of_runs(delta, &run, 1);
 }
 
-/// Sends one run from a new client. Returns the code of the error, or 0.
-static uint32_t send_run(struct rig *rig, const char *credential, uint64_t agent, uint8_t kind,
-                         uint32_t length, struct span payload)
+/// Sends a delta from a new client; taken. Returns the code of the error, or 0.
+static uint32_t send_delta(struct rig *rig, const char *credential, struct weft_buffer delta)
 {
-    struct weft_buffer delta;
     rig_sign_in(rig, 0, credential);
     uint32_t room = rig_join(rig, 0, document);
-    encode(&delta, doc_at(rig), (struct weft_run){.kind = kind, .length = length, .agent = agent},
-           payload);
     rig_send(
         rig, 0,
         &(struct wire_message){
@@ -77,6 +74,15 @@ static uint32_t send_run(struct rig *rig, const char *credential, uint64_t agent
         continue;
     weft_buffer_finish(&delta);
     return code;
+}
+
+static uint32_t send_run(struct rig *rig, const char *credential, uint64_t agent, uint8_t kind,
+                         uint32_t length, struct span payload)
+{
+    struct weft_buffer delta;
+    encode(&delta, doc_at(rig), (struct weft_run){.kind = kind, .length = length, .agent = agent},
+           payload);
+    return send_delta(rig, credential, delta);
 }
 
 /// Returns a run of comments that all share one body. Valid until the next call.
@@ -155,6 +161,118 @@ Test(comments, neither_one_person_nor_all_guests_can_use_up_the_room_for_comment
     cr_expect_eq(call(rig, MANAGER, &endpoint_remove_comment, "5.0", ""), 200);
     cr_expect_eq(call(rig, MANAGER, &endpoint_renew_document, "", ""), 200);
     cr_expect_eq(send_run(rig, CLEO, 6, WEFT_RUN_COMMENTS, 1, COMMENT), 0);
+}
+
+static bool find_clock(void *context, const struct weft_run *run)
+{
+    uint64_t *clock = context;
+    *clock = run->lamport + run->length > *clock ? run->lamport + run->length : *clock;
+    return true;
+}
+
+/// Sends a comment with a Lamport time, behind a run that the document has already.
+static uint32_t send_late(struct rig *rig, const char *credential, uint64_t agent, uint64_t lamport,
+                          const struct weft_run *known)
+{
+    struct weft_buffer delta;
+    struct weft_run runs[] = {known ? *known : (struct weft_run){0},
+                              {.kind = WEFT_RUN_COMMENTS,
+                               .length = 1,
+                               .agent = agent,
+                               .seq = weft_doc_next_seq(doc_at(rig), agent),
+                               .lamport = lamport,
+                               .target = WEFT_ID_ROOT,
+                               .text = COMMENT.data,
+                               .text_size = COMMENT.size}};
+    weft_buffer_init(&delta, NULL);
+    delta_of_runs(&delta, runs + !known, 2 - !known);
+    return send_delta(rig, credential, delta);
+}
+
+Test(comments, nobody_can_advance_the_clock_so_far_that_later_edits_are_refused)
+{
+    const char *const attackers[] = {CLEO, "Eve write:notes"};
+    for (size_t i = 0; i < 2; i++) {
+        struct rig *rig = start();
+        struct span payload = sharing(100, 1);
+        struct weft_run known = {.kind = WEFT_RUN_COMMENTS,
+                                 .length = 100,
+                                 .agent = 5,
+                                 .lamport = weft_doc_stats(doc_at(rig)).atoms + 1,
+                                 .target = WEFT_ID_ROOT,
+                                 .text = payload.data,
+                                 .text_size = payload.size};
+        cr_assert_eq(send_run(rig, attackers[i], 5, known.kind, known.length, payload), 0);
+        // It finds the greatest time that is accepted.
+        uint64_t lamport = 0;
+        for (uint64_t step = 1U << 30; step > 0; step /= 2)
+            lamport += send_late(rig, attackers[i], 5, lamport + step, &known) == 0 ? step : 0;
+        for (uint64_t agent = 6; agent < 8; agent++) {
+            uint64_t clock = 0;
+            weft_doc_visit_runs(doc_at(rig), find_clock, &clock);
+            cr_expect_gt(clock, 1000000);
+            cr_expect_eq(send_late(rig, agent == 6 ? ADA : attackers[i], agent, clock, NULL), 0,
+                         "%zu", i);
+        }
+        rig_finish_all();
+    }
+}
+
+Test(comments, the_names_in_the_header_of_a_comment_count_against_its_author)
+{
+    struct rig *rig = start();
+    static uint8_t bytes[2 + 2048 * 10 + 7] = {0x80, 0x10}; // 2,048 names
+    cr_assert_eq(send_run(rig, CLEO, 5, WEFT_RUN_COMMENTS, 1, COMMENT), 0);
+    for (size_t i = 0; i < 2048; i++)
+        memcpy(bytes + 2 + 10 * i, "\2\5", 2); // 5.0
+    memcpy(bytes + sizeof(bytes) - 7, "\0\1\x25\2\4{}", 7);
+    rig->node->limits.document_bytes_max = 1 << 20; // 64 KiB for each person
+    uint32_t accepted = 0;
+    while (accepted < 10 &&
+           send_run(rig, CLEO, 6, WEFT_RUN_COMMENTS, 1, (struct span){bytes, sizeof(bytes)}) == 0)
+        accepted++;
+    cr_expect_eq(accepted, 3);
+}
+
+Test(comments, guests_without_a_name_share_their_room_over_http_too)
+{
+    struct rig *rig = start();
+    static char body[14100];
+    snprintf(body, sizeof(body), "{\"from\":0,\"to\":1,\"body\":\"%014000d\"}", 0);
+    uint32_t accepted = 0;
+    for (uint32_t i = 0; i < 200; i++) {
+        char guest[64];
+        snprintf(guest, sizeof(guest), "-%u comment:notes link:a", i % 4);
+        accepted += call(rig, guest, &endpoint_add_comment, "", body) == 201;
+    }
+    cr_expect_leq(accepted, COMMENT_BYTES_MAX / COMMENT_GUESTS_SHARE / 14000);
+    cr_expect_eq(call(rig, CLEO, &endpoint_add_comment, "", body), 201);
+}
+
+Test(comments, guests_cannot_add_so_many_agents_that_a_version_cannot_be_labelled)
+{
+    struct rig *rig = start();
+    for (uint32_t i = 0; i < 40; i++) {
+        struct weft_run runs[50];
+        struct weft_buffer delta;
+        char guest[64];
+        for (uint32_t j = 0; j < 50; j++)
+            runs[j] = (struct weft_run){.kind = WEFT_RUN_COMMENTS,
+                                        .length = 1,
+                                        .agent = 100 + 50 * i + j,
+                                        .lamport = 1,
+                                        .target = WEFT_ID_ROOT,
+                                        .text = COMMENT.data,
+                                        .text_size = COMMENT.size};
+        weft_buffer_init(&delta, NULL);
+        delta_of_runs(&delta, runs, 50);
+        snprintf(guest, sizeof(guest), "-%u comment:notes", i);
+        send_delta(rig, guest, delta);
+    }
+    cr_expect_eq(comments_at(rig), COMMENT_AGENTS_MAX / COMMENT_GUESTS_SHARE);
+    struct request_params label = {
+        .endpoint = &endpoint_set_label, .document = rig_text(document), .label = rig_text("sent")};
+    cr_expect_eq(submit_as(rig, MANAGER, label), 200);
 }
 
 Test(comments, authors_change_their_own_and_a_manager_removes_any)
