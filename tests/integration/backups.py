@@ -94,6 +94,30 @@ def bad_streams():
         refuses_to_start(node, f"{cluster.folder}/empty", "data.mdb is empty")
 
 
+def altered_streams():
+    """a backup with a flipped bit or a missing end is refused, also if it was compressed again; one of 0.10 is not"""
+    with Cluster(1).start() as cluster:
+        weft("put", cluster[0].url, "notes", stdin=b"Pay 100")
+        packed = weft("backup", cluster[0].data, "-").stdout
+        unpacked = gzip.decompress(packed)
+
+        def altered(data, start):
+            for at in (*range(start, len(data), len(data) // 30), len(data) - 1):
+                yield data[:at] + bytes([data[at] ^ 1 << at % 8]) + data[at + 1:]
+            yield from (data[:size] for size in (len(data) // 3, len(data) * 9 // 10, len(data) - 5, len(data) - 1))
+
+        gzip_header_bytes = 10  # the time and the system in it mean nothing
+        for stream in (*altered(packed, gzip_header_bytes), *(gzip.compress(each, 1) for each in altered(unpacked, 0))):
+            with contextlib.suppress(Exception):  # a few bits of a deflate stream have no effect
+                if gzip.decompress(stream) == unpacked:
+                    continue
+            refused(DAMAGED, "", "backup", "restore", "-", f"{cluster.folder}/new", stdin=stream)
+        for name, data in (("again", unpacked), ("old", unpacked[:-4])):
+            weft("backup", "restore", "-", f"{cluster.folder}/{name}", stdin=gzip.compress(data, 1))
+            expect(os.path.getsize(f"{cluster.folder}/{name}/data.mdb"), len(unpacked) - 4, "the size of the file")
+            expect(weft("cat", f"{cluster.folder}/{name}", "notes").stdout, b"Pay 100", name)
+
+
 def killed():
     """a backup or restore that is killed leaves nothing that looks good, and can be repeated"""
     with filled_node() as (cluster, node):
@@ -204,4 +228,5 @@ def mounted_volume():
         expect(result.stdout, b"text", "text")
 
 
-run(streams, bad_streams, killed, not_a_node, stalled_download, needs_operator, audited_import, mounted_volume)
+run(streams, bad_streams, altered_streams, killed, not_a_node, stalled_download, needs_operator, audited_import,
+    mounted_volume)

@@ -3,7 +3,8 @@
 //
 // A backup is a compacted copy of data.mdb: in a directory, or as a gzip stream. Neither looks
 // complete before it is. In a directory, the file is written as weft.partial/data.mdb and moved up
-// at the end. A stream gets gzip's checksum only after LMDB has reported success.
+// at the end. A stream gets gzip's checksum only after LMDB has reported success. That checksum is
+// lost when somebody unpacks the file, so the stream also ends with a CRC-32 of its own.
 #include "io/store/store_lmdb.h"
 
 #include <dirent.h>
@@ -19,12 +20,16 @@
 
 #include <zlib.h>
 
+#include "base/endian.h"
 #include "io/store/file.h"
 #include "io/store/impl.h"
 
 #define PIECE_BYTES (64U << 10)
 #define GZIP_WINDOW_BITS (15 + 16) // zlib's largest window, with gzip's header and trailer
 #define STORE_START_BYTES 24 // are the same in all data files: a page header, magic and version
+#define CRC_BYTES 4
+#define CRC_RESIDUE 0x2144df1cU // the CRC-32 of any bytes that end with their own
+#define PAGE_BYTES_MIN 512
 #define SPOOL_RESERVE_BYTES (64U << 20) // stay free for edits while a backup is on the node's disk
 
 /// @return 0 or an errno.
@@ -195,11 +200,13 @@ static int copy_compressed(MDB_env *env, int fd, z_stream *zlib)
     }
     close(ends[0]); // ends a copy that is still writing
     pthread_join(thread, NULL);
+    endian_put_u32(piece, (uint32_t)zlib->adler); // for gzip, this field is the CRC-32 so far
+    zlib->next_in = piece;
+    zlib->avail_in = CRC_BYTES;
+    if (code == 0)
+        code = copy.code != 0 ? copy.code : deflate_into(fd, zlib, Z_FINISH);
     zlib->next_in = NULL; // `piece` ends with this function
-    zlib->avail_in = 0;
-    if (code != 0)
-        return code;
-    return copy.code != 0 ? copy.code : deflate_into(fd, zlib, Z_FINISH);
+    return code;
 }
 
 static int copy_to_stream(struct store_lmdb *store)
@@ -358,14 +365,25 @@ enum weft_status store_lmdb_open_spool(int *fd_out, struct store_lmdb *store, ch
 // --------------------------------------------------------------------------------------- restoring
 
 /// Decompresses a whole stream into the target's file.
-static enum weft_status inflate_into(struct store_lmdb_target *target, gzFile stream, char *error)
+/// @param altered_out Whether the CRC-32 at its end is wrong. Backups of weft 0.10 have none.
+static enum weft_status inflate_into(bool *altered_out, struct store_lmdb_target *target,
+                                     gzFile stream, char *error)
 {
     uint8_t piece[PIECE_BYTES];
     int code = 0;
     int zlib_code = Z_OK;
+    uLong crc = 0;
+    off_t total = 0;
     bool compressed = !gzdirect(stream);
-    for (int size; compressed && code == 0 && (size = gzread(stream, piece, sizeof(piece))) > 0;)
+    for (int size; compressed && code == 0 && (size = gzread(stream, piece, sizeof(piece))) > 0;
+         total += size) {
+        crc = crc32(crc, piece, (uInt)size);
         code = write_fully(target->fd, piece, (size_t)size);
+    }
+    off_t rest = total % PAGE_BYTES_MIN;
+    *altered_out = rest != 0 && (rest != CRC_BYTES || crc != CRC_RESIDUE);
+    if (code == 0 && ftruncate(target->fd, total - rest) != 0)
+        code = errno;
     gzerror(stream, &zlib_code);
     if (compressed && code == 0 && zlib_code == Z_OK) {
         // If the input ends just as a piece is full, zlib reports a missing end only when retried.
@@ -394,36 +412,34 @@ static bool has_second_store(const struct store_lmdb_target *target,
                              const struct store_lmdb_report *report)
 {
     uint8_t first[STORE_START_BYTES];
-    uint8_t second[STORE_START_BYTES];
+    uint8_t second[CRC_BYTES + STORE_START_BYTES];
     char error[STORE_LMDB_ERROR_BYTES];
     struct store_lmdb_file file;
     if (store_lmdb_file_open(&file, target->partial, error) != WEFT_OK)
         return false;
     uint64_t end = (report->pages + report->pages_free + report->pages_lost) * file.page_bytes;
     bool found = pread(file.fd, first, sizeof(first), 0) == STORE_START_BYTES &&
-                 pread(file.fd, second, sizeof(second), (off_t)end) == STORE_START_BYTES &&
-                 memcmp(first, second, STORE_START_BYTES) == 0;
+                 pread(file.fd, second, sizeof(second), (off_t)end) == sizeof(second) &&
+                 memmem(second, sizeof(second), first, sizeof(first));
     store_lmdb_file_close(&file);
     return found;
 }
 
-/// Checks that the target's file is one store. The stream's checksum shows only that nobody has
-/// changed it by accident.
-static enum weft_status check_restored(struct store_lmdb_target *target, bool allows_damaged,
-                                       struct store_lmdb_report *report_out, char *error)
+/// Checks that the target's file is one store, and as it was written.
+static enum weft_status check_restored(struct store_lmdb_target *target, bool is_altered,
+                                       bool allows_damaged, struct store_lmdb_report *report_out,
+                                       char *error)
 {
     enum weft_status status = store_lmdb_verify(target->partial, NULL, report_out, error);
-    bool has_bad_records =
-        status == WEFT_MALFORMED && report_out->damages == 0 && report_out->records_bad > 0;
-    if (has_bad_records && !allows_damaged) {
-        snprintf(error, STORE_LMDB_ERROR_BYTES,
-                 "the backup has damaged or altered records; --damaged restores it anyway");
-        return WEFT_MALFORMED;
-    }
-    if (has_bad_records)
+    if (status == WEFT_MALFORMED && report_out->damages == 0 && report_out->records_bad > 0)
         status = WEFT_OK;
     if (status == WEFT_OK && has_second_store(target, report_out)) {
         snprintf(error, STORE_LMDB_ERROR_BYTES, "the input contains several backups in a row");
+        return WEFT_MALFORMED;
+    }
+    if (status == WEFT_OK && (is_altered || report_out->records_bad > 0) && !allows_damaged) {
+        snprintf(error, STORE_LMDB_ERROR_BYTES,
+                 "the backup was altered, or has damaged records; --damaged restores it anyway");
         return WEFT_MALFORMED;
     }
     if (status != WEFT_MALFORMED && status != WEFT_NOT_FOUND)
@@ -436,6 +452,7 @@ enum weft_status store_lmdb_restore(const char *path, int fd, bool allows_damage
                                     struct store_lmdb_report *report_out, char *error)
 {
     struct store_lmdb_target target;
+    bool is_altered;
     gzFile stream = gzdopen(fd, "rb");
     if (!stream) {
         close(fd);
@@ -445,9 +462,9 @@ enum weft_status store_lmdb_restore(const char *path, int fd, bool allows_damage
     enum weft_status status = target_open(&target, path, error);
     if (status != WEFT_OK)
         goto out;
-    status = inflate_into(&target, stream, error);
+    status = inflate_into(&is_altered, &target, stream, error);
     if (status == WEFT_OK)
-        status = check_restored(&target, allows_damaged, report_out, error);
+        status = check_restored(&target, is_altered, allows_damaged, report_out, error);
     int code = status == WEFT_OK ? target_publish(&target) : 0;
     if (code != 0) {
         snprintf(error, STORE_LMDB_ERROR_BYTES, "cannot write %.300s: %s", path, strerror(code));

@@ -160,7 +160,7 @@ void store_lmdb_record_backup(struct store_lmdb *store);
 /// of it. After a failure, the directory has no data.mdb.
 /// @param path As for store_lmdb_backup().
 /// @param fd Taken.
-/// @param allows_damaged Whether to accept records with a wrong checksum.
+/// @param allows_damaged Whether to accept a wrong checksum of records, or of the whole file.
 /// @param report_out The result of checking the restored file.
 /// @return WEFT_OK, WEFT_MALFORMED (incomplete, damaged or not a backup), WEFT_CONFLICT (`path` is
 /// not empty), WEFT_UNSUPPORTED, WEFT_STORAGE or WEFT_NO_MEMORY; `error` says why.
