@@ -140,20 +140,22 @@ async function aGuestSignsInBesidePublicDocumentsAndKeepsTheGreaterRight() {
   await page.close();
 }
 
-async function aTokenForAnotherRequestIsRefused() {
+async function aTokenWithAnotherNonceOrWithoutOneIsRefused() {
   issuer.who = { sub: "17", name: "Ada", roles: ["docs"] };
-  const page = await browser.newPage();
-  await page.route(/[?&]nonce=(?!other)/, (route) =>
-    route.fulfill({ status: 302, headers: { Location: route.request().url().replace(/nonce=[^&]+/, "nonce=other") } }));
-  await page.goto(address);
-  await page.waitForSelector("text=Couldn't sign you in.");
-  await page.close();
+  for (const forged of ["nonce=other", "no=nonce"]) {
+    const page = await browser.newPage();
+    await page.route(/[?&]nonce=(?!other)/, (route) =>
+      route.fulfill({ status: 302, headers: { Location: route.request().url().replace(/nonce=[^&]+/, forged) } }));
+    await page.goto(address);
+    await page.waitForSelector("text=Couldn't sign you in.");
+    await page.close();
+  }
 }
 
 try {
   if (there()) await start();
   await run([someoneInManyGroupsSignsInAndStaysSignedIn, someoneWithoutRightsIsToldTheirGroups,
-    aTokenForAnotherRequestIsRefused,
+    aTokenWithAnotherNonceOrWithoutOneIsRefused,
     aGuestSignsInBesidePublicDocumentsAndKeepsTheGreaterRight], { skip: there() ? null : "no chromium" });
 } finally {
   await browser?.close();

@@ -67,6 +67,7 @@ export const hasLogin = async () => Boolean((await loadSettings()).issuer);
  */
 
 /** @typedef {Pick<Login, "endpoint" | "client" | "end">} Provider */
+/** @typedef {{ nonce?: string, isOpenId?: boolean }} LoginRequest */
 
 /** @returns {Login | null} */
 const session = () => remembered("login", null);
@@ -80,18 +81,19 @@ function fresh() {
  * Gets an ID token, and the cookie that lets the node include the text in its first response.
  * @param {Provider} provider
  * @param {Record<string, string>} fields
- * @param {string} [expected] the nonce of the request
+ * @param {LoginRequest} [request] unless this is a refresh
  * @returns {Promise<string | null>} null if the provider gave no ID token, as some don't for a refresh
  */
-async function requestToken({ endpoint, client, end }, fields, expected) {
+async function requestToken({ endpoint, client, end }, fields, request = {}) {
   const { id_token: id, refresh_token: refresh = fields.refresh_token } = await fetchJson(
     endpoint,
     new URLSearchParams({ client_id: client, ...fields }),
   );
   if (!id) return null;
   const { iat, exp, nonce } = JSON.parse(atob(id.split(".")[1].replaceAll("-", "+").replaceAll("_", "/")));
-  // Some logins ignore the nonce. PKCE already ties the token to this request.
-  if (expected && nonce !== undefined && nonce !== expected) throw new Error("the ID token is for another request");
+  // An OpenID provider must return the nonce. A plain OAuth server knows none, and relies on PKCE.
+  if (request.nonce && (request.isOpenId || nonce !== undefined) && nonce !== request.nonce)
+    throw new Error("the ID token is for another request");
   const { pass, person, name, groups = [] } = await fetchPass(id);
   const until = Date.now() + 1000 * (exp - iat);
   remember("login", { id, pass, refresh, endpoint, client, end, person, name, groups, until });
@@ -133,6 +135,7 @@ export async function signIn(clicked = false) {
     authorization_endpoint: authorizationEndpoint,
     token_endpoint: tokenEndpoint,
     end_session_endpoint: end,
+    id_token_signing_alg_values_supported: algorithms, // every OpenID provider must list them
   } = await fetchJson(`${issuer.replace(/\/$/, "")}/.well-known/openid-configuration`);
   const state = randomText();
   const verifier = randomText();
@@ -151,7 +154,16 @@ export async function signIn(clicked = false) {
   };
   for (const [name, value] of Object.entries(fields)) url.searchParams.set(name, value);
   const back = location.pathname + location.search;
-  remember("signing_in", { state, nonce, verifier, client, endpoint: tokenEndpoint, end, back });
+  remember("signing_in", {
+    state,
+    nonce,
+    isOpenId: Boolean(algorithms),
+    verifier,
+    client,
+    endpoint: tokenEndpoint,
+    end,
+    back,
+  });
   location.assign(url);
 }
 
@@ -167,7 +179,7 @@ export function signOut() {
   location.assign(url);
 }
 
-/** @returns {(Provider & { state: string, nonce?: string, verifier: string, back: string }) | null} */
+/** @returns {(Provider & LoginRequest & { state: string, verifier: string, back: string }) | null} */
 const begunLogin = () => remembered("signing_in", null);
 
 async function handleRedirect() {
@@ -182,7 +194,7 @@ async function handleRedirect() {
       redirect_uri: home,
       code_verifier: begun.verifier,
     };
-    if (!(await requestToken(begun, fields, begun.nonce))) throw new Error("the login gave no ID token");
+    if (!(await requestToken(begun, fields, begun))) throw new Error("the login gave no ID token");
     location.replace(begun.back);
     await new Promise(() => {}); // this page ends here
   } catch ({ detail }) {
