@@ -30,13 +30,6 @@ enum {
     DIFF_UNREACHED = -4,
 };
 
-/// A growable array of boxes.
-struct diff_boxes {
-    struct diff_box *items;
-    size_t count;
-    size_t capacity;
-};
-
 struct diff {
     const struct weft_allocator *allocator;
     const uint8_t *old_bytes; // borrowed; compared directly when both texts are ASCII
@@ -52,8 +45,8 @@ struct diff {
     int64_t kept_work; // left for all other gaps
     bool tried_lines;
     struct diff_lines lines;
-    struct diff_boxes stack;  // boxes still to do, the last part of the text on top
-    struct diff_boxes result; // the edits, from the end to the start
+    struct weft_buffer stack; // struct diff_box each: still to do, the last part of the text on top
+    struct weft_buffer result; // the same: the edits, from the end to the start
 };
 
 static bool starts_scalar(uint8_t byte)
@@ -119,35 +112,28 @@ static bool is_equal(const struct diff *diff, int32_t old_index, int32_t new_ind
                        : diff->old_scalars[old_index] == diff->new_scalars[new_index];
 }
 
-static bool push(struct diff *diff, struct diff_boxes *boxes, struct diff_box box)
+static bool push(struct weft_buffer *boxes, struct diff_box box)
 {
-    if (boxes->count == boxes->capacity) {
-        size_t capacity = boxes->capacity > 0 ? 2 * boxes->capacity : 16;
-        struct diff_box *items =
-            diff->allocator->resize(diff->allocator->context, boxes->items,
-                                    boxes->capacity * sizeof(*items), capacity * sizeof(*items));
-        if (!items)
-            return false;
-        boxes->items = items;
-        boxes->capacity = capacity;
-    }
-    boxes->items[boxes->count++] = box;
-    return true;
+    return weft_buffer_append(boxes, &box, sizeof(box)) == WEFT_OK;
+}
+
+static struct diff_box *top(const struct weft_buffer *boxes)
+{
+    return (struct diff_box *)(void *)(boxes->data + boxes->size) - 1;
 }
 
 /// Adds an edit in front of the existing ones. An edit that touches the last one extends it.
 static bool push_edit(struct diff *diff, struct diff_box box)
 {
-    struct diff_boxes *result = &diff->result;
-    if (result->count > 0) {
-        struct diff_box *last = &result->items[result->count - 1];
+    if (diff->result.size > 0) {
+        struct diff_box *last = top(&diff->result);
         if (last->old_start == box.old_end && last->new_start == box.new_end) {
             last->old_start = box.old_start;
             last->new_start = box.new_start;
             return true;
         }
     }
-    return push(diff, result, box);
+    return push(&diff->result, box);
 }
 
 /// Takes the d-th difference on every diagonal of the path from the start of the box, then follows
@@ -262,8 +248,9 @@ static bool find_cut(struct diff *diff, const struct diff_box *box, int32_t *old
 /// Takes the next box. A gap gets a share of the remaining work that matches its size.
 static bool take_box(struct diff *diff, struct diff_box *box)
 {
-    if (diff->stack.count > 0) {
-        *box = diff->stack.items[--diff->stack.count];
+    if (diff->stack.size > 0) {
+        *box = *top(&diff->stack);
+        diff->stack.size -= sizeof(*box);
         return true;
     }
     if (!diff_lines_next(&diff->lines, box))
@@ -327,10 +314,9 @@ static bool divide(struct diff *diff)
             if (diff->lines.gap_scalars > 0)
                 continue; // the gaps replace the box
         }
-        if (!push(diff, &diff->stack,
+        if (!push(&diff->stack,
                   (struct diff_box){box.old_start, old_cut, box.new_start, new_cut}) ||
-            !push(diff, &diff->stack,
-                  (struct diff_box){old_cut, box.old_end, new_cut, box.new_end}))
+            !push(&diff->stack, (struct diff_box){old_cut, box.old_end, new_cut, box.new_end}))
             return false;
     }
     return true;
@@ -352,8 +338,9 @@ static enum weft_status emit(const struct diff *diff, struct span new_text, int3
 {
     size_t byte = new_text.size;
     int32_t scalar = new_count;
-    for (size_t i = 0; i < diff->result.count; i++) {
-        struct diff_box box = diff->result.items[i];
+    const struct diff_box *boxes = (const void *)diff->result.data;
+    for (size_t i = 0; i < diff->result.size / sizeof(*boxes); i++) {
+        struct diff_box box = boxes[i];
         size_t end = walk_back(new_text, byte, scalar - box.new_end);
         byte = walk_back(new_text, end, box.new_end - box.new_start);
         scalar = box.new_start;
@@ -366,12 +353,21 @@ static enum weft_status emit(const struct diff *diff, struct span new_text, int3
     return WEFT_OK;
 }
 
-static void finish(struct diff *diff)
+/// Finds the edits of a box. The caller has set the texts and the work, and finishes `result`.
+/// @return false if memory runs out.
+static bool compare(struct diff *diff, struct diff_box all)
 {
+    int32_t frontiers[2][DIFF_FRONTIER];
+    diff->forward = frontiers[0];
+    diff->backward = frontiers[1];
+    diff->reach = DIFF_REACH_MAX;
+    weft_buffer_init(&diff->stack, diff->allocator);
+    weft_buffer_init(&diff->result, diff->allocator);
+    bool ok = push(&diff->stack, all) && divide(diff);
     diff_lines_finish(&diff->lines, diff->allocator);
-    memory_free(diff->allocator, diff->stack.items, diff->stack.capacity * sizeof(struct diff_box));
-    memory_free(diff->allocator, diff->result.items,
-                diff->result.capacity * sizeof(struct diff_box));
+    weft_buffer_finish(&diff->stack);
+    diff->forward = diff->backward = NULL;
+    return ok;
 }
 
 enum weft_status diff_texts(const struct weft_allocator *allocator, struct span old_text,
@@ -389,35 +385,29 @@ enum weft_status diff_texts(const struct weft_allocator *allocator, struct span 
     if (old_count == 0 || new_count == 0 || old_count > most || new_count > most)
         return edit(context, before, old_count, new_text.data, new_text.size);
 
-    size_t scalars = ascii ? 0 : old_count + new_count;
-    size_t size = 2 * DIFF_FRONTIER * sizeof(int32_t) + scalars * sizeof(uint32_t);
-    int32_t *memory = allocator->resize(allocator->context, NULL, 0, size);
-    if (!memory)
+    size_t size = ascii ? 0 : (old_count + new_count) * sizeof(uint32_t);
+    uint32_t *packed = ascii ? NULL : memory_alloc(allocator, size);
+    if (!ascii && !packed)
         return WEFT_NO_MEMORY;
     struct diff diff = {
         .allocator = allocator,
         .old_bytes = old_text.data,
         .new_bytes = new_text.data,
         .ascii = ascii,
-        .forward = memory,
-        .backward = memory + DIFF_FRONTIER,
-        .reach = DIFF_REACH_MAX,
         .work = DIFF_WORK_MAX / 2 + (int64_t)(old_count + new_count),
         .kept_work = DIFF_WORK_MAX / 2,
     };
     if (!ascii) {
-        uint32_t *packed = (uint32_t *)(memory + 2 * DIFF_FRONTIER);
         diff.old_scalars = packed;
         diff.new_scalars = packed + old_count;
         pack_scalars(packed, old_text);
         pack_scalars(packed + old_count, new_text);
     }
     enum weft_status status = WEFT_NO_MEMORY;
-    if (push(&diff, &diff.stack, (struct diff_box){0, (int32_t)old_count, 0, (int32_t)new_count}) &&
-        divide(&diff))
+    if (compare(&diff, (struct diff_box){0, (int32_t)old_count, 0, (int32_t)new_count}))
         status = emit(&diff, new_text, (int32_t)new_count, before, edit, context);
-    allocator->resize(allocator->context, memory, size, 0);
-    finish(&diff);
+    memory_free(allocator, packed, size);
+    weft_buffer_finish(&diff.result);
     return status;
 }
 
@@ -426,28 +416,20 @@ enum weft_status diff_symbols(struct weft_buffer *boxes, int64_t *work, const ui
 {
     if (*work <= 0)
         return weft_buffer_append(boxes, &all, sizeof(all));
-    size_t size = 2 * DIFF_FRONTIER * sizeof(int32_t);
-    int32_t *memory = memory_alloc(&boxes->allocator, size);
-    if (!memory)
-        return WEFT_NO_MEMORY;
     int64_t share = (*work < DIFF_WORK_MAX ? *work : DIFF_WORK_MAX) / 2;
     struct diff diff = {
         .allocator = &boxes->allocator,
         .old_scalars = old_symbols,
         .new_scalars = new_symbols,
         .are_symbols = true,
-        .forward = memory,
-        .backward = memory + DIFF_FRONTIER,
-        .reach = DIFF_REACH_MAX,
         .work = share + all.old_end + all.new_end,
         .kept_work = share,
     };
     enum weft_status status = WEFT_NO_MEMORY;
     *work -= diff.work + diff.kept_work;
-    if (push(&diff, &diff.stack, all) && divide(&diff))
-        status = weft_buffer_append(boxes, diff.result.items, diff.result.count * sizeof(all));
+    if (compare(&diff, all))
+        status = weft_buffer_append(boxes, diff.result.data, diff.result.size);
     *work += diff.work + diff.kept_work;
-    memory_free(diff.allocator, memory, size);
-    finish(&diff);
+    weft_buffer_finish(&diff.result);
     return status;
 }
