@@ -19,7 +19,8 @@ import urllib.request
 import uuid
 
 ENDINGS = (".md", ".markdown", ".txt", ".asc", ".adoc", ".rst", ".org", ".tex")
-WORD = re.compile(r"[^\W_]+(?:(?:[-./:'’_@]|(?<=\d),(?=\d))[^\W_]+)*")
+CJK = "\\u2e80-\\u2fff\\u3040-\\u9fff\\uf900-\\ufaff"  # each of these characters is a word
+WORD = re.compile(rf"[{CJK}]|[^\W_{CJK}]+(?:(?:[-./:'’_@]|(?<=\d),(?=\d))[^\W_{CJK}]+)*")
 
 
 def git(repository, *arguments):

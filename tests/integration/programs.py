@@ -143,6 +143,24 @@ def whole_texts_merge_by_words():
                     same(came, came if came in wanted else (wanted or [(second, 0)])[0])
 
 
+def replacements_merge_by_words():
+    """a PATCH that finds and replaces makes up no word and counts once, but the same line can be appended twice"""
+    with Cluster(1).start() as cluster:
+        node = cluster[0]
+        for number, (first, second, *wanted) in enumerate([
+            ({"find": "120", "replace": "150"}, {"find": "120", "replace": "125"},
+             "Pay 150 125 on Friday", "Pay 125 150 on Friday"),
+            ({"find": "Friday", "replace": "Saturday"}, None, "Pay 120 on Saturday"),
+            ({"append": "!"}, None, "Pay 120 on Friday!!"),
+        ]):
+            for query in ("", "?rich=1"):
+                name = f"{number}-{len(query)}"
+                token = put(node, name, "Pay 120 on Friday", kind=MARKDOWN, query=query)
+                same([patch(node, name, change, token) for change in (first, second or first)], [200, 200])
+                came = read(node, name)[0].strip()
+                same(came, came if came in wanted else wanted[0])
+
+
 def only_copies_are_dropped():
     """rows and images that only look alike in the text both stay, and so does a comment on the first copy"""
     table = "| a | b |\n| --- | --- |\n| 1 | 2 |\n"
@@ -305,5 +323,5 @@ def undoing_an_author():
 
 
 run(a_stream_at_changing_nodes, one_token_used_many_times, many_past_authors, unchanged_lines_stay_whole,
-    whole_texts_merge_by_words, only_copies_are_dropped, bad_tokens, tokens_and_rights, rich_formats,
-    find_and_append, undoing_an_author)
+    whole_texts_merge_by_words, replacements_merge_by_words, only_copies_are_dropped, bad_tokens, tokens_and_rights,
+    rich_formats, find_and_append, undoing_an_author)

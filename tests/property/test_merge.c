@@ -75,7 +75,7 @@ static struct result merge_documents(const struct property *p, struct texts text
     CHECK(p, span_equal(span_of_buffer(&sent), span_of_text(texts.local)), "%s", texts.local);
     replica_pull(p, doc, copy);
     struct merge_doc_versions versions = {span_of_buffer(&base), span_of_buffer(&local),
-                                          span_of_buffer(&remote)};
+                                          span_of_buffer(&remote), variant & 4};
     struct result result;
     CHECK_OK(p, merge_doc_correct(&result.conflicts, doc, CORRECTOR, &versions));
     result.corrections = weft_doc_next_seq(doc, CORRECTOR);
@@ -105,6 +105,9 @@ static const struct example {
     {{"a\n", "a\n\nsame\n\nmine\n", "a\n\nsame\n\nyours\n"}, "a\n\nsame\n\nyours\n\nmine\n", 1},
     {{"a", "a\nb", "a\nb\nc"}, "a\nb\nc", 0},
     {{"x\nx\nx\n", "x\nx\n", "x\nx\n"}, "x\nx\n", 0},
+    {{"a\n\nz\n", "a\n\nb\nc\nz\n", "a\nd\n\nb\nz\n"}, "a\nd\n\nb\nc\nz\n", 0},
+    {{"a\nz\n", "a\nb\nc\ny z\n", "a\nc\ny z\n"}, "a\nb\nc\ny z\n", 0},
+    {{"\nz\n", "b c\nz\n", "a\nb c\nz\n"}, "a\nb c\nz\n", 0},
     // different words
     {{"red boots\n", "blue boots\n", "red shoes\n"}, "blue shoes\n", 0},
     {{"on Friday.\n", "on Sunday.\n", "on Friday at noon!\n"}, "on Sunday at noon!\n", 0},
@@ -117,6 +120,11 @@ static const struct example {
     {{"on 2027-03-01.", "on 2027-04-01.", "on 2027-03-09."}, "on 2027-03-09 2027-04-01.", 1},
     {{"at 10:30", "at 11:30", "at 10:45"}, "at 10:45 11:30", 1},
     {{"is 1,200.50", "is 2,200.50", "is 1,200.75"}, "is 1,200.75 2,200.50", 1},
+    {{"is 1\u202f200", "is 2\u202f200", "is 1\u202f250"}, "is 1\u202f250 2\u202f200", 1},
+    {{"共一百二十元", "共一百五十元", "共一百二十五元"}, "共一百二十五 一百五十元", 1},
+    {{"于2027年3月1日", "于2027年4月1日", "于2027年3月9日"}, "于2027年3月9日 2027年4月1日", 1},
+    {{"のコーヒー", "のコピー", "のコーラ"}, "のコーラ コピー", 1},
+    {{"a\r\nb", "a\r\nb\r\nc", "a\r\nb\r\nd"}, "a\r\nb\r\nd\r\nc", 1},
     {{"is 5 now", "is -5 now", "is 6 now"}, "is 6 -5 now", 1},
     {{"on 3 May", "on 4 May", "on 3 June"}, "on 3 June 4 May", 1},
     {{"a Käse b", "a Kase b", "a Käsen b"}, "a Käsen Kase b", 1},
@@ -149,7 +157,7 @@ Test(merge, examples_merge_as_people_expect)
             merge_strings(&p, (struct texts){texts.base, texts.remote, texts.local});
         if (example->conflicts == 0)
             cr_expect_str_eq(swapped.text, example->merged, "%zu: %s", i, swapped.text);
-        for (unsigned variant = 0; variant < 4; variant++) {
+        for (unsigned variant = 0; variant < 8; variant++) {
             struct result edited = merge_documents(&p, texts, variant);
             cr_expect(!strcmp(edited.text, result.text) || !strcmp(edited.text, swapped.text),
                       "%zu, variant %u: %s", i, variant, edited.text);
@@ -303,7 +311,7 @@ Test(merge, what_git_merges_without_a_conflict_has_the_same_result)
         make_round(&round, &p, 30);
         if (!merge_with_git(wanted, &round))
             continue;
-        struct result result = merge_documents(&p, round.texts, p.seed % 4);
+        struct result result = merge_documents(&p, round.texts, p.seed % 8);
         if (has_empty_line(round.texts.base)) {
             without_empty_lines(wanted);
             without_empty_lines(result.text);
@@ -320,12 +328,71 @@ static bool has_word(const struct words *words, unsigned word)
     return false;
 }
 
+/// Merges a sender's document into a node's, which does not know what other nodes have merged.
+static void merge_contested(const struct property *p, struct weft_doc *doc, struct weft_doc *sent,
+                            struct span base, uint64_t corrector)
+{
+    struct weft_buffer local = document_version(p, sent);
+    struct weft_buffer remote = document_version(p, doc);
+    struct merge_doc_versions versions = {base, span_of_buffer(&local), span_of_buffer(&remote),
+                                          true};
+    replica_pull(p, doc, sent);
+    CHECK_OK(p, merge_doc_correct(&(uint32_t){0}, doc, corrector, &versions));
+    weft_buffer_finish(&local);
+    weft_buffer_finish(&remote);
+}
+
+Test(merge, nodes_that_merge_the_same_texts_in_different_orders_lose_no_new_word)
+{
+    static struct round round;
+    for (struct property p = property_start("contested merges", 1000); property_next(&p);) {
+        make_round(&round, &p, 150);
+        bool by_letters = p.seed & 8; // as in rich text; then all send the same
+        const char *texts[] = {round.texts.local,
+                               by_letters ? round.texts.local : round.texts.remote,
+                               round.texts.local};
+        struct weft_doc *sent[3];
+        struct weft_doc *nodes[3];
+        size_t count = 2 + p.seed % 2;
+        for (size_t i = 0; i < count; i++) {
+            nodes[i] = document_with(&p, round.texts.base, CORRECTOR + i);
+            sent[i] = document_with(&p, round.texts.base, 1 + (p.seed / 2 + i) % 3);
+            struct span text = span_of_text(texts[i]);
+            CHECK_OK(&p, by_letters ? weft_doc_replace_text(sent[i], text.data, text.size)
+                                    : merge_doc_replace_text(sent[i], text));
+        }
+        struct weft_buffer base = document_version(&p, nodes[0]);
+        for (size_t i = 0; i < count * count; i++)
+            merge_contested(&p, nodes[i / count], sent[(i / count + i) % count],
+                            span_of_buffer(&base), CORRECTOR + i / count);
+        for (size_t i = 1; i < count; i++)
+            replica_pull(&p, nodes[0], nodes[i]);
+        struct result result;
+        struct weft_buffer text = document_text(&p, nodes[0]);
+        copy_text(&result, &text);
+        for (size_t i = 0; i < round.local.count + (by_letters ? 0 : round.remote.count); i++) {
+            unsigned word = i < round.local.count ? round.local.all[i]
+                                                  : round.remote.all[i - round.local.count];
+            char name[16];
+            snprintf(name, sizeof(name), "w%u", word);
+            CHECK(&p, word == 0 || has_word(&round.base, word) || strstr(result.text, name),
+                  "%s: %s", name, show(&round, &result));
+        }
+        for (size_t i = 0; i < count; i++) {
+            weft_doc_destroy(nodes[i]);
+            weft_doc_destroy(sent[i]);
+        }
+        weft_buffer_finish(&base);
+        weft_buffer_finish(&text);
+    }
+}
+
 Test(merge, no_word_is_invented_or_lost)
 {
     static struct round round;
     for (struct property p = property_start("words stay whole", 2000); property_next(&p);) {
         make_round(&round, &p, 150);
-        struct result result = merge_documents(&p, round.texts, p.seed % 4);
+        struct result result = merge_documents(&p, round.texts, p.seed % 8);
         struct words merged = {.count = 0};
         // A phrase in conflict is kept twice, and an empty line can hide that a line has stayed.
         bool may_repeat = result.conflicts > 0 || has_empty_line(round.texts.base);
@@ -361,9 +428,9 @@ Test(merge, any_texts_merge_and_a_text_that_only_one_side_has_changed_is_the_res
         const char *base = strings[0];
         const char *text = strings[1];
         struct texts trivial[] = {{base, text, base}, {base, base, text}, {base, text, text}};
-        struct result result = merge_documents(&p, trivial[p.seed % 3], p.seed % 4);
+        struct result result = merge_documents(&p, trivial[p.seed % 3], p.seed % 8);
         CHECK(&p, strcmp(result.text, text) == 0 && result.conflicts == 0, "%s", result.text);
-        merge_documents(&p, (struct texts){base, text, strings[2]}, p.seed % 4);
+        merge_documents(&p, (struct texts){base, text, strings[2]}, p.seed % 8);
         merge_strings(&p, (struct texts){NULL, text, strings[2]});
     }
 }

@@ -191,7 +191,9 @@ static void put_both(struct merger *merger, struct part first, struct part secon
     put(merger, first);
     if (has_words && a.data[a.size - 1] != '\n' && !tokens_ends_line(b, 0)) {
         struct span text = merger->input->texts[first.side];
-        bool has_return = (size_t)first.end < text.size && text.data[first.end] == '\r';
+        bool has_return = (size_t)first.end < text.size
+                              ? text.data[first.end] == '\r'
+                              : span_ends(tokens_part(text, 0, first.start), span_of_text("\r\n"));
         if (!merger->input->is_rich && is_whole_lines(merger, first) &&
             is_whole_lines(merger, second))
             put_separator(merger, has_return ? "\r\n" : "\n");
@@ -254,11 +256,12 @@ static void put_union(struct merger *merger, const struct part parts[MERGE_SIDES
     struct part second = parts[other(first.side)];
     struct tokens_texts texts = {text_of(merger, first), text_of(merger, second), input->is_rich,
                                  &merger->result->work};
-    if (!has_break(texts.old_text) || !has_break(texts.new_text)) {
+    if (!has_break(texts.old_text) && !has_break(texts.new_text) &&
+        !span_equal(texts.old_text, texts.new_text)) {
         put_both(merger, first, second);
         return;
     }
-    texts.breaks_lead |= texts.old_text.data[0] == '\n' &&
+    texts.breaks_lead |= span_begins(texts.old_text, span_of_text("\n")) &&
                          !tokens_starts_line(input->texts[first.side], first.start);
     merger->gaps.size = 0;
     merger->failed |= tokens_diff_lines(&merger->gaps, &texts) != WEFT_OK;
@@ -614,7 +617,8 @@ static void find_words(struct merger *merger, const struct group *lines, enum me
         struct diff_box box = *tokens_box(&merger->lines[side], i++);
         for (; joins && i < lines->next[side]; i++) {
             const struct diff_box *next = tokens_box(&merger->lines[side], i);
-            if (!is_blank(merger, box.old_end, next->old_start))
+            if (is_blank(merger, box.old_start, next->old_end) ||
+                !is_blank(merger, box.old_end, next->old_start))
                 break;
             box.old_end = next->old_end;
             box.new_end = next->new_end;

@@ -65,12 +65,23 @@ static enum weft_status apply(struct weft_doc *doc, struct span old_text, struct
     return status;
 }
 
+/// Appends the edits of whole words between two texts.
+static enum weft_status find_edits(struct weft_buffer *edits, const struct tokens_texts *texts)
+{
+    struct weft_buffer lines;
+    weft_buffer_init(&lines, &edits->allocator);
+    enum weft_status status = tokens_diff_lines(&lines, texts);
+    for (size_t i = 0; i < tokens_count(&lines) && status == WEFT_OK; i++)
+        status = tokens_diff_words(edits, texts, *tokens_box(&lines, i));
+    weft_buffer_finish(&lines);
+    return status;
+}
+
 // ------------------------------------------------------------------------------------------ step 1
 
 enum weft_status merge_doc_replace_text(struct weft_doc *doc, struct span text)
 {
     struct weft_buffer old;
-    struct weft_buffer lines;
     struct weft_buffer edits;
     int64_t work = TOKENS_WORK_MAX;
     struct tokens_texts texts = {.new_text = text, .work = &work};
@@ -79,22 +90,18 @@ enum weft_status merge_doc_replace_text(struct weft_doc *doc, struct span text)
     if (text.size > MERGE_TEXT_BYTES_MAX || weft_doc_length(doc, WEFT_UTF8) > MERGE_TEXT_BYTES_MAX)
         return WEFT_LIMIT;
     weft_buffer_init(&old, &doc_rga(doc)->allocator);
-    weft_buffer_init(&lines, &old.allocator);
     weft_buffer_init(&edits, &old.allocator);
     enum weft_status status = weft_rich_is_rich(&texts.breaks_lead, doc);
     if (status == WEFT_OK)
         status = weft_doc_text(&old, doc);
     texts.old_text = span_of_buffer(&old);
     if (status == WEFT_OK)
-        status = tokens_diff_lines(&lines, &texts);
-    for (size_t i = 0; i < tokens_count(&lines) && status == WEFT_OK; i++)
-        status = tokens_diff_words(&edits, &texts, *tokens_box(&lines, i));
+        status = find_edits(&edits, &texts);
     for (size_t i = 0; i < tokens_count(&edits); i++)
         *tokens_box(&edits, i) = trim(*tokens_box(&edits, i), texts.old_text, text, WORD_BYTES_MAX);
     if (status == WEFT_OK)
         status = apply(doc, texts.old_text, text, &edits);
     weft_buffer_finish(&old);
-    weft_buffer_finish(&lines);
     weft_buffer_finish(&edits);
     return status;
 }
@@ -118,6 +125,7 @@ struct version {
 struct correction {
     struct weft_doc *doc;
     bool is_rich;
+    bool is_contested;
     struct version versions[VERSIONS];
     struct weft_buffer text;              // the current one
     int32_t start, end;                   // of the part that is being merged
@@ -125,7 +133,8 @@ struct correction {
     struct weft_buffer kept[MERGE_SIDES]; // struct match each: the result's text that is there
     struct weft_buffer edits;             // struct diff_box each, from `text` to `inserted`
     struct weft_buffer inserted;
-    struct weft_buffer rows; // for merge_rich_delete_rows()
+    struct weft_buffer alignment; // if contested: the edits from the local part to the result
+    struct weft_buffer rows;      // for merge_rich_delete_rows()
 };
 
 static size_t count_matches(const struct weft_buffer *matches)
@@ -167,6 +176,22 @@ static bool convert(int32_t *out, const struct version *version, int32_t positio
     int32_t offset = position - (is_current ? match->at : match->from);
     *out = (is_current ? match->from : match->at) + (offset > 0 ? offset : 0);
     return offset >= 0;
+}
+
+/// Finds the text from a position of a version's current part on, as far as it is in one piece.
+/// @param size Lowered to the size of that piece.
+/// @return Its position in the current text; INT32_MAX if it has been deleted.
+static int32_t find_piece(const struct version *version, int32_t position, int32_t *size)
+{
+    position += version->start;
+    size_t index = search(&version->matches, position, false);
+    if (index == count_matches(&version->matches))
+        return INT32_MAX;
+    const struct match *match = match_at(&version->matches, index);
+    int32_t offset = position - match->from;
+    int32_t left = offset < 0 ? -offset : match->size - offset;
+    *size = left < *size ? left : *size;
+    return offset < 0 ? INT32_MAX : match->at + offset;
 }
 
 static bool read_span(void *context, const struct weft_diff_span *span)
@@ -218,24 +243,74 @@ static int32_t locate(void *context, int32_t local_at)
     return at - versions[MERGE_REMOTE].start;
 }
 
+/// Returns the Lamport time and the agent of the element at a position of the text.
+static struct op_key key_at(const struct weft_doc *doc, int32_t at)
+{
+    struct rga *rga = doc_rga(doc);
+    struct weft_id id;
+    if (weft_doc_id_at(&id, doc, WEFT_UTF8, (uint64_t)at) != WEFT_OK)
+        return op_key(0, 0);
+    uint32_t agent = agents_find(&rga->agents, id.agent);
+    const struct op *op = oplog_at(&rga->log, oplog_find(&rga->log, agent, (uint32_t)id.seq));
+    return op_key(op->lamport + ((uint32_t)id.seq - op->seq), agent);
+}
+
+/// Compares two results of find_piece().
+static bool is_newer(const struct weft_doc *doc, int32_t a, int32_t b)
+{
+    return a < INT32_MAX && (b == INT32_MAX ||
+                             op_key_greater(&doc_rga(doc)->agents, key_at(doc, a), key_at(doc, b)));
+}
+
+/// Returns where the other side's part has a byte of a piece, or -1. Both sides may also have
+/// written text of the base again, which the merge does not notice.
+/// @param size As for find_piece().
+/// @param passed The edits of the alignment that end before the last such byte.
+static int32_t find_twin(const struct correction *correction, const struct merge_piece *piece,
+                         int32_t offset, int32_t *size, size_t *passed)
+{
+    const struct weft_buffer *edits = &correction->alignment;
+    int32_t at = piece->at + offset;
+    if (piece->twin >= 0 || piece->side == MERGE_LOCAL)
+        return piece->twin < 0 ? -1 : piece->twin + offset;
+    while (*passed < tokens_count(edits) && tokens_box(edits, *passed)->new_end <= at)
+        ++*passed;
+    if (*passed < tokens_count(edits)) {
+        const struct diff_box *next = tokens_box(edits, *passed);
+        int32_t left = (at < next->new_start ? next->new_start : next->new_end) - at;
+        *size = left < *size ? left : *size;
+        if (at >= next->new_start)
+            return -1;
+    }
+    const struct diff_box *last = *passed > 0 ? tokens_box(edits, *passed - 1) : NULL;
+    return last ? at - last->new_end + last->old_end : at;
+}
+
 /// Lists where the current text has the pieces of the result.
 static enum weft_status find_pieces(struct correction *correction)
 {
     const struct merge_piece *pieces = (const void *)correction->merge.pieces.data;
+    const struct version *local = &correction->versions[MERGE_LOCAL];
+    struct tokens_texts texts = {
+        tokens_part(span_of_buffer(&local->text), local->start, local->end),
+        span_of_buffer(&correction->merge.text), correction->is_rich, &correction->merge.work};
+    size_t passed = 0;
     correction->kept[MERGE_LOCAL].size = correction->kept[MERGE_REMOTE].size = 0;
+    correction->alignment.size = 0;
+    if (correction->is_contested && find_edits(&correction->alignment, &texts))
+        return WEFT_NO_MEMORY;
     for (size_t i = 0; i < correction->merge.pieces.size / sizeof(*pieces); i++) {
-        const struct version *version = &correction->versions[pieces[i].side];
-        int32_t start = version->start + pieces[i].from;
-        int32_t end = start + pieces[i].size;
-        for (size_t j = search(&version->matches, start, false);
-             j < count_matches(&version->matches) && match_at(&version->matches, j)->from < end;
-             j++) {
-            const struct match *match = match_at(&version->matches, j);
-            int32_t from = match->from > start ? match->from : start;
-            int32_t to = match->from + match->size < end ? match->from + match->size : end;
-            struct match kept = {pieces[i].at + from - start, match->at + from - match->from,
-                                 to - from};
-            if (weft_buffer_append(&correction->kept[pieces[i].side], &kept, sizeof(kept)))
+        const struct merge_piece *piece = &pieces[i];
+        for (int32_t done = 0, size; (size = piece->size - done) > 0; done += size) {
+            enum merge_side side = piece->side;
+            int32_t at = find_piece(&correction->versions[side], piece->from + done, &size);
+            int32_t twin =
+                correction->is_contested ? find_twin(correction, piece, done, &size, &passed) : -1;
+            twin = twin < 0 ? INT32_MAX : find_piece(&correction->versions[!side], twin, &size);
+            if (is_newer(correction->doc, twin, at))
+                side = !side, at = twin;
+            struct match kept = {piece->at + done, at, size};
+            if (at < INT32_MAX && weft_buffer_append(&correction->kept[side], &kept, sizeof(kept)))
                 return WEFT_NO_MEMORY;
         }
     }
@@ -251,7 +326,8 @@ static enum weft_status keep(struct correction *correction, struct diff_box *don
     struct diff_box edit = {done->old_end, next.at, done->new_end, next.from};
     done->old_end = next.at + next.size;
     done->new_end = next.from + next.size;
-    edit = trim(edit, span_of_buffer(&correction->text), result, 0);
+    if (!correction->is_contested) // otherwise this could keep a copy that is dropped elsewhere
+        edit = trim(edit, span_of_buffer(&correction->text), result, 0);
     struct span inserted = tokens_part(result, edit.new_start, edit.new_end);
     if (edit.old_start == edit.old_end && inserted.size == 0)
         return WEFT_OK;
@@ -442,12 +518,13 @@ enum weft_status merge_doc_correct(uint32_t *conflicts_out, struct weft_doc *doc
                                    const struct merge_doc_versions *versions)
 {
     const struct weft_allocator *allocator = &doc->memory->parent;
-    struct correction correction = {.doc = doc};
+    struct correction correction = {.doc = doc, .is_contested = versions->is_contested};
     struct version *all = correction.versions;
     struct weft_buffer *buffers[] = {
-        &all[0].text,     &all[0].matches,   &all[1].text,        &all[1].matches,
-        &all[2].text,     &all[2].matches,   &correction.kept[0], &correction.kept[1],
-        &correction.text, &correction.edits, &correction.rows,    &correction.inserted,
+        &all[0].text,          &all[0].matches,   &all[1].text,        &all[1].matches,
+        &all[2].text,          &all[2].matches,   &correction.kept[0], &correction.kept[1],
+        &correction.text,      &correction.edits, &correction.rows,    &correction.inserted,
+        &correction.alignment,
     };
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_init(buffers[i], allocator);
@@ -455,8 +532,11 @@ enum weft_status merge_doc_correct(uint32_t *conflicts_out, struct weft_doc *doc
     enum weft_status status = read_versions(&correction, versions);
     if (status == WEFT_OK)
         status = correct(&correction, agent);
-    if (status == WEFT_OK && correction.is_rich && correction.edits.size > 0)
+    bool has_marks = correction.is_rich && correction.edits.size > 0;
+    if (status == WEFT_OK && has_marks)
         status = merge_rich_cancel_marks(doc, versions->local, versions->remote);
+    if (status == WEFT_OK && has_marks && versions->is_contested)
+        status = merge_rich_cancel_marks(doc, versions->remote, versions->local);
     if (status == WEFT_OK)
         *conflicts_out = correction.merge.conflicts;
     merge_finish(&correction.merge);

@@ -23,6 +23,10 @@ struct merge_doc_versions {
     struct span base;
     struct span local;  // the base and the sender's operations
     struct span remote; // the document before it got those
+    /// Another replica may be merging the same two texts the other way round. Then neither copy of
+    /// a change is the one that was there before, so both keep the one with the greater Lamport
+    /// time.
+    bool is_contested;
 };
 
 /// Step 2. Plain text becomes exactly the result of merge_texts(). In rich text, each part between

@@ -8,11 +8,6 @@
 #include "doc/doc_impl.h"
 #include "doc/rich/rich_values.h"
 
-static bool is_same_id(struct weft_id a, struct weft_id b)
-{
-    return a.agent == b.agent && a.seq == b.seq;
-}
-
 enum weft_status merge_rich_compare(bool *alike_out, const struct weft_doc *doc, int32_t a,
                                     int32_t b)
 {
@@ -75,10 +70,10 @@ static bool visit_line(void *context, const struct weft_rich_line *line)
         search->edit++;
     bool is_deleted = search->edit < search->end && search->edit->old_start <= at;
     search->status = find_row(&row, search, line->parent);
-    if (search->status == WEFT_OK && !is_same_id(row, WEFT_ID_ROOT)) {
-        if (!is_same_id(row, search->row) && is_deleted)
+    if (search->status == WEFT_OK && !names_equal(row, WEFT_ID_ROOT)) {
+        if (!names_equal(row, search->row) && is_deleted)
             search->status = weft_buffer_append(search->rows, &row, sizeof(row));
-        else if (is_same_id(row, search->row) && is_deleted != search->is_deleted)
+        else if (names_equal(row, search->row) && is_deleted != search->is_deleted)
             search->status = WEFT_CONFLICT;
     }
     search->row = row;

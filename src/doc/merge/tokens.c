@@ -224,7 +224,7 @@ static void settle(struct run *run, int64_t *work)
 static void settle_all(struct list *list, const struct list *other, int64_t *work)
 {
     struct run run = {list, other, .end = -1, .other_end = -1};
-    while (run.end<list->count && * work> 0) {
+    while (*work > 0 && run.end < list->count) {
         run.start = run.end + 1;
         run.end = skip_changed(list, run.start);
         run.other_start = run.other_end + 1;

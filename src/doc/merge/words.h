@@ -3,7 +3,8 @@
 //
 //   Friday   don't   e-mail   plan.md   -5   1,200.50   2027-03-01   10:30   ada@example.org
 //
-// Chinese and Japanese have no spaces, so each of their characters is a word.
+// Chinese and Japanese have no spaces, so each of their characters is a word, except in numbers,
+// dates and katakana.
 // All texts are valid UTF-8, and all positions are in bytes. May include: base.
 #ifndef WEFT_DOC_MERGE_WORDS_H
 #define WEFT_DOC_MERGE_WORDS_H

@@ -34,6 +34,8 @@ enum {
     // How many agents an author may reuse at one node: one for each edit or stream that is
     // concurrent with the others. Beyond that, each edit gets a new agent.
     LANES_MAX = 64,
+    // A node has heard from each running member within this time.
+    HEARD_MS = 3000,
 };
 
 _Static_assert(2 * TOKEN_SIZE_MAX <= NODE_VERSION_BYTES_MAX, "a token fits into its header");
@@ -306,8 +308,17 @@ out:
     return status;
 }
 
-/// Does the same for a whole text that is new, and corrects the result.
-static enum weft_status merge(struct base_edit *edit, struct node *node, struct room *room,
+/// Returns whether the document may have edits that some member has not heard of. A request that
+/// made them may then be retried there, after the one that this node is merging.
+static bool may_be_unheard(const struct node *node, const struct room *room)
+{
+    return members_count(node) > 0 && (node->now_ms < room->changed_ms + 2 * HEARD_MS ||
+                                       !members_settled_since(node, node->now_ms - HEARD_MS));
+}
+
+/// Like apply(), for a whole text that is new. It also corrects the result.
+static enum weft_status merge(struct base_edit *edit, struct node *node,
+                              const struct request_params *params, struct room *room,
                               const struct weft_doc *copy, uint64_t seq)
 {
     struct weft_buffer local;
@@ -318,7 +329,8 @@ static enum weft_status merge(struct base_edit *edit, struct node *node, struct 
     if (!weft_doc_version(&local, copy) && !weft_doc_version(&remote, room->doc))
         status = apply(node, room, copy, edit->agent, seq);
     struct merge_doc_versions versions = {edit->version, span_of_buffer(&local),
-                                          span_of_buffer(&remote)};
+                                          span_of_buffer(&remote),
+                                          params->agent && may_be_unheard(node, room)};
     if (status == WEFT_OK)
         status = merge_doc_correct(&edit->conflicts, room->doc, edit->corrector, &versions);
     weft_buffer_finish(&local);
@@ -359,8 +371,8 @@ enum weft_status base_edit(struct base_edit *edit, struct node *node,
         status = WEFT_LIMIT;
         goto out;
     }
-    if (!is_retry && edit->end > seq && params->endpoint->body == BODY_TEXT)
-        status = merge(edit, node, room, copy, seq);
+    if (!is_retry && edit->end > seq && (!params->json || request_patch_only_replaces(params)))
+        status = merge(edit, node, params, room, copy, seq);
     else
         status = apply(node, room, copy, agent, seq);
     if (status == WEFT_CONFLICT)

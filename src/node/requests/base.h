@@ -59,8 +59,9 @@ struct base_edit {
     uint32_t conflicts; // as in doc/merge/merge.h; a retry has none
 };
 
-/// Makes the edit of a PUT or PATCH on a version, and merges it into the room's document. A PUT
-/// merges as doc/merge/merge_doc.h says, and a PATCH like typed keys.
+/// Makes the edit of a PUT or PATCH on a version, and merges it into the room's document. A PUT,
+/// and a PATCH that only finds and replaces, merge as doc/merge/merge_doc.h says. Others merge like
+/// typed keys.
 /// @return As the request's handler, and WEFT_CONFLICT: the agent has made another edit there.
 /// Cost: as weft_doc_checkout(), unless the version is the current one.
 WEFT_MUST_USE enum weft_status base_edit(struct base_edit *edit, struct node *node,

@@ -168,6 +168,8 @@ WEFT_MUST_USE enum weft_status request_change_text(struct node *node,
 /// to find does not fit) or WEFT_LIMIT; or an error of the edits themselves.
 WEFT_MUST_USE enum weft_status
 request_apply_patch(struct node *node, const struct request_params *params, struct weft_doc *doc);
+/// Returns whether all changes of such a PATCH find and replace text.
+bool request_patch_only_replaces(const struct request_params *params);
 
 /// Checks whether a document has exactly what creating it with this text gives, so that it was
 /// created before.

@@ -88,6 +88,7 @@ static void respond(struct transport *self, struct request_id request,
         body.size = sizeof(rig->response.body) - 1; // only the beginning of a large document
     copy_text(rig->response.body, sizeof(rig->response.body), body);
     copy_text(rig->response.etag, sizeof(rig->response.etag), response->etag);
+    copy_text(rig->response.version, sizeof(rig->response.version), response->version);
     copy_text(rig->response.epoch, sizeof(rig->response.epoch), response->epoch);
     snprintf(rig->response.location, sizeof(rig->response.location), "%s",
              response->location ? response->location : "");

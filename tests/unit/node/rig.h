@@ -78,6 +78,7 @@ struct rig {
         char type[64];
         char etag[64];
         char epoch[64];
+        char version[NODE_VERSION_BYTES_MAX + 1];
         char durability[32];
         char location[64];
         char slots[SLOT_SET_TEXT_BYTES]; // "none" if the response names none

@@ -56,6 +56,40 @@ Test(cluster, one_edit_sent_to_two_separated_nodes_is_applied_once)
     cr_assert(rig_shows(a, document, "to be shared once, then edited"));
 }
 
+Test(cluster, a_change_that_two_senders_retry_across_a_partition_is_there_once)
+{
+    for (int round = 0; round < 8; round++) {
+        struct rig *rigs[] = {rig_start("a", NULL, NULL), rig_start("b", NULL, "a")};
+        char base[sizeof(rigs[0]->response.version)];
+        struct request_params edit = {.endpoint = &endpoint_put_text,
+                                      .document = rig_text(document),
+                                      .format = DOC_FORMAT_MARKDOWN,
+                                      .rich = round & 1,
+                                      .body = rig_text("On Friday.\n")};
+        rig_mesh(1000);
+        rig_submit(rigs[0], &edit);
+        edit.base = rig_text(strcpy(base, rigs[0]->response.version));
+        const char *texts[] = {"On Saturday.\n", "On Saturday.\n\nBring a **map**\n"};
+        rig_mesh(1000);
+        rigs[0]->parted[rigs[1]->index] = rigs[1]->parted[rigs[0]->index] = true;
+        rig_cut(rigs[0], rigs[1]);
+        for (int i = 0; i < 4; i++) { // each node gets its own sender first
+            edit.agent = i == 0 || i == 3 ? 7 : 8;
+            edit.body = rig_text(texts[round < 4 || edit.agent == 7U + round / 6]);
+            rig_submit(rigs[i % 2], &edit);
+            cr_assert_eq(rigs[i % 2]->response.status, 200);
+            rig_mesh(round & 2 ? 10000 : 0);
+        }
+        rigs[0]->parted[rigs[1]->index] = rigs[1]->parted[rigs[0]->index] = false;
+        rig_mesh(20000);
+        cr_expect(
+            rig_shows(rigs[0], document, round & 1 ? "\nOn Saturday.\nBring a map" : texts[1]),
+            "%d: %s", round, rigs[0]->response.body);
+        cr_expect(rig_agree(rigs[0], rigs[1], document));
+        rig_finish_all();
+    }
+}
+
 Test(cluster, entries_lost_on_the_bus_are_pulled)
 {
     struct rig *a = rig_start("a", NULL, NULL);

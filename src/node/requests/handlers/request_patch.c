@@ -211,6 +211,18 @@ static enum weft_status resolve(struct patch *patch, struct span body)
                                                                                        : WEFT_OK;
 }
 
+bool request_patch_only_replaces(const struct request_params *params)
+{
+    struct pack_reader reader = pack_reader_of(params->body);
+    uint32_t count = pack_read_array(&reader);
+    for (; count > 0 && pack_read_array(&reader) == 4 && pack_take_nil(&reader); count--) {
+        pack_read_u64(&reader);
+        pack_read_str(&reader);
+        pack_read_str(&reader);
+    }
+    return count == 0;
+}
+
 enum weft_status request_apply_patch(struct node *node, const struct request_params *params,
                                      struct weft_doc *doc)
 {
