@@ -84,7 +84,7 @@ enum gene {
     WEIGHT,   // its share of the input is 3 to this power
     TOGETHER, // with 1, it alternates with the next rule
     AGENT,    // 0: a new one each time
-    SENDER,   // 0: there are no receipts, as without access control
+    SENDER,   // 0 in the first rule: there are no receipts, as without access control
     FORM,
     POOL, // from which its first atom is
     ORDER,
@@ -155,6 +155,7 @@ static void require(bool condition, const char *what)
 
 struct builder {
     struct weft_doc *doc;
+    bool has_receipts;
     uint64_t random;
     uint64_t lamport;
     uint64_t bytes; // that were sent
@@ -321,7 +322,7 @@ static uint64_t send(struct builder *builder, const uint8_t *rule)
     const struct weft_buffer *delta = &builder->delta;
     if (weft_doc_check_delta(&at, doc, NULL, 0, delta->data, delta->size) == WEFT_OK &&
         weft_doc_apply(&result, doc, WEFT_APPLY_STRICT, delta->data, delta->size) == WEFT_OK &&
-        rule[SENDER])
+        builder->has_receipts)
         require(weft_doc_record_sender(&recorded, doc, since, &sender) == WEFT_OK, "recording");
     for (uint32_t i = 0; i < result.atoms_applied && builder->counts[pool] < ATOMS_MAX; i++)
         builder->atoms[pool][builder->counts[pool]++] = (struct weft_id){run.agent, run.seq + i};
@@ -341,6 +342,7 @@ static uint64_t build(struct builder *builder, const struct candidate *candidate
     memset(builder->counts, 0, sizeof(builder->counts));
     builder->random = builder->bytes = builder->turn = builder->picked = 0;
     builder->lamport = 1;
+    builder->has_receipts = candidate->rules[0][SENDER] != 0;
     require(weft_doc_create(&builder->doc, NULL) == WEFT_OK, "creating");
     uint64_t spent = send(builder, first_line);
     for (int i = 0; i < RULES; i++)
