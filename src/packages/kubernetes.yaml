@@ -68,7 +68,7 @@ spec:
         prometheus.io/scrape: "true"
         prometheus.io/port: "9340"
     spec:
-      terminationGracePeriodSeconds: 20
+      terminationGracePeriodSeconds: 25
       automountServiceAccountToken: false
       # Without the next line, Kubernetes sets variables such as WEFT_PORT, and weft refuses unknown variables.
       enableServiceLinks: false
@@ -123,7 +123,7 @@ spec:
         # Services and the ingress take a moment to stop sending requests here. This needs Kubernetes 1.30.
         lifecycle:
           preStop:
-            sleep: {seconds: 5}
+            sleep: {seconds: 10}
         resources:
           limits:
             memory: 1Gi

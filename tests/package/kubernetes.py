@@ -117,7 +117,7 @@ class User:
         tap.say(f"{self.count} edits so far, each with a read; {len(self.failures)} requests have just failed")
         if not error:
             self.check()
-            assert not self.failures, self.failures[:20]
+            assert not self.failures, (self.failures[:20], shell("tail log/traefik; kubectl get events | tail -n 60"))
 
     def lacking(self):
         texts = {name: self.request("GET", name)[1] for name in NAMES}

@@ -142,7 +142,7 @@ EOT
     --conntrack-max-per-core=0 --conntrack-tcp-timeout-established=0 --conntrack-tcp-timeout-close-wait=0
   start coredns
   start traefik --entrypoints.https.address=$address:443 --entrypoints.https.http.tls \
-    --providers.kubernetesingress --global.checknewversion=false
+    --providers.kubernetesingress --global.checknewversion=false --accesslog.filters.statuscodes=500-599
 }
 
 # Prints disks that bind when a pod needs them, as in most clouds, and a policy that lets nine nodes fit on any machine.

@@ -54,7 +54,7 @@ spec:
         prometheus.io/scrape: "true"
         prometheus.io/port: "9340"
     spec:
-      terminationGracePeriodSeconds: 20
+      terminationGracePeriodSeconds: 25
       {{- include "weft.pod" $ | nindent 6 }}
       topologySpreadConstraints:
       - maxSkew: 1
@@ -104,7 +104,7 @@ spec:
         # Services and the ingress take a moment to stop sending requests here. This needs Kubernetes 1.30.
         lifecycle:
           preStop:
-            sleep: {seconds: 5}
+            sleep: {seconds: 10}
         {{- end }}
         resources:
           {{- toYaml $.Values.resources | nindent 10 }}
