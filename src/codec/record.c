@@ -346,12 +346,13 @@ static const struct pack_field recovery_fields[] = {
     PACK_FIELD(record_recovery, wall_ms, pack_kind_u64),
     PACK_FIELD(record_recovery, delta, pack_kind_bin),
     {&branch, 0},
+    PACK_FIELD(record_recovery, cuts, pack_kind_bin),
     {NULL, 0}};
 
 enum weft_status record_recovery_encode(struct weft_buffer *out,
                                         const struct record_recovery *recovery)
 {
-    return pack_encode_struct(out, recovery, recovery_fields, 3);
+    return pack_encode_struct(out, recovery, recovery_fields, recovery->cuts.size > 0 ? 4 : 3);
 }
 
 enum weft_status record_recovery_decode(struct record_recovery *recovery_out, struct span value)

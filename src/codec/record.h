@@ -203,6 +203,7 @@ struct record_recovery {
     // key contains the copy's name.
     bool branch;
     struct weft_epoch epoch;
+    struct span cuts; // beside the times: those that the epoch had when it ended
 };
 WEFT_MUST_USE enum weft_status record_recovery_encode(struct weft_buffer *out,
                                                       const struct record_recovery *recovery);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "codec/record.h"
+#include "node/basics/epoch_hex.h"
 
 #include "script.h"
 #include "sim_client.h"
@@ -549,6 +550,47 @@ static void deleted_before_a_fork_is_found(struct cluster *cluster)
     run(cluster, 4 * SECOND_US);
 }
 
+/// Two nodes heal a fork while its authors are offline. Then the document is deleted, the author of
+/// the surviving branch hands it in under the old id, and somebody restores the copy.
+static void restored_after_a_fork(struct cluster *cluster)
+{
+    struct survey survey;
+    struct marker_list text = {0};
+    char first_epoch[2 * WIRE_EPOCH_SIZE + 1];
+    start_nodes(cluster);
+    start_client(cluster, 0, 0);
+    start_client(cluster, 1, 1);
+    type(cluster, 0, 2);
+    run(cluster, 2 * SECOND_US);
+    isolate(cluster, 0);
+    sim_room_fork(room_of(cluster, 1), room_of(cluster, 0));
+    run(cluster, SECOND_US);
+    for (uint32_t i = 0; i < 2; i++) {
+        type(cluster, i, 3 + i); // so the length tells the branches apart
+        settle(cluster, i, 1);
+        sim_client_go_offline(cluster->clients[i], UINT64_MAX);
+    }
+    sim_network_heal(&cluster->network);
+    run(cluster, 15 * SECOND_US);
+    survey_init(&survey, cluster);
+    survey_take(&survey);
+    ledger_read_text(&cluster->ledger, &text, span_of_buffer(&survey.views[0][0].text));
+    uint32_t survivor = text.count == sim_room_length(room_of(cluster, 1));
+    marker_list_finish(&text);
+    survey_finish(&survey);
+    sim_user_delete_document(cluster, cluster->nodes[0], 0);
+    run(cluster, SECOND_US);
+    sim_client_end(cluster->clients[!survivor]);
+    sim_client_go_offline(cluster->clients[survivor], cluster->world.now_us);
+    run(cluster, 5 * SECOND_US);
+    epoch_hex(first_epoch, &(struct weft_epoch){0});
+    if (submit(cluster, survivor,
+               &(struct request_params){.endpoint = &endpoint_restore_copy,
+                                        .document = cluster_document_name(0),
+                                        .epoch = span_of_text(first_epoch)}) != 201)
+        world_fail(&cluster->world, "the copy is not restored");
+}
+
 // --------------------------------------------------------------------------------------- impostors
 
 struct blaming {
@@ -717,6 +759,8 @@ static const struct scenario scenarios[] = {
      renewed_without_its_text, expect_text},
     {"deleted-before-a-fork-is-found", "a copy with two branches shows the text of both", 2, 2,
      deleted_before_a_fork_is_found, expect_bound},
+    {"restored-after-a-fork", "a restored copy has a healed branch once", 2, 2,
+     restored_after_a_fork, expect_bound},
     {"rights-change", "nobody reads or writes beyond their rights, and no edit is lost", 3, 2,
      rights_change, expect_bound},
     {"impostors", "blame never names the wrong person without saying that an edit was passed on", 3,

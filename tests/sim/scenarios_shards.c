@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Scripted simulations with shards; see scenarios.c.
 #include "base/slots.h"
+#include "codec/record.h"
 
 #include "script.h"
 #include "shards.h"
@@ -173,6 +174,21 @@ static void member_restored_from_before_a_move(struct cluster *cluster)
     expect_status(cluster, 1, 200);
 }
 
+/// n1 has a document, but not the cluster's id, and reaches nobody after a restart.
+static void restarted_without_the_id(struct cluster *cluster)
+{
+    start_with_a_document(cluster);
+    move_all(cluster, 0, 1);
+    sim_node_crash(cluster->nodes[1]);
+    if (!sim_disk_damage(cluster->nodes[1]->disk, STORE_META, span_of_text(RECORD_META_CLUSTER)))
+        world_fail(&cluster->world, "n1 has no id");
+    isolate(cluster, 1);
+    sim_node_start(cluster->nodes[1]);
+    run(cluster, 30 * SECOND_US);
+    if (!node_unready(cluster->nodes[1]->node))
+        world_fail(&cluster->world, "n1 has started a cluster of its own");
+}
+
 const struct shard_scenario shard_scenarios[] = {
     {{"moved-with-a-recovery-copy", "a move takes along what only one node has in a recovery copy",
       7, 1, moved_with_a_recovery_copy, expect_recovery_copy},
@@ -189,6 +205,9 @@ const struct shard_scenario shard_scenarios[] = {
      2},
     {{"edited-after-a-move", "a late edit follows its document, even into a recovery copy", 3, 0,
       edited_after_a_move, expect_only_at_b},
+     2},
+    {{"restarted-without-the-id", "only the first shard chooses the cluster's id", 2, 0,
+      restarted_without_the_id, expect_only_at_b},
      2},
     {{"restored-during-a-move", "a backup made after the switch has the documents", 3, 0,
       restored_during_a_move, expect_only_at_b},

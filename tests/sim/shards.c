@@ -52,7 +52,7 @@ void shards_set_seeds(struct sim_node *node)
 {
     struct cluster *cluster = node->cluster;
     node->seed_count = 0;
-    for (uint32_t i = 0; i < cluster->node_count && node->seed_count < SIM_SEEDS_MAX - 1; i++)
+    for (uint32_t i = 0; i < cluster->node_count && node->seed_count < SIM_SEEDS_MAX - 2; i++)
         if (cluster->nodes[i]->shard == node->shard && cluster->nodes[i] != node)
             node->seeds[node->seed_count++] = i;
     if (node->shard != 0)
@@ -287,6 +287,7 @@ bool shards_are_at_rest(struct cluster *cluster, char *why, size_t why_size)
         const char *map = strstr(maps.texts[i], "\"shards\"");
         snprintf(why, why_size, "n%u has the map %.*s", i, (int)why_size - 32, maps.texts[i]);
         if (map == NULL || strcmp(map, strstr(maps.texts[0], "\"shards\"")) != 0 ||
+            !strstr(maps.texts[i], "\"waiting\":\"\"") ||
             count_in(map, "\"incoming\":\"\"") != shard_count ||
             count_in(map, "\"draining\":\"\"") != shard_count)
             return false;

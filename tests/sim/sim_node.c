@@ -384,16 +384,16 @@ void sim_node_restore(struct sim_node *node)
                (double)node->backup_us / 1e6);
 }
 
-/// Makes a node join a member of its shard, if it joins none. Otherwise it could find only empty
-/// nodes of other shards, and would rightly start a new cluster.
-static void join_own_shard(struct sim_node *node)
+/// Makes a node of shard a join a member of a shard, if it joins none. Otherwise it could find only
+/// empty nodes, and would rightly start a new cluster (docs/guides/shards.md).
+static void join_shard(struct sim_node *node, uint32_t shard)
 {
     struct cluster *cluster = node->cluster;
     for (uint32_t i = 0; i < node->seed_count; i++)
-        if (node->seeds[i] != node->slot && cluster->nodes[node->seeds[i]]->shard == node->shard)
+        if (node->seeds[i] != node->slot && cluster->nodes[node->seeds[i]]->shard == shard)
             return;
     for (uint32_t i = 0; i < cluster->node_count && node->seed_count < SIM_SEEDS_MAX; i++) {
-        if (i != node->slot && cluster->nodes[i]->shard == node->shard) {
+        if (i != node->slot && cluster->nodes[i]->shard == shard) {
             node->seeds[node->seed_count++] = i;
             return;
         }
@@ -407,11 +407,8 @@ void sim_node_empty(struct sim_node *node)
     node->disk = sim_disk_create(node);
     if (node->seed_count == 0 && node->cluster->node_count > 1)
         node->seeds[node->seed_count++] = node->slot == 0 ? 1 : 0; // it has forgotten the others
-    if (node->cluster->plan.shard_count > 0 && node->shard == 0)
-        join_own_shard(node);
-    // Shard a must join another shard now, or it starts a new cluster when it loses all its disks.
-    if (node->cluster->plan.shard_count > 0 && node->shard == 0 && node->seed_count < SIM_SEEDS_MAX)
-        node->seeds[node->seed_count++] = 1;
+    for (uint32_t shard = 0; node->shard == 0 && shard < node->cluster->plan.shard_count; shard++)
+        join_shard(node, shard);
     ledger_note_loss(&node->cluster->ledger, node->slot, 0);
     sim_join_begin(node);
     world_note(&node->cluster->world, "n%u loses its directory", node->slot);

@@ -21,7 +21,7 @@
 #include "world.h"
 
 #define SIM_SLOTS_MAX 48 // client connections at once
-#define SIM_SEEDS_MAX 3
+#define SIM_SEEDS_MAX 4
 
 struct cluster;
 struct connection;

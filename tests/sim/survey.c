@@ -207,7 +207,8 @@ void survey_recover(struct survey *survey)
 
 static bool views_agree(const struct view *a, const struct view *b)
 {
-    return a->status == b->status && a->status != 0 && a->text.size == b->text.size &&
+    return a->status == b->status && a->status != 0 && a->status != 503 &&
+           a->text.size == b->text.size &&
            (a->text.size == 0 || memcmp(a->text.data, b->text.data, a->text.size) == 0) &&
            strcmp(a->digest, b->digest) == 0 && a->epoch_known == b->epoch_known &&
            (!a->epoch_known || weft_epoch_compare(&a->epoch, &b->epoch) == 0);

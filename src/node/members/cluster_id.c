@@ -146,7 +146,8 @@ static void pick(struct node *node)
     struct record_cluster stored;
     if (!cluster->renewing && read_record(node, &stored) == WEFT_OK) {
         cluster->ids = stored.ids;
-    } else if (!cluster->renewing && !shard_map_is_first(node) && catch_up_is_copying(node)) {
+    } else if (!cluster->renewing && !shard_map_is_first(node) &&
+               (catch_up_is_copying(node) || (!cluster->is_new && node->cluster.seed_count > 0))) {
         return; // the first shard chooses the id
     } else {
         uint8_t time[8];

@@ -115,11 +115,11 @@ static enum weft_status save_whole(struct node *node, struct room *room,
     enum weft_status status = doc_store_save_recovery_whole(
         &parts, &node->storage.doc_store, document_name(room->document), NULL, room->doc, wall_ms);
     node->metrics.recoveries += parts;
-    if (status == WEFT_OK && (renewed || times_count(&room->times) > 0)) {
+    if (status == WEFT_OK && (renewed || times_count(&room->times) > 0 || room->cuts.size > 0)) {
         struct weft_epoch epoch = weft_doc_epoch(room->doc);
-        status =
-            doc_store_save_recovery_times(&node->storage.doc_store, document_name(room->document),
-                                          &epoch, &room->times, renewed, wall_ms);
+        status = doc_store_save_recovery_times(&node->storage.doc_store,
+                                               document_name(room->document), &epoch, &room->times,
+                                               span_of_buffer(&room->cuts), renewed, wall_ms);
     }
     return status;
 }

@@ -217,12 +217,18 @@ doc_store_save_recovery_whole(uint64_t *parts_out, const struct doc_store *doc_s
                               struct span name, const struct doc_store_copy *copy,
                               const struct weft_doc *doc, uint64_t wall_ms);
 
-/// Stages the times when the operations in an epoch's copy arrived.
+/// Stages the times when the operations in an epoch's copy arrived, and the epoch's cuts.
 /// @param renewed The epoch that continues with the copy's text; NULL: none.
 WEFT_MUST_USE enum weft_status
 doc_store_save_recovery_times(const struct doc_store *doc_store, struct span name,
                               const struct weft_epoch *epoch, const struct times *times,
-                              const struct weft_epoch *renewed, uint64_t wall_ms);
+                              struct span cuts, const struct weft_epoch *renewed, uint64_t wall_ms);
+/// Appends the cuts that an epoch had when it ended, if there were any.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status doc_store_recovery_cuts(struct weft_buffer *out,
+                                                       const struct doc_store *doc_store,
+                                                       struct span name,
+                                                       const struct weft_epoch *epoch);
 /// Returns whether an epoch is known to continue with the text of this epoch's copy.
 bool doc_store_was_renewed(struct weft_epoch *renewed_out, const struct doc_store *doc_store,
                            struct span name, const struct weft_epoch *epoch);

@@ -59,21 +59,39 @@ bool doc_store_is_left_out(const struct doc_store *doc_store, struct span name,
     return doc_store_has_part(doc_store, name, &copy, doc_store_late_part(delta));
 }
 
-enum weft_status doc_store_save_recovery(const struct doc_store *doc_store, struct span name,
-                                         const struct doc_store_copy *copy, uint64_t part,
-                                         struct span delta, uint64_t wall_ms)
+static enum weft_status put_part(const struct doc_store *doc_store, struct span name,
+                                 const struct weft_epoch *copy, uint64_t part,
+                                 const struct record_recovery *record)
 {
-    struct record_recovery record = {wall_ms, delta, copy->branch, copy->epoch};
-    struct record_key key = record_key_recovery(name, &copy->name, part);
+    struct record_key key = record_key_recovery(name, copy, part);
     struct weft_buffer value;
     weft_buffer_init(&value, &doc_store->allocator);
-    enum weft_status status = record_recovery_encode(&value, &record);
+    enum weft_status status = record_recovery_encode(&value, record);
     if (status == WEFT_OK) {
         status = doc_store->store->put(doc_store->store, STORE_RECOVERY, record_key_span(&key),
                                        (struct span){value.data, value.size});
     }
     weft_buffer_finish(&value);
     return status;
+}
+
+static bool find_part(struct record_recovery *record_out, const struct doc_store *doc_store,
+                      struct span name, const struct weft_epoch *copy, uint64_t part)
+{
+    struct record_key key = record_key_recovery(name, copy, part);
+    struct span value;
+    return doc_store->store->get(doc_store->store, &value, STORE_RECOVERY, record_key_span(&key)) ==
+               WEFT_OK &&
+           record_recovery_decode(record_out, value) == WEFT_OK;
+}
+
+enum weft_status doc_store_save_recovery(const struct doc_store *doc_store, struct span name,
+                                         const struct doc_store_copy *copy, uint64_t part,
+                                         struct span delta, uint64_t wall_ms)
+{
+    struct record_recovery record = {
+        .wall_ms = wall_ms, .delta = delta, .branch = copy->branch, .epoch = copy->epoch};
+    return put_part(doc_store, name, &copy->name, part, &record);
 }
 
 enum weft_status doc_store_save_recovery_whole(uint64_t *parts_out,
@@ -110,20 +128,18 @@ enum weft_status doc_store_save_recovery_whole(uint64_t *parts_out,
 
 enum weft_status doc_store_save_recovery_times(const struct doc_store *doc_store, struct span name,
                                                const struct weft_epoch *epoch,
-                                               const struct times *times,
+                                               const struct times *times, struct span cuts,
                                                const struct weft_epoch *renewed, uint64_t wall_ms)
 {
-    struct doc_store_copy copy = {.name = *epoch, .branch = renewed != NULL};
+    struct record_recovery record = {.wall_ms = wall_ms, .branch = renewed != NULL, .cuts = cuts};
     struct weft_buffer bytes;
     if (renewed)
-        copy.epoch = *renewed;
+        record.epoch = *renewed;
     weft_buffer_init(&bytes, &doc_store->allocator);
     enum weft_status status = times_encode(&bytes, times);
-    if (status)
-        goto out;
-    status = doc_store_save_recovery(doc_store, name, &copy, TIMES_PART, span_of_buffer(&bytes),
-                                     wall_ms);
-out:
+    record.delta = span_of_buffer(&bytes);
+    if (status == WEFT_OK)
+        status = put_part(doc_store, name, epoch, TIMES_PART, &record);
     weft_buffer_finish(&bytes);
     return status;
 }
@@ -131,14 +147,21 @@ out:
 bool doc_store_was_renewed(struct weft_epoch *renewed_out, const struct doc_store *doc_store,
                            struct span name, const struct weft_epoch *epoch)
 {
-    struct record_key key = record_key_recovery(name, epoch, TIMES_PART);
     struct record_recovery record;
-    struct span value;
-    if (doc_store->store->get(doc_store->store, &value, STORE_RECOVERY, record_key_span(&key)) ||
-        record_recovery_decode(&record, value) || !record.branch)
+    if (!find_part(&record, doc_store, name, epoch, TIMES_PART) || !record.branch)
         return false;
     *renewed_out = record.epoch;
     return true;
+}
+
+enum weft_status doc_store_recovery_cuts(struct weft_buffer *out, const struct doc_store *doc_store,
+                                         struct span name, const struct weft_epoch *epoch)
+{
+    struct record_recovery record;
+    if (!find_part(&record, doc_store, name, epoch, TIMES_PART) || record.cuts.size == 0 ||
+        !weft_cuts_valid(record.cuts.data, record.cuts.size))
+        return WEFT_OK;
+    return weft_buffer_append(out, record.cuts.data, record.cuts.size);
 }
 
 struct removal {
@@ -429,8 +452,11 @@ static enum weft_status read_deleted(struct reading *reading)
     struct weft_epoch now;
     if (doc_store_epoch(&now, reading->doc_store, reading->name) ||
         weft_epoch_compare(&of_copy, &now) != 0 ||
-        doc_store_cuts(&reading->cuts, reading->doc_store, reading->name))
+        doc_store_cuts(&reading->cuts, reading->doc_store, reading->name)) {
         reading->cuts.size = 0;
+        if (doc_store_recovery_cuts(&reading->cuts, reading->doc_store, reading->name, &of_copy))
+            return WEFT_NO_MEMORY;
+    }
     // If the epoch ended before a fork was found, there is no cut, but the copy has both branches.
     const struct piece *pieces = (const struct piece *)(const void *)reading->pieces.data;
     for (size_t i = 0; i < reading->pieces.size / sizeof(*pieces); i++) {
@@ -553,16 +579,6 @@ bool doc_store_is_local_part(uint64_t part, struct span value)
     return part >= LATE_PART ||
            (part != TIMES_PART && record_recovery_decode(&record, value) == WEFT_OK &&
             record.branch);
-}
-
-static bool find_part(struct record_recovery *record_out, const struct doc_store *doc_store,
-                      struct span name, const struct weft_epoch *copy, uint64_t part)
-{
-    struct record_key key = record_key_recovery(name, copy, part);
-    struct span value;
-    return doc_store->store->get(doc_store->store, &value, STORE_RECOVERY, record_key_span(&key)) ==
-               WEFT_OK &&
-           record_recovery_decode(record_out, value) == WEFT_OK;
 }
 
 /// Returns whether a copy that this node made itself has all operations of a delta.

@@ -24,6 +24,7 @@
 #include "node/limits.h"
 #include "node/requests/request.h"
 #include "node/rooms/edit.h"
+#include "node/rooms/heal.h"
 #include "node/rooms/recovery.h"
 #include "node/rooms/stage.h"
 #include "node/storage/doc_store.h"
@@ -168,9 +169,30 @@ static enum weft_status gather(struct weft_doc **doc_out, struct times *times, s
     return add_from_requester(&result, node, *doc_out, delta);
 }
 
+/// Heals a copy's forks as they were healed in its epoch. Clients hand in a branch under its old
+/// id, so its text would be restored twice. A copy of a branch that has lost stays as it is.
+static enum weft_status heal_copy(struct weft_doc **doc, struct node *node, struct room *room)
+{
+    struct weft_epoch epoch = weft_doc_epoch(*doc);
+    struct weft_doc *healed = NULL;
+    struct weft_rebuilt rebuilt;
+    struct weft_buffer cuts;
+    weft_buffer_init(&cuts, &node->allocator);
+    enum weft_status status = doc_store_recovery_cuts(&cuts, &node->storage.doc_store,
+                                                      document_name(room->document), &epoch);
+    if (status == WEFT_OK && cuts.size > 0)
+        status = heal_rebuild(&healed, &rebuilt, node, room, &cuts, *doc);
+    weft_buffer_finish(&cuts);
+    bool is_whole = healed && rebuilt.atoms_dropped == 0;
+    weft_doc_destroy(is_whole ? *doc : healed);
+    if (is_whole)
+        *doc = healed;
+    return status;
+}
+
 /// Reads a copy.
 /// @param copy_out The caller must call copy_finish(), even after an error.
-static enum weft_status read_copy(struct copy *copy_out, struct node *node, const struct room *room,
+static enum weft_status read_copy(struct copy *copy_out, struct node *node, struct room *room,
                                   const struct weft_epoch *epoch, struct span delta)
 {
     struct span name = document_name(room->document);
@@ -184,6 +206,8 @@ static enum weft_status read_copy(struct copy *copy_out, struct node *node, cons
     bool erased = epoch->counter < erasure_before(&room->head.epoch);
     enum weft_status status =
         erased ? WEFT_NOT_FOUND : gather(&kept, &times, node, &options, delta);
+    if (status == WEFT_OK)
+        status = heal_copy(&kept, node, room);
     options.epoch = room->head.epoch;
     if (status == WEFT_OK)
         status = doc_store_carry_over(&copy_out->doc, &copy_out->times, kept, &times, &options);
