@@ -76,9 +76,9 @@ def commands():
             words = list(command)
             words.insert(1 + (words[0] == "cluster"), url.replace("http:", "https:"))
             refuse((USAGE, UNREACHABLE), ("use http://", "http://HOST"), *words)
-        refuse(USAGE, "directory", "check", url)
-        refuse(USAGE, "hex digits", "recovery", "cat", url, "known", "00")
-        refuse(USAGE, "hex digits", "recovery", "cat", data, "known", "00")
+        refuse(REFUSED, "No such file", "check", f"{data}/none")
+        refuse(USAGE, "hex digits", "recovery", "cat", url, "known", "0x")
+        refuse(USAGE, "hex digits", "recovery", "cat", data, "known", "0x")
         for name in ("",) if sanitized() else ("", "n" * 600, "two\nlines"):
             for command in (("cat",), ("dump",), ("recovery", "cat")):
                 refuse(USAGE, "name", *command, url, name)

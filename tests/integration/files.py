@@ -96,7 +96,8 @@ def a_missing_file_is_reported():
     with Cluster(2) as cluster, Cluster(1) as apart:
         one, _ = cluster.start()
         alone, = apart.start()
-        equal(put(alone, "d", PNG, "?importing=1").status, 201, "PUT")
+        weft("put", alone.url, "d", stdin=b"text")
+        equal(put(alone, "d", PNG).status, 201, "PUT")
         result = weft("verify", "--all", "--wait", "0s", "--nodes", f"{alone.url},{one.url}", check=False)
         equal((result.returncode, f"damaged at {one.url}".encode() in result.stdout), (1, True), "weft verify")
         put_markdown(one, "d", f"![](files/{hash_of(PNG)})")
@@ -149,7 +150,7 @@ def files_have_the_rights_of_their_document():
             return {"Authorization": "Bearer " + re.search(r"#k=([\w-]+)", link.decode())[1]}
 
         writer, viewer, stranger = bearer("d", "write"), bearer("d", "view"), bearer("e", "manage")
-        equal(put(node, "d", PNG, "?importing=1", headers=writer).status, 403, "a file before its document")
+        equal(put(node, "d", PNG, headers=writer).status, 404, "a file before its document")
         node.request("PUT", node.document("d"), "text", writer)
         equal([put(node, "d", PNG, headers=who).status for who in (None, stranger, viewer, writer)],
               [401, 403, 403, 201], "PUT")
@@ -202,7 +203,8 @@ def files_are_erased_with_their_document():
         one, other = cluster.start()
         weft("put", one.url, "d", stdin=b"text")
         put(one, "d", first)
-        put(one, "kept", PNG, "?importing=1")
+        weft("put", one.url, "kept", stdin=b"text")
+        put(one, "kept", PNG)
         wait_for(other, "d", first)
         wait_for(other, "kept", PNG)
         one.stop()

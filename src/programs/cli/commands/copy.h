@@ -55,8 +55,8 @@ int copy_target_lacks_file(bool *lacks_out, struct copy_target *target, const ch
 int copy_target_put_file(struct copy_target *target, const char *name, const char *hash,
                          struct span bytes);
 
-/// Prints how a document has changed since a version, like weft diff, and its new comments. It is in
-/// command_past.c.
+/// Prints how a document has changed since a version, like weft diff, and its new comments. It is
+/// in command_past.c.
 int copy_print_changes(const struct arguments *arguments, struct weft_doc *doc,
                        const struct weft_buffer *version);
 

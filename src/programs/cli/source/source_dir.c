@@ -139,12 +139,11 @@ static int open_remains(struct source *source, const char *directory, int fd, co
     int code = temporary_directory_create(&path);
     if (code != EXIT_FINE)
         return code;
-    print_error_about(EXIT_DAMAGED, source->text, problem);
     enum weft_status status = store_lmdb_salvage(path, directory, fd);
-    if (status == WEFT_OK)
-        print_damage("reading what is intact; edits or whole documents may be missing");
-    else if (status != WEFT_MALFORMED)
-        print_damage("cannot copy what is intact to %s: %s", path, weft_status_text(status));
+    print_damage("%s%s%s; %s", directory ? "" : source->text, directory ? "" : ": ", problem,
+                 status == WEFT_OK ? "reading what is intact, so edits or documents may be missing"
+                 : status == WEFT_MALFORMED ? "no record is intact"
+                                            : "cannot copy what is intact to TMPDIR");
     source->is_salvaged = true;
     code = status ? EXIT_DAMAGED : open_store(source, path);
     temporary_directory_remove();
