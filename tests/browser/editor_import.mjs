@@ -128,6 +128,14 @@ async function webPagesKeepTheirWordsAndLines() {
   await leave(page);
 }
 
+async function whatABrowserDrawsAroundWordsIsKept() {
+  const lines = (...texts) => texts.map((text) => `<span style="display: block">${text}</span>`).join("");
+  const [page] = await importFiles(file("page.html", `<pre>${lines("a", "b")}</pre><p>${lines("c", "d")}</p>` +
+    "<p><q>e</q> <kbd>Ctrl</kbd> <ruby>漢<rt>kan</rt></ruby></p>"));
+  await becomes(() => get(nameOf(page)), "```\na\nb\n```\n\nc\\\nd\n\n“e” `Ctrl` 漢(kan)\n");
+  await leave(page);
+}
+
 async function aWikiKeepsItsLinksAndImages() {
   const source = "See [[costs/Fares (2023)#By bus|the fares]], [[Nowhere]] and ![[gone.png]]\n\n";
   const [page, said] = await importFiles(zip("wiki.zip", {
@@ -208,6 +216,7 @@ await runWithTeam([
   pastedMarkdownStaysTextOffline,
   linksLeadToHeadings,
   webPagesKeepTheirWordsAndLines,
+  whatABrowserDrawsAroundWordsIsKept,
   aWikiKeepsItsLinksAndImages,
   wordFilesAreImported,
   theDocsImportWithTheirLinksAndImages,

@@ -120,6 +120,12 @@ async function documentsMoveToFoldersAndGetStars() {
   await becomes(async () => [(await titles(page)).sort(), await texts(page, "#folders li bdi")],
     [["Budget", "Offers"], ["Offers"]]);
   await inspectBoth(page, "folder");
+  await page.focus("#wanted");
+  for (const stop of ["#tab_all", "#folders p a:text('All')", "#folders p a:has-text('Projects')", "#folders li a",
+    "#documents a", "#documents button"]) {
+    await page.keyboard.press("Tab");
+    await page.waitForSelector(`${stop}:focus`);
+  }
   await page.fill("#wanted", "firms");
   await becomes(() => titles(page), ["Offers"]);
   await page.click("#documents a");

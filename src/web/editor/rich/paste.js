@@ -108,6 +108,19 @@ function repairGoogleDocs(body) {
     gap.remove();
 }
 
+// Browsers draw these with signs or line ends that are not in the text.
+function repairInline(body) {
+  const touches = (node) => /\S/.test(node?.textContent ?? "");
+  for (const part of body.querySelectorAll(":is(span, a, label, code)[style*=display]")) {
+    if (!/^(block|flex|grid)$/.test(part.style.display) || !touches(part)) continue;
+    if (touches(part.previousSibling)) part.before(element("br"));
+    if (touches(part.nextSibling)) part.after(element("br"));
+  }
+  for (const quote of body.querySelectorAll("q")) quote.replaceWith("“", ...quote.childNodes, "”");
+  for (const reading of body.querySelectorAll("rt:not(rp + *)")) reading.replaceWith("(", ...reading.childNodes, ")");
+  for (const code of body.querySelectorAll("kbd, samp, tt")) code.replaceWith(element("code", {}, code.textContent));
+}
+
 // ProseMirror would join the lines of coloured code, and the text of blocks that it doesn't know.
 function repairBlocks(body) {
   for (const code of body.querySelectorAll("pre")) {
@@ -134,7 +147,8 @@ function repairBlocks(body) {
 export function repairHtml(html) {
   if (html.includes("data-pm-slice")) return html; // from an editor like this one
   const { head, body } = new DOMParser().parseFromString(html, "text/html");
-  for (const repair of [repairWord, repairWordOnline, repairGoogleDocs, repairSpreadsheet, repairBlocks]) repair(body);
+  for (const repair of [repairWord, repairWordOnline, repairGoogleDocs, repairSpreadsheet, repairInline, repairBlocks])
+    repair(body);
   // Pages that were made from Markdown begin each task with a checkbox.
   const boxOf = (item) => item.querySelector(":scope > [type=checkbox], :scope > p > [type=checkbox]");
   for (const {
