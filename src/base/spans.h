@@ -32,6 +32,16 @@ static inline bool span_ends(struct span span, struct span suffix)
             !memcmp(span.data + span.size - suffix.size, suffix.data, suffix.size));
 }
 
+#define SPAN_HASH_START 2166136261U
+
+/// Continues a 32-bit FNV-1a hash. Anybody can make it collide.
+static inline uint32_t span_hash(uint32_t hash, struct span span)
+{
+    for (size_t i = 0; i < span.size; i++)
+        hash = (hash ^ span.data[i]) * 16777619U;
+    return hash;
+}
+
 /// Compares like strcmp().
 static inline int span_compare(struct span a, struct span b)
 {

@@ -27,6 +27,7 @@ doc_sources = files(
   'merge/merge_rich.c',
   'merge/tokens.c',
   'merge/words.c',
+  'rich/rich_align.c',
   'rich/rich_comments.c',
   'rich/rich_copy.c',
   'rich/rich_edit.c',

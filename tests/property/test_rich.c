@@ -631,9 +631,6 @@ static struct weft_buffer json_of_tree(struct property *p, const struct weft_ric
 
 Test(rich, replacing_gives_the_tree_and_an_equal_tree_writes_nothing)
 {
-    // The seeds are fixed, because about one in 3,000 fails (docs/reference/guarantees.md). With
-    // 204784406253605 an empty paragraph appears, and with 140358264070876 a spanned row is lost.
-    setenv("WEFT_SEED", "1", 0);
     for (struct property p = property_start("replacing rich text", 150); property_next(&p);) {
         struct session session;
         bool rich;

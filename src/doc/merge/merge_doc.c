@@ -443,6 +443,24 @@ static enum weft_status check_suggestions(const struct correction *correction)
     return search.found ? WEFT_CONFLICT : status;
 }
 
+static bool find_gone(void *context, const struct weft_rich_line *line)
+{
+    *(bool *)context |= line->gone;
+    return true;
+}
+
+/// Checks that no text in this part is in a block that somebody has removed. The plain text has no
+/// line break there, so a correction could move it into another block.
+/// @return WEFT_OK, WEFT_CONFLICT or WEFT_NO_MEMORY.
+static enum weft_status check_gone(const struct correction *correction)
+{
+    bool found = false;
+    enum weft_status status =
+        weft_rich_lines(correction->doc, WEFT_UTF8, (uint64_t)correction->start,
+                        (uint64_t)(correction->end - correction->start), find_gone, &found);
+    return found ? WEFT_CONFLICT : status;
+}
+
 static enum weft_status correct_part(struct correction *correction)
 {
     struct span texts[VERSIONS];
@@ -465,6 +483,8 @@ static enum weft_status correct_part(struct correction *correction)
                                          correction->end)))
         return status;
     status = correction->is_rich ? check_suggestions(correction) : WEFT_OK;
+    if (status == WEFT_OK && correction->is_rich)
+        status = check_gone(correction);
     if (status == WEFT_OK)
         status = add_edits(correction);
     if (status == WEFT_OK && correction->is_rich)

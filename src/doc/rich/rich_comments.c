@@ -16,6 +16,8 @@ enum {
     LISTING_BUDGET = 32768 * RICH_MOVE_COST,
     ROW_COST = 4,
     THREAD_BUDGET = 2 * RICH_MOVE_COST,
+    LINE_COST = 64 * RICH_MOVE_COST,
+    LATE_LENGTH_MAX = 4096, // see include_end()
 };
 
 // Writes a comment with the caller's values and those that anchor it.
@@ -166,6 +168,36 @@ static void include_replacement(struct weft_cursor *from, struct weft_cursor to,
         from->id = id;
 }
 
+static bool count_line(void *context, const struct weft_rich_line *line)
+{
+    (void)line;
+    return ++*(int *)context < 2;
+}
+
+// Text that was typed into a line while that was moved has followed it in a move of its own. This
+// extends a range to the copy of its original first or last element, if that is in the same line.
+static enum weft_status include_end(struct weft_cursor *end, struct weft_id original,
+                                    uint64_t *budget, const struct weft_doc *doc)
+{
+    struct weft_id same = original;
+    uint64_t places[2];
+    bool visible;
+    int lines = 0;
+    enum weft_status status = rich_moves_follow(&original, &same, budget, doc);
+    if (status != WEFT_OK || names_equal(original, end->id) || *budget < LINE_COST ||
+        weft_doc_cursor_index(&places[0], doc, WEFT_SCALARS, *end) != WEFT_OK ||
+        weft_doc_index_of(&places[1], &visible, doc, WEFT_SCALARS, original) != WEFT_OK || !visible)
+        return status;
+    uint64_t from = places[end->side == WEFT_BEFORE];
+    uint64_t to = places[end->side != WEFT_BEFORE];
+    *budget -= LINE_COST;
+    if (from <= to && to - from <= LATE_LENGTH_MAX)
+        status = weft_rich_lines(doc, WEFT_SCALARS, from, to - from, count_line, &lines);
+    if (lines == 1)
+        end->id = original;
+    return status;
+}
+
 // Finds the range of a thread, wherever its text is now.
 static enum weft_status find_range(struct weft_rich_comment *comment, const struct weft_doc *doc,
                                    enum weft_unit unit, uint64_t thread, uint64_t *budget)
@@ -176,8 +208,15 @@ static enum weft_status find_range(struct weft_rich_comment *comment, const stru
     struct weft_cursor to = {rich_index_id(index, rich_index_ref(index, thread, NOTES_TO)),
                              WEFT_AFTER};
     uint64_t end;
+    struct weft_id first = from.id;
+    struct weft_id last = to.id;
     *budget += THREAD_BUDGET;
     enum weft_status status = rich_moves_follow(&from.id, &to.id, budget, doc);
+    bool moved = !names_equal(first, from.id);
+    if (status == WEFT_OK && moved)
+        status = include_end(&from, first, budget, doc);
+    if (status == WEFT_OK && moved)
+        status = include_end(&to, last, budget, doc);
     include_replacement(&from, to, budget, doc);
     comment->index = comment->length = 0;
     if (weft_doc_cursor_index(&comment->index, doc, unit, from) == WEFT_OK &&

@@ -50,41 +50,57 @@ static enum weft_status undelete_all(struct rga *rga, const uint64_t *lines, siz
     return status;
 }
 
-// Removes $gone from lines that are gone. Without a version, it undeletes all of them first.
-// Otherwise it takes those that the version lacks, and so joins their text to the line before.
-static enum weft_status clear_gone(struct weft_doc *doc, const struct filter *version)
+// $gone stays as it is: somebody else may have removed the line too, with a delete that is still to
+// come.
+enum weft_status weft_rich_mend(struct weft_doc *doc)
 {
-    struct weft_rich_value none = rich_values_make(NOTES_GONE, (struct span){NULL, 0});
-    struct weft_rich_writer *writer = NULL;
+    struct weft_buffer lines;
+    if (doc_rga(doc)->local == AGENT_NONE)
+        return WEFT_INVALID;
+    weft_buffer_init(&lines, &doc_rga(doc)->allocator);
+    enum weft_status status = rich_lines_gone(&lines, doc);
+    if (status == WEFT_OK && lines.size > 0)
+        status =
+            undelete_all(doc_rga(doc), (const void *)lines.data, lines.size / sizeof(uint64_t));
+    weft_buffer_finish(&lines);
+    return status;
+}
+
+// Sets $gone on the lines that are gone.
+// @param version If not NULL, the lines that it has are left alone.
+static enum weft_status set_gone(struct weft_doc *doc, struct weft_rich_writer *writer,
+                                 struct weft_rich_value gone, const struct filter *version)
+{
     struct weft_buffer found;
     weft_buffer_init(&found, &doc_rga(doc)->allocator);
     enum weft_status status = rich_lines_gone(&found, doc);
     const uint64_t *lines = (const void *)found.data;
-    size_t count = found.size / sizeof(*lines);
-    if (status == WEFT_OK && count > 0)
-        status = weft_rich_writer_create(&writer, doc, WEFT_RUN_NOTES);
-    if (writer && !version)
-        status = undelete_all(doc_rga(doc), lines, count);
-    for (size_t i = 0; i < count && status == WEFT_OK; i++)
+    for (size_t i = 0; i < found.size / sizeof(*lines) && status == WEFT_OK; i++)
         if (!version || (uint32_t)lines[i] >= version->next[lines[i] >> 32])
             status = weft_rich_set(writer, rich_index_id(doc->rich->index, lines[i]),
-                                   (struct weft_rich_values){&none, 1});
-    if (writer && status == WEFT_OK)
-        status = weft_rich_commit(writer);
-    weft_rich_writer_destroy(writer);
+                                   (struct weft_rich_values){&gone, 1});
     weft_buffer_finish(&found);
     return status;
 }
 
-enum weft_status weft_rich_mend(struct weft_doc *doc)
+enum weft_status rich_edit_join_gone(struct weft_doc *doc, struct weft_rich_writer *writer)
 {
-    return doc_rga(doc)->local == AGENT_NONE ? WEFT_INVALID : clear_gone(doc, NULL);
+    return set_gone(doc, writer, rich_values_make_ref(NOTES_GONE, WEFT_ID_ROOT), NULL);
 }
 
 enum weft_status rich_edit_restored(struct weft_doc *doc, const struct filter *version)
 {
-    bool has_notes = doc_rga(doc)->log.payload_kinds & 1U << WEFT_RUN_NOTES;
-    return has_notes && !version->now ? clear_gone(doc, version) : WEFT_OK;
+    struct weft_rich_writer *writer;
+    if (!(doc_rga(doc)->log.payload_kinds & 1U << WEFT_RUN_NOTES) || version->now)
+        return WEFT_OK;
+    enum weft_status status = weft_rich_writer_create(&writer, doc, WEFT_RUN_NOTES);
+    if (status != WEFT_OK)
+        return status;
+    status = set_gone(doc, writer, rich_values_make(NOTES_GONE, (struct span){NULL, 0}), version);
+    if (status == WEFT_OK)
+        status = weft_rich_commit(writer);
+    weft_rich_writer_destroy(writer);
+    return status;
 }
 
 // ------------------------------------------------------------------------------------- moved lines
@@ -109,6 +125,7 @@ struct later {
 
 struct edit {
     struct weft_doc *doc;
+    struct rich_align_side wanted;
     struct span texts[2];
     struct weft_buffer old;
     struct weft_buffer masked;  // both texts, one after the other
@@ -195,6 +212,36 @@ static void mask_moved(struct edit *edit)
     }
 }
 
+static bool changes_lines(const struct weft_buffer *edits)
+{
+    const struct diff_words_edit *all = (const void *)edits->data;
+    for (size_t i = 0; i < edits->size / sizeof(*all); i++)
+        if (memchr(all[i].old_start, '\n', (size_t)(all[i].old_end - all[i].old_start)) ||
+            memchr(all[i].new_start, '\n', (size_t)(all[i].new_end - all[i].new_start)))
+            return true;
+    return false;
+}
+
+// Improves the edits, which refer to `old` and `new`, with what the trees say about their lines.
+// The WebAssembly module has no room for that.
+static void align(struct edit *edit, struct span old, struct span new)
+{
+    struct weft_rich_tree *current;
+    bool rich = false;
+    if (SIZE_FIRST || edit->failed || !changes_lines(&edit->edits))
+        return;
+    enum weft_status status = weft_rich_is_rich(&rich, edit->doc);
+    if (rich)
+        status = rich_tree_read(&current, edit->doc, &edit->edits.allocator);
+    if (rich && status == WEFT_OK) {
+        struct rich_align_side sides[] = {{current, old, NULL}, edit->wanted};
+        sides[NEW].text = new;
+        status = rich_align(&edit->edits, sides);
+        weft_rich_tree_destroy(current);
+    }
+    edit->failed = status == WEFT_NO_MEMORY; // a tree that is too expensive to read is not needed
+}
+
 // Finds the edits. They delete and insert each moved line as a whole.
 static void find_edits(struct edit *edit)
 {
@@ -210,12 +257,17 @@ static void find_edits(struct edit *edit)
     }
     if (!edit->failed)
         mask_moved(edit);
-    if (edit->later.size == 0)
+    if (edit->failed)
         return;
     const uint8_t *masked[] = {edit->masked.data, edit->masked.data + old.size};
+    struct span texts[] = {{masked[OLD], old.size}, {masked[NEW], new.size}};
+    if (edit->later.size == 0) {
+        align(edit, old, new);
+        return;
+    }
     edit->edits.size = 0;
-    edit->failed |= rich_tree_diff(&edit->edits, (struct span){masked[OLD], old.size},
-                                   (struct span){masked[NEW], new.size}) != WEFT_OK;
+    edit->failed |= rich_tree_diff(&edit->edits, texts[OLD], texts[NEW]) != WEFT_OK;
+    align(edit, texts[OLD], texts[NEW]);
     struct diff_words_edit *all = (void *)edit->edits.data;
     for (size_t i = 0; i < edit->edits.size / sizeof(*all); i++)
         all[i] = (struct diff_words_edit){
@@ -268,19 +320,6 @@ static enum weft_status write_later(const struct edit *edit, struct weft_rich_wr
     return weft_rich_set(writer, move.first, (struct weft_rich_values){&gone, 1});
 }
 
-// Deleting text can leave what follows it right behind a line that was removed earlier. Joins that.
-static enum weft_status join_uncovered(struct edit *edit, struct weft_rich_writer *writer)
-{
-    struct weft_rich_value joined = rich_values_make_ref(NOTES_GONE, WEFT_ID_ROOT);
-    edit->changed.size = 0;
-    enum weft_status status = rich_lines_gone(&edit->changed, edit->doc);
-    const uint64_t *lines = (const void *)edit->changed.data;
-    for (size_t i = 0; i < edit->changed.size / sizeof(*lines) && status == WEFT_OK; i++)
-        status = weft_rich_set(writer, rich_index_id(edit->doc->rich->index, lines[i]),
-                               (struct weft_rich_values){&joined, 1});
-    return status;
-}
-
 static enum weft_status run(struct edit *edit, struct weft_rich_writer *writer)
 {
     enum weft_status status = weft_rich_mend(edit->doc);
@@ -296,15 +335,13 @@ static enum weft_status run(struct edit *edit, struct weft_rich_writer *writer)
     const struct later *later = (const void *)edit->later.data;
     for (size_t i = 0; i < edit->later.size / sizeof(*later) && status == WEFT_OK; i++)
         status = write_later(edit, writer, &later[i]);
-    if (status == WEFT_OK)
-        status = weft_rich_commit(writer);
-    return status == WEFT_OK ? join_uncovered(edit, writer) : status;
+    return status;
 }
 
 enum weft_status rich_edit_text(struct weft_doc *doc, struct weft_rich_writer *writer,
-                                struct span text)
+                                struct rich_align_side wanted)
 {
-    struct edit edit = {.doc = doc, .texts[NEW] = text};
+    struct edit edit = {.doc = doc, .wanted = wanted, .texts[NEW] = wanted.text};
     struct weft_buffer *buffers[] = {&edit.old, &edit.masked, &edit.edits, &edit.changed,
                                      &edit.later};
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)

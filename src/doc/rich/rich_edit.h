@@ -1,19 +1,23 @@
 // SPDX-License-Identifier: MIT
 // Edits the text of a rich document so that concurrent edits keep their meaning.
-// May include: base, weft/.
+// May include: base, doc/rich/rich_align.h.
 #ifndef WEFT_DOC_RICH_EDIT_H
 #define WEFT_DOC_RICH_EDIT_H
 
-#include <weft/rich.h>
+#include "doc/rich/rich_align.h"
 
-#include "base/bytes.h"
-
-/// Makes the text of a document equal to `text`. Gives `writer` the notes that say which lines were
-/// removed, joined and moved; the caller commits them.
+/// Makes the text of a document equal to that of `wanted`. Gives `writer` the notes that say which
+/// lines were removed, joined and moved; the caller commits them.
 /// @param writer Has no notes yet.
 /// @return As weft_rich_replace().
 enum weft_status rich_edit_text(struct weft_doc *doc, struct weft_rich_writer *writer,
-                                struct span text);
+                                struct rich_align_side wanted);
+
+/// Call this when the lines have their values. Text can have ended up right behind a line that was
+/// removed earlier, which would be shown again. This joins such text to the line before.
+/// @param writer Gets the notes; the caller commits them.
+/// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY.
+enum weft_status rich_edit_join_gone(struct weft_doc *doc, struct weft_rich_writer *writer);
 
 struct filter;
 /// Call this after restoring a version. Undoing a later line can leave text of that version behind

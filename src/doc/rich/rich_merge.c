@@ -366,26 +366,61 @@ static void find_path(struct merge *merge)
     }
 }
 
+// Returns how many rows without cells follow a row. Cells from above span all of such a row.
+static uint32_t count_empty_rows(const struct merge *merge, int tree, uint32_t row)
+{
+    if (row == NONE)
+        return 0;
+    uint32_t first = node_of(merge, tree, row)->end;
+    uint32_t end = node_of(merge, tree, node_of(merge, tree, row)->parent)->end;
+    uint32_t at = first;
+    while (at < end && node_of(merge, tree, at)->end == at + 1)
+        at++;
+    return at - first;
+}
+
+// Ends the open boxes from a depth on. Rows without cells have no line to bring them along, so they
+// are added behind the row before them.
+static enum weft_status close_boxes(struct merge *merge, uint32_t depth)
+{
+    enum weft_status status = WEFT_OK;
+    for (; merge->open.count > depth; merge->open.count--) {
+        struct versions row = merge->open.boxes[merge->open.count - 1];
+        if (model_of(merge, row)->shape != WEFT_SHAPE_ROW)
+            continue;
+        bool edited = row.of[WANTED] != NONE && count_empty_rows(merge, WANTED, row.of[WANTED]) !=
+                                                    count_empty_rows(merge, BASE, row.of[BASE]);
+        int tree = edited || row.of[CURRENT] == NONE ? WANTED : CURRENT;
+        uint32_t count = count_empty_rows(merge, tree, row.of[tree]);
+        for (uint32_t i = 0; i < count && status == WEFT_OK; i++) {
+            struct versions empty = {{NONE, NONE, NONE}};
+            empty.of[tree] = node_of(merge, tree, row.of[tree])->end + i;
+            status = add_block(merge, empty, merge->open.count);
+        }
+    }
+    return status;
+}
+
 // Adds the last line to the result, after the boxes that it does not share with the line before.
 static enum weft_status flush_line(struct merge *merge)
 {
     struct path *open = &merge->open;
+    const struct path *next = &merge->next;
     if (!merge->line_waits)
         return WEFT_OK;
     merge->line_waits = false;
     find_path(merge);
-    for (uint32_t depth = 0; depth < merge->next.count; depth++) {
-        struct versions box = merge->next.boxes[merge->next.count - 1 - depth];
-        if (depth < open->count && memcmp(&open->boxes[depth], &box, sizeof(box)) == 0)
-            continue;
-        open->boxes[depth] = box;
-        open->count = depth + 1;
-        enum weft_status status = add_block(merge, box, depth + 1);
-        if (status != WEFT_OK)
-            return status;
+    uint32_t shared = 0;
+    while (shared < open->count && shared < next->count &&
+           memcmp(&open->boxes[shared], &next->boxes[next->count - 1 - shared],
+                  sizeof(struct versions)) == 0)
+        shared++;
+    enum weft_status status = close_boxes(merge, shared);
+    for (; open->count < next->count && status == WEFT_OK; open->count++) {
+        open->boxes[open->count] = next->boxes[next->count - 1 - open->count];
+        status = add_block(merge, open->boxes[open->count], open->count + 1);
     }
-    open->count = merge->next.count;
-    return add_block(merge, merge->line, open->count + 1);
+    return status == WEFT_OK ? add_block(merge, merge->line, open->count + 1) : status;
 }
 
 // Ends the last line. An empty one that the form has lost disappears with the box around it.
@@ -621,14 +656,6 @@ static enum weft_status add_words(struct merge *merge, struct hunk edit, const u
                     from_first ? first : last);
 }
 
-// Returns where a node's text ends, with that of its descendants.
-static uint32_t end_of(const struct weft_rich_tree *tree, uint32_t node)
-{
-    uint32_t next = rich_tree_at(tree, node)->end;
-    return next < rich_tree_count(tree) ? rich_tree_at(tree, next)->start
-                                        : (uint32_t)tree->text.size;
-}
-
 // Returns the size of the part of a loss that completes the line before it, such as a space.
 // @param next A position in the wanted text. The lines that complete the boxes around that line
 // count too, up to the first box that goes on there. NONE: they do not count.
@@ -637,14 +664,15 @@ static uint32_t measure_tail(const struct merge *merge, struct hunk loss, uint32
     const struct weft_rich_tree *current = merge->trees[CURRENT];
     uint32_t end = loss.other_start;
     for (uint32_t at = end > 0 ? rich_tree_find(current, end - 1) : 0;
-         at != 0 && end_of(current, at) <= loss.other_end; at = rich_tree_at(current, at)->parent) {
+         at != 0 && rich_tree_text_end(current, at) <= loss.other_end;
+         at = rich_tree_at(current, at)->parent) {
         enum weft_rich_node_kind kind = rich_tree_at(current, at)->kind;
         uint32_t box = kind == WEFT_NODE_BOX ? from_current(merge, at).of[WANTED] : NONE;
         if (kind == WEFT_NODE_BOX &&
-            (next == NONE || (box != NONE && end_of(merge->trees[WANTED], box) > next)))
+            (next == NONE || (box != NONE && rich_tree_text_end(merge->trees[WANTED], box) > next)))
             break;
         if (kind <= WEFT_NODE_LINE)
-            end = end_of(current, at);
+            end = rich_tree_text_end(current, at);
     }
     return end - loss.other_start;
 }
@@ -761,7 +789,8 @@ static enum weft_status run(struct merge *merge)
     status = merge_texts(merge);
     if (status != WEFT_OK)
         return status;
-    return close_line(merge);
+    status = close_line(merge);
+    return status == WEFT_OK ? close_boxes(merge, 0) : status;
 }
 
 enum weft_status rich_merge(struct weft_rich_tree **tree_out, const struct weft_rich_tree *current,

@@ -107,7 +107,9 @@ enum weft_status rich_moves_follow(struct weft_id *first, struct weft_id *last, 
     struct rga *rga = index->rga;
     struct range range = {{rich_index_atom(rga, *first), rich_index_atom(rga, *last)}, 0};
     weft_buffer_init(&notes, &rga->allocator);
+    uint64_t came_from = RICH_NOTHING; // undoing and redoing a move leaves notes in both directions
     for (; index->moves_root != RICH_NONE; notes.size = 0) {
+        uint64_t start = range.atoms[0];
         uint64_t from = rich_marks_rank(rga, range.atoms[0]);
         uint64_t to = rich_marks_rank(rga, range.atoms[1]);
         if (from > to || to == UINT64_MAX)
@@ -117,8 +119,10 @@ enum weft_status rich_moves_follow(struct weft_id *first, struct weft_id *last, 
         if (!rich_marks_find_moves(&notes, budget, index, from, to))
             status = WEFT_NO_MEMORY;
         range = find_copy(index, &notes, from, to);
-        if (status != WEFT_OK || range.count <= count_visible(doc, *first, *last))
+        if (status != WEFT_OK || range.count <= count_visible(doc, *first, *last) ||
+            range.atoms[0] == came_from)
             break;
+        came_from = start;
     }
     weft_buffer_finish(&notes);
     return status;

@@ -270,8 +270,13 @@ static enum weft_status edit_text(struct replace *replace)
     struct rga *rga = doc_rga(replace->doc);
     const struct agent *agent = agents_at(&rga->agents, rga->local);
     replace->first_new = (struct weft_id){agent->id, agent->next};
-    enum weft_status status =
-        rich_edit_text(replace->doc, replace->writer, span_of_buffer(&replace->text));
+    if (reset_numbers(&replace->scratch, rich_tree_count(replace->tree)) != WEFT_OK)
+        return WEFT_NO_MEMORY;
+    for (uint32_t node = 0; node < rich_tree_count(replace->tree); node++)
+        *number_at(&replace->scratch, node) = plan_at(replace, node)->position;
+    struct rich_align_side wanted = {replace->tree, span_of_buffer(&replace->text),
+                                     number_at(&replace->scratch, 0)};
+    enum weft_status status = rich_edit_text(replace->doc, replace->writer, wanted);
     return status == WEFT_OK ? weft_rich_commit(replace->writer) : status;
 }
 
@@ -715,6 +720,15 @@ static enum weft_status clear_hidden_marks(struct replace *replace)
     return rich_index_open(&replace->index, replace->doc);
 }
 
+// Commits the values, so that the lines are final.
+static enum weft_status settle_lines(struct replace *replace)
+{
+    enum weft_status status = weft_rich_commit(replace->writer);
+    if (status == WEFT_OK)
+        status = rich_edit_join_gone(replace->doc, replace->writer);
+    return status == WEFT_OK ? weft_rich_commit(replace->writer) : status;
+}
+
 // Writes all notes. The document has the right text by now.
 static enum weft_status write_notes(struct replace *replace)
 {
@@ -729,7 +743,7 @@ static enum weft_status write_notes(struct replace *replace)
         status = write_node(replace, at);
     // How far a mark reaches depends on the lines. Initial content has no marks yet.
     if (status == WEFT_OK && replace->first_new.agent != 0)
-        status = weft_rich_commit(replace->writer);
+        status = settle_lines(replace);
     if (status == WEFT_OK)
         status = rich_index_open(&replace->index, replace->doc);
     if (status != WEFT_OK)

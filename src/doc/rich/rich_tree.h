@@ -48,6 +48,14 @@ static inline struct rich_tree_node *rich_tree_at(const struct weft_rich_tree *t
     return (struct rich_tree_node *)(void *)tree->nodes.data + node;
 }
 
+/// Returns where a node's text ends, with that of its descendants.
+static inline uint32_t rich_tree_text_end(const struct weft_rich_tree *tree, uint32_t node)
+{
+    uint32_t next = rich_tree_at(tree, node)->end;
+    return next < rich_tree_count(tree) ? rich_tree_at(tree, next)->start
+                                        : (uint32_t)tree->text.size;
+}
+
 /// Returns how many slots the grids of tables with this many cells may have. A few notes could
 /// describe millions of holes.
 static inline uint64_t rich_tree_slots_max(uint64_t cells)

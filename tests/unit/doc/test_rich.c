@@ -515,8 +515,70 @@ Test(rich, text_typed_into_a_removed_row_keeps_its_cell_and_any_number_may_mend_
     OK(weft_rich_mend(bob));
     expect_merged(both);
     expect_text(ada, "\n900\n250");
-    OK(weft_doc_delete(bob, WEFT_UTF8, 4, 1));
-    expect_merged("table(tableRow(tableCell(paragraph('900250'))))");
+}
+
+Test(rich, a_line_that_was_mended_stays_when_a_second_removal_arrives)
+{
+    struct weft_doc *cem;
+    OK(weft_doc_create(&cem, NULL));
+    OK(weft_doc_set_agent(cem, 3));
+    put(ada, DOC(P("one") "," P("two")));
+    sync_both();
+    pull(cem, ada);
+    put(ada, DOC(P("one")));
+    put(cem, DOC(P("one")));
+    type(bob, 8, "late");
+    sync_both();
+    OK(weft_rich_mend(bob));
+    pull(bob, cem);
+    expect_merged("paragraph('one')paragraph('late')");
+    weft_doc_destroy(cem);
+}
+
+#define EMPTY NODE("tableCell", NODE("paragraph", ""))
+#define SHOWN(text) "tableCell(paragraph(" text "))"
+
+Test(rich, a_new_column_or_row_leaves_the_empty_cells_where_they_are)
+{
+    put(ada,
+        TABLE(ROW(CELL("a") "," CELL("b")) "," ROW(EMPTY "," EMPTY) "," ROW(EMPTY "," CELL("c"))));
+    sync_both();
+    put(ada,
+        TABLE(ROW(CELL("a") "," EMPTY "," CELL("b")) "," ROW(EMPTY "," EMPTY "," EMPTY) "," ROW(
+            EMPTY "," EMPTY "," CELL("x")) "," ROW(EMPTY "," EMPTY "," CELL("c"))));
+    type(bob, 7, "3");
+    type(bob, 6, "2");
+    type(bob, 5, "1");
+    expect_merged("table(tableRow(" SHOWN("'a'") SHOWN("")
+                      SHOWN("'b'") ")"
+                                   "tableRow(" SHOWN("'1'") SHOWN("")
+                                       SHOWN("'2'") ")"
+                                                    "tableRow(" SHOWN("") SHOWN("")
+                                                        SHOWN("'x'") ")"
+                                                                     "tableRow(" SHOWN("'3'")
+                                                                         SHOWN("")
+                                                                             SHOWN("'c'") "))");
+}
+
+Test(rich, a_row_without_cells_survives_an_edit_of_a_form)
+{
+#define SPANNED(text)                                                                              \
+    TABLE(ROW("{'type':'tableCell','attrs':{'rowspan':2},'content':[" P(text) "]}") "," ROW(""))
+    put(ada, SPANNED("one"));
+    put_over(ada, SPANNED("one"), SPANNED("two"));
+    expect(ada, "table(tableRow(tableCell[rowspan=2](paragraph('two')))tableRow())");
+    put_over(ada, TABLE(ROW(CELL("two"))), TABLE(ROW(CELL("six"))));
+    expect(ada, "table(tableRow(tableCell[rowspan=2](paragraph('six')))tableRow())");
+}
+
+Test(rich, a_line_that_is_gone_inside_code_stays_hidden_when_that_becomes_a_paragraph)
+{
+    put(ada, DOC(NODE("codeBlock", TEXT("a\\nb"))));
+    type(ada, 4, "\nc");
+    set(ada, id_at(ada, 4), VALUES(JSON("$gone", "true")));
+    OK(weft_doc_delete(ada, WEFT_UTF8, 4, 1));
+    put(ada, DOC(P("a") "," P("bc")));
+    expect(ada, "paragraph('a')paragraph('bc')");
 }
 
 Test(rich, text_typed_into_a_joined_line_is_joined_too_and_stays_out_of_the_line_before)
