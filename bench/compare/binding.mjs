@@ -6,7 +6,7 @@ import { editor, load, PEERS } from "./editor_peers.mjs";
 const { Schema } = await load("prosemirror-model"), { TextSelection } = await load("prosemirror-state");
 const { addRowAfter, tableNodes } = await load("prosemirror-tables");
 
-const ROWS = 200, COLUMNS = 5, PASTED = 1000;
+const ROWS = 200, COLUMNS = 5, RUNS = 4;
 const schema = new Schema({ nodes: {
   doc: { content: "block+" }, paragraph: { content: "text*", group: "block" }, text: {},
   ...tableNodes({ tableGroup: "block", cellContent: "block+" }) } });
@@ -16,7 +16,9 @@ let count = 0;
 const paragraph = () => node("paragraph", schema.text(`${count++} Lorem ipsum dolor sit amet, consectetur elit.`));
 const row = () => node("table_row", times(COLUMNS, () => node("table_cell", paragraph())));
 
-async function median(repeats, call) {
+const median = (values) => values.sort((a, b) => a - b)[values.length >> 1];
+
+async function timed(repeats, call) {
   const spent = [];
   for (let i = 0; i < repeats; i++) {
     const before = process.cpuUsage();
@@ -25,25 +27,38 @@ async function median(repeats, call) {
     spent.push((user + system) / 1000);
     await null; // clients store and send in a microtask
   }
-  return spent.sort((a, b) => a - b)[repeats >> 1];
+  return median(spent);
 }
 
-const [peer, size] = process.argv.slice(2), { plugins, take, give } = await PEERS[peer]();
-const [author, reader] = plugins.map((plugin) => editor(schema, plugin));
-const change = (make) => author.dispatch(make(author.state.tr));
-const select = (pos) => change((tr) => tr.setSelection(TextSelection.near(tr.doc.resolve(pos))));
-await new Promise((done) => setTimeout(done));
-const blocks = [...times(Number(size), paragraph), node("table", times(ROWS, row))];
-change((tr) => tr.replaceWith(0, tr.doc.content.size, blocks));
+async function measure(peer, size) {
+  const { plugins, take, give } = await PEERS[peer]();
+  const [author, reader] = plugins.map((plugin) => editor(schema, plugin));
+  const change = (make) => author.dispatch(make(author.state.tr));
+  const select = (pos) => change((tr) => tr.setSelection(TextSelection.near(tr.doc.resolve(pos))));
+  await new Promise((done) => setTimeout(done));
+  const blocks = [...times(size, paragraph), node("table", times(ROWS, row))], places = [];
+  const tasks = {
+    paste: () => change((tr) => tr.replaceWith(0, tr.doc.content.size, blocks)),
+    open: () => give(whole),
+    key: () => change((tr) => tr.insertText("x")),
+    enter: () => change((tr) => tr.split(places.pop())),
+    addRow: () => addRowAfter(author.state, author.dispatch),
+  };
+  const paste = await timed(1, tasks.paste), whole = take(), open = await timed(1, tasks.open);
+  select(100);
+  const key = await timed(300, tasks.key);
+  for (let i = 0; i < 100; i++) places.push(author.state.doc.resolve(0).posAtIndex(10 + 5 * i) + 9);
+  const enter = await timed(places.length, tasks.enter);
+  select(author.state.doc.content.size - 1000);
+  const addRow = await timed(21, tasks.addRow);
+  give(take());
+  if (!reader.state.doc.eq(author.state.doc)) throw new Error("the reader shows another document");
+  return { key, enter, open, addRow, paste };
+}
 
-const whole = take(), open = await median(1, () => give(whole));
-select(100);
-const key = await median(300, () => change((tr) => tr.insertText("x")));
-const enter = await median(60, (i) => change((tr) => tr.split(tr.doc.resolve(0).posAtIndex(10 + 5 * i) + 9)));
-select(author.state.doc.content.size - 1000);
-const addRow = await median(21, () => addRowAfter(author.state, author.dispatch));
-const paste = await median(5, () => change((tr) => tr.insert(tr.doc.firstChild.nodeSize, times(PASTED, paragraph))));
-give(take());
-if (!reader.state.doc.eq(author.state.doc)) throw new Error("the reader shows another document");
-console.log(JSON.stringify({ peer, size, open, key, enter, addRow, paste }));
+const [peer, size] = process.argv.slice(2), runs = [];
+while (runs.length < RUNS) runs.push(await measure(peer, Number(size)));
+runs.shift(); // it has let the compiler warm up
+const medians = Object.keys(runs[0]).map((task) => [task, median(runs.map((run) => run[task]))]);
+console.log(JSON.stringify({ peer, size, ...Object.fromEntries(medians) }));
 process.exit(0);

@@ -157,6 +157,20 @@ function compareEditors() {
   }
 }
 
+// Measures and prints the rows of binding.mjs.
+function compareBindings() {
+  const program = fileURLToPath(new URL("binding.mjs", import.meta.url));
+  const rows = ["1000", "10000"].flatMap((size) => ["weft", "yjs"].map((peer) =>
+    JSON.parse(execFileSync(process.execPath, [program, peer, size]))));
+  if (options.output === "ndjson") return rows.forEach((row) => console.log(JSON.stringify(row)));
+  console.log("\nMilliseconds in a long document that ends with a table of 200 rows.\n");
+  console.log(`| | paragraphs | a key | Enter | open | add a row | paste all |\n| --- |${" ---: |".repeat(6)}`);
+  for (const { peer, size, key, enter, open, addRow, paste } of rows) {
+    const cells = [peer === "yjs" ? "y-prosemirror" : peer, size, ...[key, enter, open, addRow, paste].map(figure)];
+    console.log(`| ${cells.join(" | ")} |`);
+  }
+}
+
 // Prints the table of merges.mjs, and puts it in the place of the one in the docs.
 function compareMerges() {
   const page = new URL("../../docs/reference/merges.md", import.meta.url);
@@ -179,6 +193,7 @@ if (options.help) {
   compareMerges();
 } else if (options.editors) {
   compareEditors();
+  compareBindings();
 } else {
   const results = [];
   const report = (result) => {
@@ -195,6 +210,6 @@ if (options.help) {
     console.log(`${model}, ${length} cores, node ${process.version}; milliseconds of the processor, least / median\n`);
     console.log(table(results));
   }
-  if (all) compareEditors();
+  if (all) for (const compare of [compareEditors, compareBindings]) compare();
   if (results.some((result) => result.failed)) process.exitCode = 1;
 }

@@ -4,7 +4,7 @@
 // The packages are those of src/web, so that all bindings use the same copy of ProseMirror.
 import { pathToFileURL } from "node:url";
 
-const web = (path) => import(new URL(`../../src/web/${path}`, import.meta.url));
+export const web = (path) => import(new URL(`../../src/web/${path}`, import.meta.url));
 export const load = (name) => web(`node_modules/${name}/dist/index.js`);
 const { EditorState, Plugin } = await load("prosemirror-state");
 
@@ -22,6 +22,7 @@ export function editor(schema, plugin) {
 
 // Each resolves to { plugins, take(), give(update), history() }: what the author has written since the last take() is
 // given to the reader. exchange() gives each what the other has written, and `reversed` decides whose id is greater.
+// step() begins a new undo step for the author, and undo() undoes the last one.
 export const PEERS = {
   // ProseMirror alone: the reader applies the author's steps. No binding can be faster.
   async none() {
@@ -48,20 +49,24 @@ export const PEERS = {
     return { plugins: [author, reader].map((doc) => weft(doc, { cursors: false })),
       take: () => author.deltaSince(reader.version()), give: (delta) => reader.editElsewhere(() => delta),
       exchange: () => [send(author, reader), send(reader, author)],
-      history: () => author.deltaSince().length };
+      step: () => author.undo.stop(), undo: () => author.undo.undo(), history: () => author.deltaSince().length };
   },
 
   async yjs(reversed = false) {
     const Y = await web("node_modules/yjs/dist/yjs.mjs");
-    const { ySyncPlugin } = await web("node_modules/y-prosemirror/src/y-prosemirror.js");
+    const { ySyncPlugin, ySyncPluginKey } = await web("node_modules/y-prosemirror/src/y-prosemirror.js");
     const [author, reader] = [new Y.Doc(), new Y.Doc()], updates = [];
     if (author.clientID < reader.clientID === reversed)
       [author.clientID, reader.clientID] = [reader.clientID, author.clientID];
     const send = (from, to) => Y.applyUpdate(to, Y.encodeStateAsUpdate(from, Y.encodeStateVector(to)));
+    const trackedOrigins = new Set([ySyncPluginKey]);
+    let steps;
     author.on("update", (update) => updates.push(update));
     return { plugins: [author, reader].map((doc) => ySyncPlugin(doc.getXmlFragment("text"))),
       take: () => Y.mergeUpdates(updates.splice(0)), give: (update) => Y.applyUpdate(reader, update),
       exchange: () => [send(author, reader), send(reader, author)],
+      step: () => (steps = new Y.UndoManager(author.getXmlFragment("text"), { trackedOrigins })),
+      undo: () => steps.undo(),
       history: () => Y.encodeStateAsUpdateV2(author).length };
   },
 };

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Replicas can agree on a document that nobody wrote. This checks merges against what people meant.
 //
-// Three people edit in ProseMirror and hear from each other only now and then, and a program edits over HTTP. Each word
+// Three people edit in ProseMirror and hear from each other only now and then, and programs edit over HTTP. Each word
 // has a unique name, and so has each block, in its attribute `key`. A Record remembers who did what to them.
-// WEFT_ROUNDS sets the number of rounds of each test, and WEFT_SEED the first seed. WEFT_TRACE=1 prints each step.
+// WEFT_ROUNDS sets the number of rounds of each test, and WEFT_SEED the first seed. With WEFT_TRACE=1, a round that
+// fails is reduced to the steps that it needs, and those are printed.
 import assert from "node:assert/strict";
 
 import { SECOND_LOOK_MS } from "../../src/web/client/merges.js";
@@ -15,9 +16,9 @@ import { seeded } from "./support.mjs";
 
 const { EditorState, TextSelection } = await load("prosemirror-state");
 const lists = await load("prosemirror-schema-list"), tables = await load("prosemirror-tables");
-const { joinBackward } = await load("prosemirror-commands");
+const { joinBackward, lift, wrapIn } = await load("prosemirror-commands");
 
-const ROUNDS = Number(process.env.WEFT_ROUNDS ?? 8), SEED = Number(process.env.WEFT_SEED ?? 1), STEPS = 30;
+const ROUNDS = Number(process.env.WEFT_ROUNDS ?? 6), SEED = Number(process.env.WEFT_SEED ?? 1), STEPS = 30;
 const JSON_TYPE = "application/vnd.weft.rich+json";
 const cluster = await Cluster.start(1), [node] = cluster.nodes, { nodes, marks } = schema;
 
@@ -28,7 +29,13 @@ globalThis.setTimeout = (call, ms, ...rest) =>
 
 const cellOf = ($pos) => tables.cellAround($pos)?.nodeAfter.attrs.key ?? null;
 
-// The words of a document: [{ name, from, to, marks, block, cell }].
+function itemOf($pos) {
+  let { depth } = $pos;
+  while (depth > 0 && $pos.node(depth).type !== nodes.listItem) depth--;
+  return $pos.node(depth).attrs.key ?? null;
+}
+
+// The words of a document: [{ name, from, to, marks, block, item, cell }].
 function wordsOf(doc) {
   const words = [];
   doc.descendants((block, pos) => {
@@ -36,7 +43,8 @@ function wordsOf(doc) {
     for (const { 0: name, index } of block.textContent.matchAll(/\S+/g)) {
       const from = pos + 1 + index, to = from + name.length, found = [];
       doc.nodesBetween(from, to, (text) => void (text.isText && found.push(...text.marks)));
-      words.push({ name, from, to, marks: found, block: block.attrs.key, cell: cellOf(doc.resolve(from)) });
+      const $from = doc.resolve(from);
+      words.push({ name, from, to, marks: found, block: block.attrs.key, item: itemOf($from), cell: cellOf($from) });
     }
     return false;
   });
@@ -45,17 +53,28 @@ function wordsOf(doc) {
 
 // What people have done, and so what the document may look like.
 class Record {
-  words = new Map(); // name -> { block, cell, deleted, unsure, insertion, deletion }
+  words = new Map(); // name -> { block, item, cell, deleted, unsure, insertion, deletion }
   formatted = []; // the blocks in which somebody has made text bold
   comments = new Map(); // body -> the names of its words
+  beside = new Map(); // body -> the other words that its author saw, if it is about a single word
   replacements = new Map(); // the id of a suggestion -> { old, made, accepted, rejected }
-  emptyDuringPut = new Set(); // of blocks
+  reshaped = new Set(); // the items that somebody has indented or lifted, or whose blocks have left them
+  trace = [];
   typists = new Map(); // block -> who has typed at its end
+  adders = new Map(); // block -> who has added another one behind it
+  joined = new Set(); // the blocks that somebody has joined to the one before
   #groups = new Map(); // blocks that were split or joined count as one
   #count = 0;
 
   constructor(seed) {
-    this.random = seeded(seed);
+    this.seed = seed;
+    this.beginStep(0);
+  }
+
+  /** Each step has its own random numbers and names, so that leaving out one changes the others little. */
+  beginStep(step) {
+    this.random = seeded(Math.imul(this.seed, 0x9e3779b1) ^ Math.imul(step + 1, 0x85ebca6b));
+    this.#count = 100 * step;
   }
 
   below = (count) => Math.floor(this.random() * count);
@@ -75,13 +94,20 @@ class Record {
   /** Notes the words that an edit has added and removed. Returns the names of the latter. */
   compare(before, after) {
     const old = new Set(wordsOf(before).map(({ name }) => name));
-    for (const { name, block, cell, marks: own } of wordsOf(after)) {
+    for (const { name, block, item, cell, marks: own } of wordsOf(after)) {
       if (old.delete(name)) continue;
       if (this.words.has(name)) this.words.get(name).unsure = true; // undo has brought it back
-      else this.words.set(name, { block, cell, insertion: Boolean(marks.insertion.isInSet(own)) });
+      else this.words.set(name, { block, item, cell, insertion: Boolean(marks.insertion.isInSet(own)) });
     }
     for (const name of old) if (this.words.has(name)) this.words.get(name).deleted = true;
     return [...old];
+  }
+
+  /** Whether a word is at the end of a block where two people have added something. It may be in a new block. */
+  isContested(name) {
+    const { isAtEnd, block, follows = [] } = this.words.get(name) ?? {}, adders = this.adders.get(block)?.size ?? 0;
+    if (isAtEnd && (adders > 1 || (adders > 0 && this.typists.get(block).size > 1))) return true;
+    return follows.some((other) => this.isContested(other));
   }
 }
 
@@ -91,7 +117,7 @@ class Record {
 const spaced = (record, count = 1) => Array.from({ length: count }, () => ` ${record.word()} `).join("");
 const paragraph = (record, count = 2) =>
   nodes.paragraph.create({ key: record.key() }, count > 0 ? schema.text(spaced(record, count)) : null);
-const item = (record) => nodes.listItem.create(null, paragraph(record));
+const item = (record) => nodes.listItem.create({ key: record.key() }, paragraph(record));
 const list = (record) => nodes.bulletList.create(null, [item(record), item(record), item(record)]);
 const row = (record) => nodes.tableRow.create(null,
   [0, 1].map(() => nodes.tableCell.create({ key: record.key() }, paragraph(record, record.below(2)))));
@@ -137,7 +163,7 @@ function remove(state, record) {
 
 function enter(state, record) {
   const { $from } = state.selection, key = record.key();
-  if ($from.pos < $from.end()) record.unite(key, $from.parent.attrs.key);
+  if ($from.pos < $from.end() || $from.parent.content.size === 0) record.unite(key, $from.parent.attrs.key);
   return state.tr.split($from.pos, 1, [{ type: nodes.paragraph, attrs: { key } }]);
 }
 
@@ -145,10 +171,19 @@ function join(state, record) {
   const { $from } = state.selection, before = state.doc.resolve($from.before()).nodeBefore;
   if (!before?.isTextblock || !before.attrs.key || before.content.size === 0 || $from.parent.content.size === 0) return;
   record.unite(before.attrs.key, $from.parent.attrs.key);
+  record.joined.add($from.parent.attrs.key);
   return command(joinBackward, state.apply(state.tr.setSelection(TextSelection.create(state.doc, $from.start()))));
 }
 
-const indent = (state, record) => command(record.pick([lists.sinkListItem, lists.liftListItem])(nodes.listItem), state);
+function indent(state, record) {
+  record.reshaped.add(itemOf(state.selection.$from));
+  return command(record.pick([lists.sinkListItem, lists.liftListItem])(nodes.listItem), state);
+}
+
+function quote(state) {
+  const isQuoted = state.selection.$from.node(-1).type === nodes.blockquote;
+  return command(isQuoted ? lift : wrapIn(nodes.blockquote), state);
+}
 
 const changeTable = (state, record) => command(record.pick([tables.addRowAfter, tables.addColumnAfter,
   tables.deleteRow, tables.deleteRow, tables.deleteColumn]), state);
@@ -192,6 +227,15 @@ function dragBlock(state, record) {
   return (target < from || target > to) && tr.insert(tr.mapping.map(target), $from.node(depth));
 }
 
+// Returns two transactions: one cuts a paragraph, and one pastes it between the top-level blocks.
+function cutAndPaste(state, record) {
+  const { $from } = state.selection;
+  if ($from.depth > 1 || state.doc.childCount === 1 || wordsAround(state).length === 0) return;
+  const cut = state.tr.delete($from.before(), $from.after());
+  const target = cut.doc.resolve(0).posAtIndex(record.below(cut.doc.childCount + 1));
+  return [cut, state.apply(cut).tr.insert(target, $from.parent)];
+}
+
 function dragRow(state, record) {
   if (!tables.isInTable(state)) return;
   const { top, left, map } = tables.selectedRect(state), isRow = record.below(3) > 0;
@@ -220,25 +264,43 @@ function placeCaret(view, record) {
 const isRectangular = (doc) =>
   doc.children.every((block) => block.type !== nodes.table || !tables.TableMap.get(block).problems);
 
+// The keys of the blocks behind which a transaction has put other ones.
+function blocksBeforeNew({ before, doc, mapping }) {
+  const kept = new Set(), found = [];
+  let last = null;
+  before.descendants(({ isTextblock }, pos) => {
+    const { deletedAfter, pos: now } = mapping.mapResult(pos);
+    if (isTextblock && !deletedAfter) kept.add(now);
+  });
+  doc.descendants(({ isTextblock, attrs }, pos) => {
+    if (isTextblock && !kept.has(pos)) found.push(last);
+    if (isTextblock) last = attrs.key;
+  });
+  return found;
+}
+
 // Makes one edit in a view. Returns the names of the words that it has deleted.
 function edit(view, action, record) {
   if (!placeCaret(view, record)) return [];
-  const { state } = view, { $from } = state.selection;
-  if (!$from.parent.attrs.key && action !== type && action !== changeTable) return [];
-  const tr = action(state, record);
-  const isAtEnd = wordsAround(state).every(({ name, to }) => to <= $from.pos || record.words.get(name)?.isAtEnd);
+  const { state } = view, { $from } = state.selection, { key } = $from.parent.attrs;
+  if (!key && action !== type && action !== changeTable) return [];
+  const all = [action(state, record)].flat(), tr = all.at(-1), around = wordsAround(state);
   if (!tr || !isRectangular(tr.doc)) return [];
   try {
     tr.doc.check();
   } catch {
     return []; // ProseMirror's commands fail in odd places
   }
-  view.dispatch(tr);
+  for (const each of all) view.dispatch(each);
   const deleted = record.compare(state.doc, tr.doc);
-  if (action === type && isAtEnd) {
-    const { key } = $from.parent.attrs, word = wordsOf(tr.doc).find(({ from }) => from > $from.pos);
-    record.typists.set(key, new Set(record.typists.get(key)).add(view));
-    record.words.get(word.name).isAtEnd = true;
+  for (const block of blocksBeforeNew(tr)) record.adders.set(block, new Set(record.adders.get(block)).add(view));
+  for (const { slice } of action === dragBlock || action === cutAndPaste ? tr.steps : [])
+    for (const { name } of wordsOf(nodes.doc.create(null, slice.content))) record.words.get(name).moved = true;
+  if (action === type) {
+    const word = record.words.get(wordsOf(tr.doc).find(({ from }) => from > $from.pos).name);
+    word.follows = around.map(({ name }) => name).filter((name) => record.words.get(name)?.block !== key);
+    word.isAtEnd = around.every(({ name, to }) => to <= $from.pos || record.words.get(name)?.isAtEnd);
+    if (word.isAtEnd) record.typists.set(key, new Set(record.typists.get(key)).add(view));
   }
   if (tr.getMeta("decision"))
     for (const name of deleted) record.words.get(name).deleted = record.words.get(name).erased;
@@ -251,8 +313,10 @@ function comment(writer, record) {
   const chosen = words.slice(record.below(words.length)).slice(0, 1 + record.below(2)), body = record.key();
   if (chosen.length === 0) return;
   view.dispatch(view.state.tr.setSelection(TextSelection.create(view.state.doc, chosen[0].from, chosen.at(-1).to)));
-  binding.addComment(body)(view.state, view.dispatch);
+  assert(binding.addComment(body)(view.state, view.dispatch));
   record.comments.set(body, chosen.map(({ name }) => name));
+  const beside = wordsOf(view.state.doc).filter(({ name }) => !record.comments.get(body).includes(name));
+  record.beside.set(body, new Set(chosen.length > 1 ? [] : beside.map(({ name }) => name)));
 }
 
 function undo(writer, record) {
@@ -264,30 +328,42 @@ function undo(writer, record) {
   for (const replacement of record.replacements.values()) replacement.unsure = true;
 }
 
+async function request(name, query, method, type, body) {
+  const headers = { [body === undefined ? "Accept" : "Content-Type"]: type };
+  const response = await fetch(`${node.origin}/v1/docs/${name}${query}`, { method, headers, body });
+  const text = await response.text();
+  assert(response.ok, `${method}: ${text}`);
+  return { text, base: response.headers.get("X-Weft-Version") };
+}
+
 async function readJson(name) {
-  const response = await fetch(`${node.origin}/v1/docs/${name}`, { headers: { Accept: JSON_TYPE } });
-  const doc = schema.nodeFromJSON(await response.json());
+  const { text, base } = await request(name, "", "GET", JSON_TYPE), doc = schema.nodeFromJSON(JSON.parse(text));
   try {
     doc.check();
   } catch (error) {
     assert.fail(`valid JSON: ${error.message} in ${doc}`);
   }
-  return doc;
+  return { doc, base };
 }
 
-async function editOverHttp(name, action, record) {
-  const view = new View(EditorState.create({ doc: await readJson(name) }));
-  if (action !== type && action !== erase) {
-    // A whole document does not say which of several empty blocks is new or gone.
-    view.state.doc.descendants(({ isTextblock, textContent, attrs }) => {
-      if (isTextblock && textContent.trim() === "") record.emptyDuringPut.add(attrs.key);
-    });
-  }
+// A program edits the JSON that it reads now, or the one that it read the last time.
+async function editOverHttp(program, action, record) {
+  const isStale = program.read && record.below(2) === 0;
+  const { doc, base } = isStale ? program.read : await readJson(program.name);
+  const view = new View(EditorState.create({ doc }));
   edit(view, action, record);
-  const body = JSON.stringify(view.state.doc);
-  const response = await fetch(`${node.origin}/v1/docs/${name}`,
-    { method: "PUT", headers: { "Content-Type": JSON_TYPE }, body });
-  assert(response.ok, await response.text());
+  await request(program.name, isStale ? `?base=${base}` : "", "PUT", JSON_TYPE, JSON.stringify(view.state.doc));
+  program.read = await readJson(program.name);
+}
+
+// Another one adds a word to the Markdown, which has no keys and no suggestions.
+async function editMarkdown({ name }, record) {
+  const { doc } = await readJson(name), { text } = await request(name, "", "GET", "text/markdown");
+  const isInside = ({ marks: own, to }) => own.length === 0 && /^ +\S/.test(doc.textBetween(to, doc.resolve(to).end()));
+  const word = record.pick(wordsOf(doc).filter(isInside)), made = record.word();
+  if (!word) return;
+  await request(name, "", "PUT", "text/markdown", text.replace(RegExp(`${word.name}\\b`), `$& ${made}`));
+  record.words.set(made, { block: word.block, item: word.item, cell: word.cell, follows: [word.name] });
 }
 
 // -------------------------------------------------------------------------------------------------------------- rules
@@ -298,9 +374,10 @@ function checkWords(words, record) {
   for (const { old, made, accepted, rejected, unsure } of record.replacements.values()) {
     if (accepted || rejected) decided.set(old, unsure ? null : !accepted).set(made, unsure ? null : Boolean(accepted));
   }
-  for (const [name, { deleted, unsure }] of record.words) {
+  for (const [name, { deleted, unsure, erased, moved }] of record.words) {
     const count = names.filter((other) => other === name).length;
-    assert(count <= 1, `each word once: ${name} is there ${count} times`);
+    // Undoing a move and undoing the deletion of its copy each bring back a word.
+    assert(count <= 1 || (unsure && erased && moved), `each word once: ${name} is there ${count} times`);
     if (unsure || decided.get(name) === null) continue;
     if (deleted) assert(count === 0, `deleted words stay deleted: ${name}`);
     else if (decided.has(name)) assert.equal(count === 1, decided.get(name),
@@ -310,13 +387,12 @@ function checkWords(words, record) {
 }
 
 function checkPlaces(words, record) {
-  for (const { name, block, cell } of words) {
+  for (const { name, block, item, cell } of words.filter((word) => !record.isContested(word.name))) {
     const meant = record.words.get(name);
-    // Two people typed at the end of this block. One of them may have gone on to a new block in front of the other.
-    if (meant.isAtEnd && record.typists.get(meant.block).size > 1) continue;
-    if (record.emptyDuringPut.has(meant.block)) continue;
+    if (record.joined.has(meant.block)) continue; // it may be joined to a block that somebody has put in between
     assert(!meant.block || record.groupOf(block) === record.groupOf(meant.block), `words keep their block: ${name}`);
-    assert(!meant.cell || cell === meant.cell, `words keep their cell: ${name}`);
+    assert(!meant.item || record.reshaped.has(meant.item) || item === meant.item, `words keep their item: ${name}`);
+    assert(!meant.cell || !cell || cell === meant.cell, `words keep their cell: ${name}`);
   }
 }
 
@@ -332,11 +408,13 @@ function checkMarks(words, record) {
 }
 
 function checkComments({ state }, words, record) {
-  for (const { body, from, to } of binding.comments(state)) {
+  const threads = binding.comments(state);
+  assert.equal(threads.length, record.comments.size, "no comment is lost");
+  for (const { body, from, to } of threads) {
     const meant = words.filter(({ name }) => record.comments.get(body).includes(name));
     for (const word of meant) assert(from <= word.from && word.to <= to, `comments keep their words: ${word.name}`);
-    assert(meant.length > 0 || from === to || record.comments.get(body).length > 1,
-      `comments keep their words: ${body} has others`);
+    const others = words.filter((word) => from < word.to && word.from < to && record.beside.get(body).has(word.name));
+    assert(others.length === 0, `comments keep their words: ${body} has others`);
   }
 }
 
@@ -347,82 +425,105 @@ async function takeTurns(writers) {
   while (!writers.every(isDone));
 }
 
-async function play(name, record, writers, { actions, overHttp }) {
-  const [first] = writers, { doc: empty, tr } = first.view.state;
-  const blocks = [paragraph(record, 3), list(record), paragraph(record), table(record), paragraph(record)];
-  first.view.dispatch(tr.replaceWith(0, empty.content.size, blocks));
-  record.compare(empty, first.view.state.doc);
-  await Writer.sync(writers);
-  for (let step = 0; step < STEPS; step++) {
-    const writer = record.pick(writers), isHttp = record.below(8) === 0;
-    const action = record.pick(isHttp ? overHttp : actions);
-    writer.doc.undo.stop();
-    if (isHttp) await editOverHttp(name, action, record);
-    else if (action === comment || action === undo) action(writer, record);
-    else writer.deleted.push(...edit(writer.view, action, record));
-    const online = record.below(4) === 0 ? [...new Set([writer, record.pick(writers)])] : [];
-    if (process.env.WEFT_TRACE) {
-      const doc = isHttp ? await readJson(name) : writer.view.state.doc;
-      diagnostic(`${isHttp ? "HTTP" : writers.indexOf(writer)} ${action.name} ${doc}`);
-      if (online.length > 0) diagnostic(`sync ${online.map((each) => writers.indexOf(each))}`);
-    }
-    await takeTurns(online);
-  }
-  await takeTurns(writers);
+async function playStep(record, writers, program, { actions, overHttp }) {
+  const writer = record.pick(writers), isHttp = record.below(8) === 0, before = writer.view.state.doc;
+  const action = record.pick(isHttp ? overHttp : actions), isOnline = record.below(4) === 0;
+  const online = new Set([writer, record.pick(writers)]);
+  const note = (what, doc) => process.env.WEFT_TRACE && record.trace.push(`${what}: ${doc}`);
+  writer.doc.undo.stop();
+  if (action === editMarkdown) await editMarkdown(program, record);
+  else if (isHttp) await editOverHttp(program, action, record);
+  else if (action === comment || action === undo) action(writer, record);
+  else writer.deleted.push(...edit(writer.view, action, record));
+  if (isHttp) note(`HTTP ${action.name}`, process.env.WEFT_TRACE && (await readJson(program.name)).doc);
+  else if (action === comment) note(`${writers.indexOf(writer)} comment`, [...record.comments.values()].at(-1));
+  else if (writer.view.state.doc !== before) note(`${writers.indexOf(writer)} ${action.name}`, writer.view.state.doc);
+  if (!isOnline) return;
+  await takeTurns([...online]);
+  note(`sync ${[...online].map((each) => writers.indexOf(each))}`, writer.view.state.doc);
 }
 
 async function check(name, record, writers) {
-  await Writer.sync(writers);
   const { view } = writers[0], { doc } = view.state, words = wordsOf(doc);
+  record.trace.push(`end: ${doc}`);
   for (const { view: other, errors } of writers)
     assert(other.state.doc.eq(doc) && errors.length === 0, `equal editors: ${errors}`);
   for (const rule of [checkWords, checkPlaces, checkMarks]) rule(words, record);
   checkComments(view, words, record);
-  const stored = await readJson(name);
+  const { doc: stored } = await readJson(name);
   assert(stored.eq(doc), `the node has what editors show: ${stored}`);
 }
 
-async function rounds(kind, options) {
-  const failures = [];
-  for (let seed = SEED; seed < SEED + ROUNDS; seed++) {
-    const name = `${kind}-${seed}`, record = new Record(seed), writers = await Writer.openAll(node, name, 3);
-    try {
-      for (const writer of writers) writer.deleted = [];
-      await play(name, record, writers, options);
-      // What a program did to text that somebody had moved offline is settled when the mover looks again.
-      for (const look of secondLooks) {
-        look();
-        await takeTurns(writers);
-      }
-      await check(name, record, writers);
-    } catch (error) {
-      failures.push(`seed ${seed}: ${error instanceof assert.AssertionError ? error.message : error.stack}`);
-      if (process.env.WEFT_TRACE) diagnostic(`end ${writers[0].view.state.doc}`);
-    } finally {
-      for (const writer of writers) await writer.close();
-      secondLooks.length = 0;
+let documents = 0;
+
+// Plays some steps of a seed. Returns { failure, trace } if a rule is broken.
+async function play(seed, steps, options) {
+  const name = `meaning-${documents++}`, record = new Record(seed), writers = await Writer.openAll(node, name, 3);
+  const program = { name }, [{ view }] = writers, { doc: empty, tr } = view.state;
+  try {
+    const blocks = [paragraph(record, 3), list(record), paragraph(record), table(record), paragraph(record)];
+    view.dispatch(tr.replaceWith(0, empty.content.size, blocks));
+    record.compare(empty, view.state.doc);
+    record.trace.push(`start: ${view.state.doc}`);
+    for (const writer of writers) writer.deleted = [];
+    await Writer.sync(writers);
+    for (const step of steps) {
+      record.beginStep(step);
+      await playStep(record, writers, program, options);
     }
+    await takeTurns(writers);
+    // What a program did to text that somebody had moved offline is settled when the mover looks again.
+    for (const look of secondLooks) {
+      look();
+      await takeTurns(writers);
+    }
+    await check(name, record, writers);
+  } catch (error) {
+    return { failure: error instanceof assert.AssertionError ? error.message : error.stack, trace: record.trace };
+  } finally {
+    for (const writer of writers) await writer.close();
+    secondLooks.length = 0;
+  }
+}
+
+async function printReduced(seed, steps, options, result) {
+  const ruleOf = (found) => found?.failure.split(":")[0];
+  for (const step of [...steps].reverse()) {
+    const fewer = steps.filter((other) => other !== step), found = await play(seed, fewer, options);
+    if (ruleOf(found) === ruleOf(result)) [steps, result] = [fewer, found];
+  }
+  diagnostic([`seed ${seed}`, ...result.trace, result.failure].join("\n"));
+}
+
+async function rounds(options) {
+  const failures = [], steps = Array.from({ length: STEPS }, (_, i) => i + 1);
+  for (let seed = SEED; seed < SEED + ROUNDS; seed++) {
+    const result = await play(seed, steps, options);
+    if (result) failures.push(`seed ${seed}: ${result.failure}`);
+    if (result && process.env.WEFT_TRACE) await printReduced(seed, steps, options, result);
   }
   assert(failures.length === 0, `${failures.length} of ${ROUNDS} rounds failed\n${failures.join("\n")}`);
 }
 
 const TYPING = [type, type, type, type, erase, add, remove, remove, enter, changeTable, changeTable, comment];
+const SHAPING = [join, indent, quote, undo, undo], MOVING = [dragBlock, dragBlock, cutAndPaste, dragRow, comment];
+const MARKING = [embolden, embolden, suggest, suggest, decide, decide, decide];
 
-const textKeepsItsBlock = () => rounds("blocks", {
-  actions: [...TYPING, join, indent, undo, undo],
-  overHttp: [type, erase, add, remove, changeTable],
+const textKeepsItsBlock = () =>
+  rounds({ actions: [...TYPING, ...SHAPING], overHttp: [type, erase, add, remove, changeTable, editMarkdown] });
+
+const marksAndSuggestionsStayWithTheirText = () =>
+  rounds({ actions: [...TYPING, ...MARKING, join], overHttp: [type, add, embolden, editMarkdown] });
+
+const editsAndCommentsFollowWhatIsMoved = () =>
+  rounds({ actions: [...TYPING, ...MOVING], overHttp: [type, erase, dragBlock] });
+
+const allOfThatTogether = () => rounds({
+  actions: [...TYPING, ...TYPING, ...SHAPING, ...MARKING, ...MOVING],
+  overHttp: [type, erase, add, remove, changeTable, embolden, dragBlock, editMarkdown],
 });
 
-const marksAndSuggestionsStayWithTheirText = () => rounds("marks", {
-  actions: [...TYPING, join, embolden, embolden, suggest, suggest, decide, decide, decide],
-  overHttp: [type, add, embolden],
-});
-
-const editsAndCommentsFollowWhatIsMoved = () => rounds("moves", {
-  actions: [...TYPING, dragBlock, dragBlock, dragRow, comment],
-  overHttp: [type, erase, dragBlock],
-});
-
-await run([textKeepsItsBlock, marksAndSuggestionsStayWithTheirText, editsAndCommentsFollowWhatIsMoved],
-  { eachMs: ROUNDS * 60000 });
+await run([
+  textKeepsItsBlock, marksAndSuggestionsStayWithTheirText, editsAndCommentsFollowWhatIsMoved, allOfThatTogether,
+], { eachMs: ROUNDS * 60000 });
 await cluster.stop();

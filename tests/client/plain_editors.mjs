@@ -16,7 +16,8 @@ const suggestion = (name) => Mark.create({ name, inclusive: false, addAttributes
 export const schema = getSchema([...OLDER, suggestion("insertion"), suggestion("deletion"),
   Node.create({ name: "footnote", group: "inline", inline: true, content: "text*" }),
   Node.create({ name: "image", group: "block", addAttributes: () => ({ src: {}, alt: {} }) }),
-  Extension.create({ addGlobalAttributes: () => [{ types: ["paragraph", "tableCell"], attributes: { key: {} } }] })]);
+  Extension.create({
+    addGlobalAttributes: () => [{ types: ["paragraph", "listItem", "tableCell"], attributes: { key: {} } }] })]);
 
 /** Stands in for an EditorView. */
 export class View {

@@ -175,6 +175,40 @@ const theMoverCarriesTheTextOfSomebodyWhoHasLeft = () => Scene.play([p("one"), p
   await until("the text is carried", () => String(ada.view.state.doc) === `doc(${p("two")}, ${p("one more")})`);
 });
 
+const ERRANDS = [p("Plan"), p("Call the bank"), p("end")];
+
+const formattingFollowsAMovedBlock = () => Scene.play(ERRANDS, async (scene, ada, ben) => {
+  const [bold, deletion] = [marks.bold.create(), marks.deletion.create({ id: 1 })];
+  dragToEnd(ada.at("Call|"));
+  for (const [pattern, mark] of [["|Call|", bold], ["|bank|", deletion]])
+    ben.at(pattern).change((tr) => tr.addMark(tr.selection.from, tr.selection.to, mark));
+  ben.change((tr) => tr.setBlockType(tr.selection.from, tr.selection.to, schema.nodes.heading));
+  const heading = make("heading")(schema.text("Call", [bold]), " the ", schema.text("bank", [deletion]));
+  await scene.shows(p("Plan"), p("end"), heading);
+});
+
+const editsOfACopyGoBackWhenTheMoveIsUndone = () => Scene.play(ERRANDS, async (scene, ada, ben) => {
+  dragToEnd(ada.at("Call|"));
+  await scene.sync();
+  comment(ben, "|bank|");
+  ben.at("Call|").type(" up");
+  await scene.sync();
+  undo(ada);
+  await scene.shows(p("Plan"), p("Call up the bank"), p("end"));
+  assert.deepEqual(quotesOf(ben), ["bank"]);
+  binding.redo(ada.view.state, ada.view.dispatch);
+  await scene.shows(p("Plan"), p("end"), p("Call up the bank"));
+});
+
+const theEndOfALineThatIsCutFollowsItButNotTheNextLine = () => Scene.play(ERRANDS, async (scene, ada, ben) => {
+  comment(ben.at("bank|").type(" now"), "|bank now|");
+  ben.at("end|").type("!");
+  ada.at("|Call the bank|").change((tr) => tr.deleteSelection()).change((tr) => tr.join(8));
+  ada.at("Plan|").change((tr) => tr.insertText("Call the bank"));
+  await scene.shows(p("PlanCall the bank now"), p("end!"));
+  assert.deepEqual(quotesOf(ada), ["bank now"]);
+});
+
 const CITATION = p("See", footnote("Smith, page"), ".");
 
 const twoPeopleTypeInOneFootnote = () => Scene.play([CITATION], async (scene, ada, ben) => {
@@ -261,6 +295,7 @@ await run([
   acceptingWinsOverRejectingEvenWithoutAnEditor, aDecisionThatWasUndoneDoesNotCount,
   rowsAndColumnsThatMoveKeepTheirText, rowsThatTwoPeopleAppendDoNotInterleave, whatIsDoneToAMovedItemFollowsIt,
   twoDragsLeaveOneBlockAndEitherMayUndo, aSentenceThatIsCutAndPastedKeepsItsCommentAndLateText,
+  formattingFollowsAMovedBlock, editsOfACopyGoBackWhenTheMoveIsUndone, theEndOfALineThatIsCutFollowsItButNotTheNextLine,
   theMoverCarriesTheTextOfSomebodyWhoHasLeft, twoPeopleTypeInOneFootnote,
   aFootnoteOfVersion010StaysAsItIsUntilItIsEdited, imagesInMarkdownAreShownByASchemaThatHasThemAsBlocks,
   aSchemaWithOneTopBoxShowsWhatIsBesideIt, aPluginThatNamesBlocksWritesNothingIntoAnEmptyDocument,

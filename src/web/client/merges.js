@@ -4,6 +4,8 @@
 //     two people moved the same text               the older copy is moved onto the newer one
 //     text was deleted while it was moved          its copy is deleted
 //     text was typed into text that was moved      it is moved into the copy
+//     text was formatted while it was moved        its copy is formatted, by the mover
+//     a move was undone                            the copy counts as moved back
 //     a replacement was accepted and rejected      the new text is undeleted
 //
 // Whoever made the late edit does this as soon as they learn of the move. They may have left by then, so the mover
@@ -17,6 +19,8 @@ import { idAfter, joinMoves } from "./moves.js";
 /** @import { WeftDocument } from "./types.js" */
 
 export const SECOND_LOOK_MS = 2100; // long enough for an author who is online to go first
+const UNDOABLE_MOVES_MAX = 64;
+const FORMAT_KEY = /^([^$]|\$(type|shape|marks)$)/;
 const REJECTED = "$rejected/";
 const REJECTED_RUNS_MAX = 400; // so that they fit into one value
 /** @type {Set<unknown>} */
@@ -35,6 +39,8 @@ function sharedOffsets(a, b) {
   const from = Math.max(0, shift);
   return Array.from({ length: Math.max(0, Math.min(a.length, shift + b.length) - from) }, (_, i) => from + i);
 }
+
+const contains = (runs, id) => runs.some((run) => sharedOffsets(run, { first: id, length: 1 }).length > 0);
 
 /**
  * Groups runs into moves. The notes of one move have consecutive ids.
@@ -62,6 +68,12 @@ export class Merges {
   #runs = new Map(); // those near the moves that have arrived, by their notes
   /** @type {Set<string>} */
   #subjects = new Set(); // deleted elements whose values have changed
+  /** @type {Map<string, RecordedMove>} */
+  #ownRuns = new Map(); // the user's own, near the formatting that has arrived
+  /** @type {Map<string, number>} */
+  #arrived = new Map(); // that formatting: how many notes have a mark's id, or an element as their subject
+  /** @type {Move[][]} */
+  #undoable = []; // the user's latest moves
 
   /**
    * @param {WeftDocument} document
@@ -72,8 +84,12 @@ export class Merges {
     this.#document = document;
     this.#host = host;
     this.#notes = notes;
+    this.#addEditors();
     document.on("rich", () => this.#settle()); // before any editor shows the change
-    document.on("change", ({ origin }) => origin === "remote" || this.#own.add(notes.agent));
+    document.on("change", ({ origin }) => {
+      if (origin !== "remote") this.#own.add(notes.agent);
+      if (origin === "undo") this.#reverseUndoneMoves();
+    });
   }
 
   /**
@@ -84,24 +100,38 @@ export class Merges {
     return this.#own.has(agentOf(id));
   }
 
+  #addEditors() {
+    for (const agent of this.#host.editors()) this.#own.add(agent.toString(16));
+  }
+
   /** @param {ReturnType<RichDocument["changes"]>} changes what notes have just changed; may be none */
   changed(changes) {
-    if (changes.every(({ kind }) => kind === "root")) return;
-    for (const agent of this.#host.editors()) this.#own.add(agent.toString(16));
+    const matters = ({ kind, id, from, to }) =>
+      kind === "move" || (kind === "element" && from === to) || (kind === "marks" && !this.isOwn(id));
+    const found = changes.filter(matters);
+    if (found.length > 0) this.#addEditors();
     if (this.#own.size === 0) return;
     const searched = new Set();
-    for (const { kind, id, from, to } of changes) {
-      if (kind === "element" && from === to) this.#subjects.add(id);
-      if (kind !== "move" || searched.has(`${from} ${to}`)) continue;
-      searched.add(`${from} ${to}`);
-      for (const run of this.#notes.core.moves(from, to)) this.#runs.set(run.note, run);
+    for (const { kind, id, from, to } of found) {
+      if (kind === "element") this.#subjects.add(id);
+      if (kind !== "move") this.#arrived.set(id, (this.#arrived.get(id) ?? 0) + 1);
+      const place = `${kind === "move"} ${from} ${to}`;
+      for (const run of searched.has(place) ? [] : this.#notes.core.moves(from, to)) {
+        if (kind === "move") this.#runs.set(run.note, run);
+        else if (this.isOwn(run.note)) this.#ownRuns.set(run.note, run);
+      }
+      searched.add(place);
     }
   }
 
-  /** Forgets what has not been settled, because ids mean something else after a renewal. */
+  /** Forgets everything, because ids mean something else after a renewal. */
   reset() {
-    this.#runs.clear();
-    this.#subjects.clear();
+    this.#clear();
+    this.#undoable = [];
+  }
+
+  #clear() {
+    for (const collected of [this.#runs, this.#subjects, this.#ownRuns, this.#arrived]) collected.clear();
   }
 
   // Makes `call` an edit that undo skips.
@@ -110,12 +140,14 @@ export class Merges {
   }
 
   #settle() {
-    if (this.#runs.size + this.#subjects.size === 0) return;
-    const moves = groupRuns(this.#runs);
+    if (this.#runs.size + this.#arrived.size === 0) return;
+    const [moves, ownMoves] = [this.#runs, this.#ownRuns].map(groupRuns);
     const subjects = [...this.#subjects];
-    this.reset();
+    const arrived = new Map(this.#arrived);
+    this.#clear();
     if (!this.#host.mayWrite()) return;
     for (const subject of subjects) this.#settleDecision(subject);
+    for (const move of ownMoves) if (move.every((run) => this.#isMoved(run))) this.#carryFormatting(move, arrived);
     for (const move of moves) this.#settleMove(move, moves, false);
   }
 
@@ -178,6 +210,58 @@ export class Merges {
       for (const move of moves) if (this.isOwn(move[0].note)) this.#settleMove(move, moves, true);
     };
     holdLater(SECOND_LOOK_MS, look);
+    this.#undoable = [...this.#undoable.slice(1 - UNDOABLE_MOVES_MAX), runs];
+  }
+
+  // Undoing a move deletes the copy. What others have done to the copy must go back to the original.
+  #reverseUndoneMoves() {
+    for (const runs of this.#undoable) {
+      const reverse = runs.map((run) => ({ ...run, first: run.copy, copy: run.first }));
+      if (runs.every((run) => this.#isMoved(run)) || !reverse.every((run) => this.#isMoved(run))) continue;
+      this.#undoable = this.#undoable.filter((other) => other !== runs);
+      this.#edit(() => reverse.forEach((run) => this.#notes.move(run)));
+      this.moved(reverse);
+    }
+  }
+
+  // The index behind an element.
+  #indexAfter(id) {
+    const { core } = this.#notes;
+    const index = core.indexOf(id);
+    return core.isVisible(id) ? index + core.charAt(index).length : index;
+  }
+
+  /**
+   * Repeats other people's notes on the copy. They have arrived after the move, so the copy lacks them.
+   * @param {RecordedMove[]} move
+   * @param {Map<string, number>} arrived see #arrived
+   */
+  #carryFormatting(move, arrived) {
+    const notes = this.#notes;
+    const { core } = notes;
+    const take = (key) => {
+      const count = arrived.get(key) ?? 0;
+      arrived.set(key, count - 1);
+      return count > 0;
+    };
+    const late = core
+      .notesOn(move)
+      .reverse()
+      .filter(
+        ({ id, first, last }) => [first, last ?? first].some((end) => contains(move, end)) && take(last ? id : first),
+      )
+      .filter(({ id, values }) => !this.isOwn(id) && Object.keys(values).some((key) => FORMAT_KEY.test(key)));
+    const { copy, length } = move[move.length - 1];
+    for (const { first, isAfter, last, values } of late.reverse()) {
+      const entries = Object.entries(values).filter(([key]) => FORMAT_KEY.test(key));
+      const start = core.follow(contains(move, first) ? first : move[0].copy);
+      this.#edit(() => {
+        if (!last) return notes.set(start, Object.fromEntries(entries));
+        const from = isAfter && contains(move, first) ? this.#indexAfter(start) : notes.indexOf(start);
+        const to = this.#indexAfter(core.follow(contains(move, last) ? last : idAfter(copy, length - 1)));
+        if (from < to) for (const [key, value] of entries) notes.mark(key, value, from, "before", to, "after");
+      });
+    }
   }
 
   /**
@@ -279,11 +363,9 @@ export class Merges {
     const { first, length, until } = move[i];
     if (until === "next" && i + 1 < move.length) return notes.indexOf(move[i + 1].first);
     const last = idAfter(first, length - 1);
-    const index = notes.indexOf(last) + (notes.core.isVisible(last) ? 1 : 0);
-    if (until !== "line") return index;
-    const isMoved = (id) => move.some((run) => sharedOffsets(run, { first: id, length: 1 }).length > 0);
-    const isOther = ({ id, gone, start }) => gone && start === index && !isMoved(id);
-    return notes.lines(index, index).findLast((line) => !isOther(line))?.end ?? index;
+    const index = this.#indexAfter(last);
+    const isAtEnd = index === notes.length || notes.core.charAt(index) === "\n";
+    return until === "line" && !isAtEnd ? notes.core.lineEnd(last) : index;
   }
 
   // Moves the text that is visible in a run to the same place in its copy.
@@ -304,8 +386,9 @@ export class Merges {
       const to = indexAt(offset + 1);
       if (from < to && (forAll || notes.core.runs(from, to).some((run) => this.isOwn(run.first))))
         this.#edit(() => this.#carry(move, anchor, from, to));
-      const [line] = from < to && start > 0 ? notes.lines(from, from) : [];
-      if (line?.id && line.start === line.end && sharedOffsets(move[i], { first: line.id, length: 1 }).length > 0)
+      const place = this.#indexAfter(anchor);
+      const [line] = from < to && start > 0 ? notes.lines(place, place) : [];
+      if (line?.id && line.start === line.end && contains([move[i]], line.id))
         this.#edit(() => this.#remove([line.id]));
     }
   }
@@ -327,8 +410,7 @@ export class Merges {
     const notes = this.#notes;
     const { core } = notes;
     const copy = core.follow(anchor);
-    const place = notes.indexOf(copy);
-    const index = core.isVisible(copy) ? place + core.charAt(place).length : place;
+    const index = this.#indexAfter(copy);
     const target = notes.lines(index, index)[0];
     const lines = notes.lines(from, to);
     const home = lines.findLast(({ start }) => start <= from);
@@ -349,7 +431,7 @@ export class Merges {
       const depth = path.findIndex((id) => !boxes.has(id));
       if (depth >= 0) notes.set(path[depth], { $parent: boxes.get(path[depth - 1]) });
     }
-    notes.delete(from, to - from);
+    notes.delete(from, to - from, true);
     const start = index > from ? index - text.length : index;
     notes.insert(start, text);
     for (const { at, values } of typed) {

@@ -5,7 +5,7 @@
 /** @import { Move, Run } from "../core/rich.js" */
 
 /**
- * Deleted text. endsLine: its last line was removed as a block.
+ * Deleted text. endsLine: it has all the text of its last line.
  * @typedef {{ text: string, runs: Run[], endsLine: boolean }} Cut
  */
 /** @typedef {{ text: string, id: string }} Insertion `id` is that of the first element */

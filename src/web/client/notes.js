@@ -33,7 +33,7 @@ import { Clipboard } from "./moves.js";
 /**
  * @typedef {object} Edit
  * @property {Note[]} notes
- * @property {Map<string, Values>} values what they set, by subject
+ * @property {Map<string, Values[]>} values what they set, by subject
  * @property {string[]} joins the "\n" that were deleted without their lines
  * @property {Cut[]} cuts
  * @property {Insertion[]} insertions
@@ -99,6 +99,9 @@ class Watcher {
 
 // Splits values into groups that each fit a note. refuse(error) is called for a value that fits none.
 function groupsOf(values, refuse) {
+  const keys = Object.keys(values);
+  if (3 * JSON.stringify([keys, values]).length + keys.length * VALUE_OVERHEAD_BYTES <= VALUES_BYTES_MAX)
+    return [values];
   const groups = [Object.create(null)];
   let free = VALUES_BYTES_MAX;
   for (const [key, value] of Object.entries(values)) {
@@ -189,7 +192,7 @@ export class Notes {
    */
   values(id) {
     const stored = this.#isNew(id) ? Object.create(null) : this.core.values(id);
-    return Object.assign(stored, this.#pending?.values.get(id));
+    return Object.assign(stored, ...(this.#pending?.values.get(id) ?? []));
   }
 
   /**
@@ -252,19 +255,21 @@ export class Notes {
    * insert afterwards.
    * @param {number} index
    * @param {number} length
+   * @param {boolean} isPart whether it is only a part of its line, even if the rest of that is deleted
    */
-  delete(index, length) {
+  delete(index, length, isPart = false) {
     const end = index + length;
     if (this.core.isRich()) {
       const text = this.read(index, end);
       let endsLine = false;
-      for (const line of text.includes("\n") ? this.lines(index, end) : []) {
-        if (line.start <= index || line.id === null || line.gone) continue;
+      for (const line of length > 1 || text === "\n" ? this.lines(index, end) : []) {
+        if (line.start < index || (line.gone && line.start === end)) continue;
         endsLine = line.end <= end;
+        if (line.start === index || line.id === null || line.gone) continue;
         if (endsLine) this.set(line.id, { $gone: true });
         else this.#editing.joins.push(line.id);
       }
-      this.#editing.cuts.push({ text, runs: this.core.runs(index, end), endsLine });
+      this.#editing.cuts.push({ text, runs: this.core.runs(index, end), endsLine: endsLine && !isPart });
     }
     this.#document.text.delete(index, length);
   }
@@ -369,7 +374,7 @@ export class Notes {
   #add(note) {
     const { notes, values } = this.#editing;
     notes.push(note);
-    values.set(note.id, Object.assign(values.get(note.id) ?? Object.create(null), note.values));
+    values.set(note.id, [...(values.get(note.id) ?? []), note.values]);
   }
 
   #commit(notes) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // JavaScript wrapper for rich text in weft_core_full.wasm; see weft/rich.h and core_rich.c.
 //
-// An id is a string, "AGENT.SEQ" with the agent in hex, or ROOT. Values are objects without a prototype. The keys in
+// An id is a string, "AGENT.SEQ" with the agent in hex, or ROOT. Values are objects that inherit no keys. The keys in
 // REFERENCES hold ids, all others hold JSON values, and `undefined` removes a key. Indexes are UTF-16 units.
 import { formatAuthor, parseAuthor } from "./author.js";
 import { check, position } from "./core.js";
@@ -48,9 +48,13 @@ const UNTIL = [null, "next", "line"];
 const MOVE_WORDS = 9; // of struct weft_rich_move, which consists of 64-bit words
 const BLAME_BYTES = 28; // of put_blame() in core_past.c
 const [UNDELETE, DELETE_BACKWARD] = [2, 3]; // see rich_deletes()
+const SHORT_BYTES_MAX = 32; // for such strings, a loop is faster than starting the encoder or the decoder
+const NO_KEYS = Object.freeze(Object.create(null)); // as a prototype; engines make objects without any much slower
 const encoder = new TextEncoder();
 
 let lastAgent = { text: "0", number: 0n }; // neighbouring ids usually have the same agent, and converting it is slow
+const recentStrings = new Array(256).fill(""); // by a hash of their bytes; most keys and values repeat
+let encoded = new DataView(new ArrayBuffer(1024)); // the last result of encodeValues()
 
 const textOf = (value) => (typeof value === "string" ? value : "");
 const orNull = (id) => (id === ROOT ? null : id);
@@ -73,31 +77,58 @@ function parseId(id) {
   const dot = id.indexOf(".");
   const agent = id.slice(0, dot);
   if (agent !== lastAgent.text) lastAgent = { text: agent, number: BigInt(`0x${agent}`) };
-  return [lastAgent.number, BigInt(id.slice(dot + 1))];
+  const seq = id.slice(dot + 1);
+  return [lastAgent.number, BigInt(seq.length < 16 ? Number(seq) : seq)];
 }
 
+// The result is valid until the next call.
 function encodeValues(values) {
-  const entries = Object.entries(values).map(([key, value]) =>
-    value === undefined || isReference(key, value) ? [key, value, REF] : [key, canonicalJson(value), JSON_VALUE],
-  );
-  const bytes = new Uint8Array(entries.reduce((size, [key, value]) => size + 24 + 3 * (key + value).length, 4));
-  const data = new DataView(bytes.buffer);
+  const keys = Object.keys(values);
   let at = 0;
-  const putNumber = (number) => data.setUint32((at += 4) - 4, number, true);
+  const putNumber = (number) => encoded.setUint32((at += 4) - 4, number, true);
   const putString = (text) => {
-    const { written } = encoder.encodeInto(text, bytes.subarray(at + 4));
-    putNumber(written);
-    at += written;
+    const needed = at + 3 * text.length + 32; // with what follows it
+    if (needed > encoded.byteLength) {
+      const larger = new Uint8Array(2 * needed);
+      larger.set(new Uint8Array(encoded.buffer));
+      encoded = new DataView(larger.buffer);
+    }
+    let size = 0;
+    for (let unit; size < SHORT_BYTES_MAX && (unit = text.charCodeAt(size)) < 0x80; size++)
+      encoded.setUint8(at + 4 + size, unit);
+    if (size < text.length) size = encoder.encodeInto(text, new Uint8Array(encoded.buffer, at + 4)).written;
+    putNumber(size);
+    at += size;
   };
-  putNumber(entries.length);
-  for (const [key, value, type] of entries) {
+  putNumber(keys.length);
+  for (const key of keys) {
+    const value = values[key];
     putString(key);
-    putNumber(value === undefined ? NONE : type);
-    if (value === undefined) continue;
-    if (type === JSON_VALUE) putString(value);
-    else for (const half of parseId(value)) data.setBigUint64((at += 8) - 8, half, true);
+    if (value === undefined) putNumber(NONE);
+    else if (isReference(key, value)) {
+      putNumber(REF);
+      for (const half of parseId(value)) encoded.setBigUint64((at += 8) - 8, half, true);
+    } else {
+      putNumber(JSON_VALUE);
+      putString(canonicalJson(value));
+    }
   }
-  return bytes.subarray(0, at);
+  return new Uint8Array(encoded.buffer, 0, at);
+}
+
+/**
+ * For each agent among some runs, the seqs from its first element up to its last one.
+ * @param {Run[]} runs
+ * @returns {[agent: bigint, first: bigint, end: bigint][]}
+ */
+function spansOf(runs) {
+  const spans = new Map();
+  for (const { first, length } of runs) {
+    const [agent, seq] = parseId(first);
+    const [from, end] = spans.get(agent) ?? [Infinity, 0];
+    spans.set(agent, [Math.min(from, Number(seq)), Math.max(end, Number(seq) + length)]);
+  }
+  return [...spans].map(([agent, [from, end]]) => [agent, BigInt(from), BigInt(end)]);
 }
 
 // Splits a run of deletes where undeletes have cancelled some of it.
@@ -148,13 +179,24 @@ class Reader {
   }
 
   id() {
-    this.at += 16;
-    return formatId(this.data.getBigUint64(this.at - 16, true), this.data.getBigUint64(this.at - 8, true));
+    const agent = this.data.getBigUint64((this.at += 16) - 16, true);
+    const isShort = this.data.getUint32(this.at - 4, true) === 0;
+    return formatId(
+      agent,
+      isShort ? this.data.getUint32(this.at - 8, true) : this.data.getBigUint64(this.at - 8, true),
+    );
   }
 
   string() {
     const size = this.number();
-    return this.core.string((this.at += size) - size, size);
+    const start = (this.at += size) - size;
+    if (size > SHORT_BYTES_MAX) return this.core.string(start, size);
+    let hash = size;
+    for (let i = 0; i < size; i++) hash = (31 * hash + this.data.getUint8(start + i)) % recentStrings.length;
+    const known = recentStrings[hash];
+    let same = 0;
+    while (same < size && known.charCodeAt(same) === this.data.getInt8(start + same) >>> 0) same++;
+    return same === size && known.length === size ? known : (recentStrings[hash] = this.core.string(start, size));
   }
 
   /**
@@ -163,7 +205,7 @@ class Reader {
    * @returns {Values}
    */
   values(removals = false) {
-    const values = Object.create(null);
+    const values = Object.create(NO_KEYS);
     for (let count = this.number(); count > 0; count--) {
       const key = this.string();
       const type = this.number();
@@ -206,10 +248,10 @@ export class RichDocument {
   }
 
   #callWithValues(name, handle, values, ...rest) {
-    check(
-      this.core.with([encodeValues(values)], ([at]) => this.doc.exports[name](handle, at, ...rest)),
-      name,
-    );
+    const at = this.core.copyIn(encodeValues(values));
+    const status = this.doc.exports[name](handle, at, ...rest);
+    this.core.release(at);
+    check(status, name);
     return formatId(this.core.number(0), this.core.number(1));
   }
 
@@ -333,23 +375,43 @@ export class RichDocument {
    * @param {Run[]} runs
    */
   deletes(runs) {
-    const spans = new Map();
-    for (const { first, length } of runs) {
-      const [agent, seq] = parseId(first);
-      const [from, end] = spans.get(agent) ?? [Infinity, 0];
-      spans.set(agent, [Math.min(from, Number(seq)), Math.max(end, Number(seq) + length)]);
-    }
-    return [...spans].flatMap(([agent, [from, end]]) => {
+    return spansOf(runs).flatMap((span) => {
       const read = (reader) => ({
         kind: reader.number(),
         length: reader.number(),
         atom: reader.id(),
         first: reader.id(),
       });
-      const all = this.#list(read, "rich_deletes", agent, BigInt(from), BigInt(end));
+      const all = this.#list(read, "rich_deletes", ...span);
       const undeletes = all.filter(({ kind }) => kind === UNDELETE);
       return all.filter(({ kind }) => kind !== UNDELETE).flatMap((run) => partsInForce(run, undeletes));
     });
+  }
+
+  /**
+   * The notes in force that format any of some elements, and perhaps a few more, in the order in which they arrived.
+   * `first` is the subject, or the first element of a mark. Only marks have a `last`. It reads all notes.
+   * @param {Run[]} runs
+   */
+  notesOn(runs) {
+    const read = (/** @type {Reader} */ reader) => ({
+      id: reader.id(),
+      first: reader.id(),
+      isAfter: reader.number() !== 0,
+      last: orNull(reader.id()),
+      values: reader.values(true),
+    });
+    return spansOf(runs).flatMap((span) => this.#list(read, "rich_notes", ...span));
+  }
+
+  /**
+   * The index of the first "\n" behind an element, even if that is deleted. It reads the whole text.
+   * @param {string} id
+   */
+  lineEnd(id) {
+    this.#call("rich_line_end", ...parseId(id));
+    const found = formatId(this.core.number(0), this.core.number(1));
+    return found === ROOT ? this.doc.length : this.indexOf(found);
   }
 
   /** @param {string} id */

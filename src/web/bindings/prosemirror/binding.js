@@ -336,7 +336,7 @@ export class Binding {
       const edit = () => this.doc.transact(call, this.view);
       return isUndoable ? edit() : this.doc.undo.ignore(edit);
     };
-    if (steps.length === 1 && transact(() => notes.edit(() => writeText(notes, shadow, steps[0])))) return;
+    if (steps.length === 1 && transact(() => this.#writeText(shadow, steps[0], doc))) return;
     const old = shadow.node;
     if (this.#outline.gone.size > 0) notes.mend();
     transact(() => {
@@ -348,6 +348,19 @@ export class Binding {
       }
       notes.edit(() => write(notes, this.#currentShadow(), doc, mapping));
     });
+  }
+
+  // Most edits are keys. The editor has their result already, so it need not be read and built again.
+  #writeText(shadow, step, doc) {
+    const edit = this.#notes.edit(() => writeText(this.#notes, shadow, step));
+    if (typeof edit === "boolean" || !this.#outline.takeOver(edit)) return Boolean(edit);
+    const $pos = doc.resolve(step.from);
+    this.#watcher.take();
+    for (let depth = 0; depth <= $pos.depth; depth++) {
+      shadow.node = $pos.node(depth);
+      shadow = shadow.children?.[$pos.index(depth)];
+    }
+    return true;
   }
 
   #show(reveal) {

@@ -31,6 +31,11 @@ import { EMBED, END_TYPE, NO_VALUES } from "./outline.js";
 const INLINE_DEPTH_MAX = 16; // WEFT_RICH_INLINE_DEPTH_MAX
 const REFITTED_MAX = 64; // if more children of a box change, fitting all of them costs little more
 
+function isEmpty(values) {
+  for (const key in values) if (key !== undefined) return false;
+  return true;
+}
+
 // Few schemas validate their attributes, and an exception while drawing would break the editor of every reader.
 function canDraw(type, attrs) {
   try {
@@ -45,6 +50,7 @@ function canDraw(type, attrs) {
 
 /** The attributes that a node type or mark type takes from stored values; null if it refuses them. */
 export function attrsOf(type, values) {
+  if (type.defaultAttrs && isEmpty(type.attrs)) return type.defaultAttrs;
   const attrs = Object.create(null);
   let isUnusual = false;
   try {
@@ -77,7 +83,7 @@ export function markOf(schema, key, value) {
 // Marks are added in the order of their names and values, so all editors agree on which exclude others or come first.
 function marksOf(parent, stored) {
   let set = Mark.none;
-  if (typeof stored !== "object" || stored === null) return set;
+  if (typeof stored !== "object" || stored === null || isEmpty(stored)) return set;
   const marks = Object.keys(stored)
     .map((key) => markOf(parent.schema, key, stored[key]))
     .filter((mark) => mark !== null)

@@ -37,21 +37,47 @@ function changesOf(schema, stored, wanted) {
   return changes;
 }
 
+// Returns a function that gives the stored stretches of a span. It reads those of adjacent spans at once.
+function readerOf(notes, spans) {
+  const ends = new Map();
+  for (let i = spans.length - 1; i >= 0; i--)
+    ends.set(spans[i], spans[i + 1]?.from === spans[i].to ? ends.get(spans[i + 1]) : spans[i].to);
+  let stretches = [];
+  let next = 0;
+  return (span) => {
+    const { from, to } = span;
+    while (stretches[next]?.end <= from) next++;
+    if (!(stretches[next]?.start <= from && stretches[stretches.length - 1].end >= to))
+      [stretches, next] = [notes.marks(from, ends.get(span)), 0];
+    const found = [];
+    for (let i = next; stretches[i]?.start < to; i++)
+      found.push({
+        start: Math.max(from, stretches[i].start),
+        end: Math.min(to, stretches[i].end),
+        marks: stretches[i].marks,
+      });
+    return found;
+  };
+}
+
 /**
  * Gives spans of the text their marks.
  *
  * @param spans [{ from, to, marks }] in the editor's order. `marks` is null for a "\n", which any mark may cross.
  * @param typed whether the spans are one typed key. Its marks always grow, or each further key would need a note.
+ * @returns the stored stretches of the last span; null if any marks had to be written
  */
 export function writeMarks(notes, schema, spans, typed) {
   const runs = [];
   const open = new Map();
+  let stretches = [];
+  const read = readerOf(notes, spans);
   for (const span of spans) {
     if (span.marks === null) {
       for (const run of open.values()) if (run.reach === span.from) run.reach = span.to;
       continue;
     }
-    for (const { start, end, marks } of notes.marks(span.from, span.to)) {
+    for (const { start, end, marks } of (stretches = read(span))) {
       for (const change of changesOf(schema, marks, span.marks)) {
         let run = open.get(change.key);
         if (run?.reach !== start || (run.mark && change.mark ? !run.mark.eq(change.mark) : run.mark !== change.mark))
@@ -71,4 +97,5 @@ export function writeMarks(notes, schema, spans, typed) {
       tight && mark && !typed ? "after" : "before",
     );
   }
+  return runs.length === 0 ? stretches : null;
 }

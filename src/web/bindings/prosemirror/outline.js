@@ -4,7 +4,7 @@
 // The core decides what the tree is (weft/rich.h). This file splices changed lines into its copy, which is exact as
 // long as they stay within one table cell, or outside all tables. For any other change it asks the core for the
 // structure again, which reads no text. `shadow`, `refused` and `fitted` are caches of fit.js; see invalidate().
-import { sameHead } from "./common.js";
+import { sameHead, sameValue } from "./common.js";
 
 /** @import { Changes, Notes } from "../../client/notes.js" */
 /** @import { Block, Values } from "../../core/rich.js" */
@@ -116,7 +116,8 @@ function readContent(notes, found) {
     for (let at = start; at < end;) {
       while (stretches[next].end <= at) next++;
       const { marks, end: stop } = stretches[next];
-      for (const part of text.slice(at - first, Math.min(stop, end) - first).split(/(\ufffc)/)) {
+      const stretch = text.slice(at - first, Math.min(stop, end) - first);
+      for (const part of stretch.includes(EMBED) ? stretch.split(/(\ufffc)/) : [stretch]) {
         const element = part === EMBED ? notes.idAt(at) : undefined;
         if (part !== "") pieces.push({ text: part, marks, embed: element ? notes.values(element) : null, id: element });
         at += part.length;
@@ -175,12 +176,41 @@ export class Outline {
       this.root.values = this.#notes.values("root");
       invalidate(this.root);
     }
-    const work = { regroup: false, covered: -1 };
+    const size = ranges.reduce((sum, { from, to }) => sum + to - from, 0);
+    if (size > UNCHECKED_MAX && 2 * size > this.#notes.length) return this.#readAll();
+    const work = { regroup: false, covered: -1, parts: new Set() };
     const moved = this.#updateBoxes(boxes, work);
-    if (ranges.reduce((sum, { from, to }) => sum + to - from, 0) > UNCHECKED_MAX) this.#notes.structure();
+    const structure = size > UNCHECKED_MAX ? this.#notes.structure() : undefined;
     for (const { from, to } of [...ranges, ...moved].sort((a, b) => a.from - b.from))
       if (to > work.covered) this.#reread(Math.max(from, work.covered), to, work);
-    if (work.regroup) this.#regroup();
+    if (work.regroup || work.parts.size > 0) this.#regroup(structure);
+  }
+
+  /**
+   * Takes over the result of writeText() without reading it back, if it changes nothing but plain pieces of its line.
+   * Returns whether it did.
+   */
+  takeOver({ line, offset, text, marks }) {
+    const isPlain = !text.includes(EMBED) && !text.includes("\n") && line.pieces.every(({ embed }) => embed === null);
+    if (!isPlain || line.length === 0 || this.#lines.get(line.id) !== line) return false;
+    const pieces = [];
+    const add = (part, own) => {
+      if (pieces.length > 0 && sameValue(pieces[pieces.length - 1].marks, own)) pieces[pieces.length - 1].text += part;
+      else if (part !== "") pieces.push({ text: part, marks: own, embed: null });
+    };
+    const addOld = (from, to) => {
+      let at = 0;
+      for (const piece of line.pieces) {
+        add(piece.text.slice(Math.max(0, from - at), Math.max(0, to - at)), piece.marks);
+        at += piece.text.length;
+      }
+    };
+    addOld(0, offset);
+    add(text, marks);
+    addOld(offset, line.length);
+    line.pieces = pieces;
+    line.length += text.length;
+    return true;
   }
 
   /**
@@ -241,7 +271,7 @@ export class Outline {
       if (axis && axis.$shown !== true) fragile.add(cell ? axis.$parent : parent);
       return makeBox(
         id,
-        cell ? { ...values, ...cell } : values,
+        cell ?? values,
         children.map((child) => build(child, id)),
       );
     };
@@ -265,7 +295,8 @@ export class Outline {
     for (const id of ids) {
       const before = this.#boxes.get(id);
       const values = this.#notes.values(id);
-      if (TABLE_SHAPES.has(values.$shape) || TABLE_SHAPES.has(before?.$shape)) work.regroup = true;
+      if (before === undefined && (values.$shape === "row" || values.$shape === "cell")) work.parts.add(id);
+      else if (TABLE_SHAPES.has(values.$shape) || TABLE_SHAPES.has(before?.$shape)) work.regroup = true;
       if (before === undefined) continue;
       this.#boxes.set(id, values);
       changed.add(id);
@@ -337,10 +368,44 @@ export class Outline {
       this.gone.delete(old.id);
     }
     this.#link(previous, news, after);
-    work.regroup ||= !this.#canSplice(previous, olds, news, after);
+    if (!work.regroup && olds.length === 0 && this.#addRow(previous, news, work.parts)) return;
+    work.regroup ||= work.parts.size > 0 || !this.#canSplice(previous, olds, news, after);
     if (work.regroup) return;
     news.reduce((anchor, line) => this.#attach(anchor, line), olds.at(-1) ?? previous);
     olds.forEach(detach);
+  }
+
+  // If new lines are the cells of one new row of a table without spans or holes, adds that row. Returns whether it did.
+  // parts: the new rows and cells; it takes out those that it has added.
+  #addRow(previous, lines, parts) {
+    const [{ path }] = lines;
+    const rowId = path.at(-2);
+    let table = previous.parent;
+    while (table && table.id !== path.at(-3)) table = table.parent;
+    if (!parts.has(rowId) || table?.values.$shape !== "table" || this.#fragile.size > 0) return false;
+    const row = this.#valuesOf(rowId);
+    const columns = this.#notes.axis(table.id, "column").filter((id) => this.#valuesOf(id).$shown === true);
+    const isPlain = ({ $shape, $column, colspan = 1, rowspan = 1 }, x) =>
+      $shape === "cell" && $column === columns[x] && colspan === 1 && rowspan === 1;
+    const isCell = (line, x) =>
+      line.path.length === path.length &&
+      line.path.at(-2) === rowId &&
+      parts.has(line.path.at(-1)) &&
+      isPlain(this.#valuesOf(line.path.at(-1)), x);
+    const y = table.children.findLastIndex(({ values }) => !(values.$order > row.$order)) + 1;
+    const above = table.children[y - 1];
+    const isBelowPlain =
+      above?.children.length === columns.length && above.children.every(({ values }, x) => isPlain(values, x));
+    const isInOrder =
+      table.children.every(({ values }) => typeof values.$order === "number") && above?.values.$order < row.$order;
+    if (row.$shape !== "row" || row.$shown !== true || typeof row.$order !== "number" || !isInOrder || !isBelowPlain)
+      return false;
+    if (lines.length !== columns.length || !lines.every(isCell)) return false;
+    const cells = lines.map((line) => makeBox(line.path.at(-1), this.#valuesOf(line.path.at(-1)), [line]));
+    table.children.splice(y, 0, Object.assign(makeBox(rowId, row, cells), { parent: table }));
+    invalidate(table);
+    for (const id of [rowId, ...cells.map((cell) => cell.id)]) parts.delete(id);
+    return true;
   }
 
   #isFragile(line) {

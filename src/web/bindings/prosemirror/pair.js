@@ -44,7 +44,8 @@ const makeItem = (node, pos, parent, shadow) => ({
 // Inline nodes that are stored as one element although they can have content. They stay so until they are edited.
 const atoms = new WeakSet();
 
-function tokensOf(item) {
+// isNew: nothing in the line can be kept, so its text need not be split into characters.
+function tokensOf(item, isNew = false) {
   const tokens = [{ text: LINE, size: 1, pos: item.pos, item, node: null, partner: null, index: null }];
   const start = item.pos + 1;
   const stored = item.shadow?.source?.atoms;
@@ -53,7 +54,8 @@ function tokensOf(item) {
     parent.forEach((node, offset) => {
       let pos = from + offset;
       if (node.isText) {
-        for (const text of node.text) add(text, text.length, (pos += text.length) - text.length, node);
+        for (const text of isNew ? [node.text] : node.text)
+          add(text, text.length, (pos += text.length) - text.length, node);
         return;
       }
       if (stored?.some(({ at }) => start + at === pos)) atoms.add(node);
@@ -180,15 +182,16 @@ function finder(doc) {
   };
 }
 
-// Lists the tokens and boxes below `root`. closes(item) says whether an item did not change.
-function flatten(root, { head, tail }, closes) {
+// Lists the tokens and boxes below `root`. closes(item) says whether an item did not change, and isNew(item) is for
+// tokensOf().
+function flatten(root, { head, tail }, closes, isNew) {
   const tokens = [];
   const boxes = [];
   const walk = (item) => {
     item.closed = item !== root && closes(item);
     if (item.closed) tokens.push({ text: CLOSED, pos: item.pos, item, partner: null });
     else if (item === root ? item.node.inlineContent : isLine(item.node))
-      for (const token of tokensOf(item)) tokens.push(token);
+      for (const token of tokensOf(item, isNew?.(item))) tokens.push(token);
     else {
       boxes.push(item);
       childrenOf(item, head, root.node.content.size - tail).forEach(walk);
@@ -196,6 +199,22 @@ function flatten(root, { head, tail }, closes) {
   };
   walk(root);
   return { tokens, boxes };
+}
+
+// Returns a function that says of lines, in their order, whether none of the old text can be in them.
+function newLines(olds, kept) {
+  const places = [];
+  const lost = new Set();
+  for (const { text, pos } of olds) {
+    const place = kept(pos);
+    if (place === null) lost.add(text === LINE);
+    else if (text !== CLOSED) places.push(place);
+  }
+  let next = 0;
+  return ({ pos, node }) => {
+    while (places[next] < pos) next++;
+    return lost.size < 2 && !(places[next] < pos + node.nodeSize); // otherwise pairEqual() compares the words
+  };
 }
 
 /** The ranges of the text that old tokens take up, in its order: [{ index, size }]. */
@@ -226,10 +245,11 @@ export function pair(notes, shadow, doc, mapping) {
     unchanged.set(pos, old);
     return true;
   });
-  const after = flatten(root, ends, (item) => {
+  const closes = (item) => {
     if (unchanged.has(item.pos)) join(unchanged.get(item.pos), item);
     return item.partner !== null;
-  });
+  };
+  const after = flatten(root, ends, closes, newLines(before.tokens, kept));
   for (const { text, item } of before.tokens) if (text === LINE) locate(notes, item);
   const olds = before.tokens.filter(({ index }) => index !== null);
   pairTokens(olds, after.tokens, kept);

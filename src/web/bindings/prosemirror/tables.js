@@ -38,10 +38,15 @@ function orderBetween(notes, before, after) {
 }
 
 // Makes `ids` the rows or columns of a table, in this order. create(index, order) replaces each null.
-function writeAxis(notes, table, shape, ids, create) {
+// valuesOf: the values of some of them.
+function writeAxis(notes, table, shape, ids, create, valuesOf = new Map()) {
   const axis = notes.axis(table, shape);
   const wanted = new Set(ids);
-  const lanes = ids.map((id) => ({ id, order: null, stored: id === null ? {} : notes.values(id) }));
+  const lanes = ids.map((id) => ({
+    id,
+    order: null,
+    stored: id === null ? {} : (valuesOf.get(id) ?? notes.values(id)),
+  }));
   const known = lanes.filter(({ id }) => id !== null);
   const before = axis.filter((id) => wanted.has(id));
   hide(
@@ -171,13 +176,46 @@ function findColumns(writer, table) {
   return columns;
 }
 
+// If a change only adds and deletes whole rows of a stored table without spans, returns its columns; otherwise null.
+function unchangedColumns(writer, table) {
+  const rows = table.children;
+  const isStored = ({ closed, partner }) => closed && partner.parent === table.partner;
+  const isNew = (row) => !row.closed && !row.partner && !writer.firstKept(row);
+  const model = rows.find(isStored)?.partner.shadow;
+  if (!model || table.partner.shadow.source?.id !== table.id || !rows.every((row) => isStored(row) || isNew(row)))
+    return null;
+  const isPlain = ({ attrs: { colspan = 1, rowspan = 1 } }) => colspan === 1 && rowspan === 1;
+  const isFull = ({ node }) => node.childCount === model.node.childCount && node.content.content.every(isPlain);
+  const columns = model.children.map(({ source }) => source?.values.$column);
+  const isShown = (id) => id && writer.notes.values(id).$shown === true;
+  return rows.every(isFull) &&
+    rows.every((row) => !row.closed || row.partner.shadow.source?.id) &&
+    columns.every(isShown)
+    ? columns
+    : null;
+}
+
 /** Writes the content of a table whose own box has been written. path: the boxes down to the table. */
 export function writeTable(writer, table, path) {
   const { notes } = writer;
   const same = sameGrid(table);
   const rows = (table.children = same ? table.children : withoutRuns(table.children));
   let columnOf = (cell) => cell.partner.shadow.source.values.$column;
-  if (same) {
+  const kept = same ? null : unchangedColumns(writer, table);
+  const createRow = (index, $order) => (rows[index].id = writer.createBox(rows[index], path, "row", { $order }));
+  if (kept) {
+    const stored = rows.map(({ partner }) => partner?.shadow.source);
+    const valuesOf = new Map(stored.map((row) => [row?.id, row?.values]));
+    writeAxis(
+      notes,
+      table.id,
+      "row",
+      stored.map((row) => row?.id ?? null),
+      createRow,
+      valuesOf,
+    );
+    columnOf = (cell) => kept[cell.parent.children.indexOf(cell)];
+  } else if (same) {
     for (const row of rows) if (!row.closed) row.id = writer.reuseBox(row, path, "row") ?? row.partner.shadow.source.id;
   } else {
     for (const row of rows) {
@@ -193,7 +231,7 @@ export function writeTable(writer, table, path) {
       table.id,
       "row",
       rows.map((row) => writer.reuseBox(row, path, "row")),
-      (index, $order) => writer.createBox(rows[index], path, "row", { $order }),
+      createRow,
     ).forEach((id, index) => (rows[index].id = id));
     columnOf = (cell) => columns[cell.x];
   }

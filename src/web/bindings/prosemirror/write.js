@@ -31,7 +31,11 @@ const CHARACTERS = new Map([
   [END, EMBED],
 ]);
 
-/** Writes a step that only edits the text of one stored line, such as a key. Returns false for any other step. */
+/**
+ * Writes a step that only edits the text of one stored line, such as a key. Returns false for any other step.
+ * If the step only inserts text, and that needed no marks of its own, it returns { line, offset, text, marks }, with
+ * the stored marks. Otherwise it returns true.
+ */
 export function writeText(notes, shadow, step) {
   const { slice } = step;
   const doc = shadow.node;
@@ -49,10 +53,13 @@ export function writeText(notes, shadow, step) {
   if (index === null || end === null) return false;
   if (end > index) notes.delete(index, end - index);
   if (!node) return true;
-  notes.insert(index, wellFormed(node.text));
+  const text = wellFormed(node.text);
+  notes.insert(index, text);
   const isKey = node.text.length <= 2 && [...node.text].length === 1;
-  writeMarks(notes, doc.type.schema, [{ from: index, to: index + node.nodeSize, marks: node.marks }], isKey);
-  return true;
+  const span = { from: index, to: index + node.nodeSize, marks: node.marks };
+  const stretches = writeMarks(notes, doc.type.schema, [span], isKey);
+  if (end > index || stretches?.length !== 1 || text !== node.text) return true;
+  return { line, offset: $from.parentOffset, text, marks: stretches[0].marks };
 }
 
 /**
@@ -70,6 +77,7 @@ export function write(notes, shadow, doc, mapping) {
   for (const { index, size } of rangesOf(olds.filter(({ partner }) => !partner)).reverse()) notes.delete(index, size);
   if (root.tokens) writer.writeField(root);
   else writer.writeChildren(root, []);
+  writer.flush();
   for (const {
     shadow: { source },
   } of boxes)
@@ -83,7 +91,8 @@ export function write(notes, shadow, doc, mapping) {
 function attrChanges(stored, node, shown) {
   /** @type {Record<string, unknown>} */
   const values = {};
-  for (const [name, value] of Object.entries(node.attrs)) {
+  for (const name in node.attrs) {
+    const value = node.attrs[name];
     const fallback = node.type.attrs[name].default ?? null;
     if (name.startsWith("$")) continue;
     if (shown && sameValue(shown.attrs[name], value) && name !== "colspan" && name !== "rowspan") continue;
@@ -106,7 +115,10 @@ function changes(stored, node, shown, reserved) {
     values.$marks = marks.length > 0 ? Object.fromEntries(marks) : undefined;
   }
   Object.assign(values, attrChanges(stored, node, retyped ? null : shown));
-  return Object.fromEntries(Object.entries(values).filter(([key, value]) => !sameValue(value, stored[key])));
+  /** @type {Record<string, unknown>} */
+  const differing = {};
+  for (const key in values) if (!sameValue(values[key], stored[key])) differing[key] = values[key];
+  return differing;
 }
 
 // The id of the box around an old item, as the editor showed it.
@@ -132,8 +144,9 @@ function edgeOf({ source, children }, direction, tables = false) {
 class Writer {
   notes;
   used = new Set(); // the boxes that have been given to a node
-  inserted = 0; // the number of new tokens
+  inserted = 0; // the number of new characters
   #shadow;
+  #added = []; // whole new lines that wait to be inserted at once: { item, values }
   #lines = []; // the items of the lines that were written
   #at = 0; // where the next line goes, unless it has a place of its own
   #passed = []; // the closed items and the written tables since #at was set
@@ -181,6 +194,7 @@ class Writer {
   /** Opens an item if it is closed. */
   open(item) {
     if (!item.closed) return;
+    this.flush();
     open(this.notes, item);
     if (item.tokens) this.#anchor(item);
   }
@@ -289,6 +303,7 @@ class Writer {
   }
 
   #startOfKept(item) {
+    if (item.closed || item.anchor) this.flush();
     if (item.closed) {
       const line = edgeOf(item.partner.shadow, 1);
       return line && startOf(this.notes, line) - (line.lead ?? (line.id === null ? 0 : 1));
@@ -321,6 +336,7 @@ class Writer {
   // Where a new line goes: after the last stored line, or after the first unbroken run of a table's lines.
   #nextIndex() {
     const { notes } = this;
+    if (this.#passed.length > 0) this.flush();
     for (let passed; (passed = this.#passed.pop()) !== undefined;) {
       const last = passed.closed ? edgeOf(passed.partner.shadow, -1, true) : passed;
       if (last === null) continue;
@@ -331,15 +347,36 @@ class Writer {
     return this.#at;
   }
 
+  /** Writes the new lines that have been collected. */
+  flush() {
+    const { notes } = this;
+    const added = this.#added.splice(0);
+    if (added.length === 0) return;
+    const tokens = added.flatMap(({ item }) => item.tokens);
+    this.#writeTokens(tokens);
+    for (const { item, values } of added) {
+      const id = notes.idAt(item.tokens[0].index);
+      const size = item.tokens.reduce((sum, token) => sum + token.size, 0);
+      notes.set(id, values);
+      this.#noteLine(item, id, size - 1);
+    }
+  }
+
+  #noteLine(item, id, length) {
+    item.written = { id, length };
+    this.#lines.push({ tokens: item.tokens, type: item.node.type, start: () => this.notes.indexOf(id) });
+  }
+
   // Inserts the new tokens at #at, and sets the values of embeds.
   #writeTokens(tokens) {
     const { notes } = this;
     tokens.forEach((token, i) => {
       if (!token.partner && (i === 0 || tokens[i - 1].partner)) {
         let text = "";
-        for (let end = i; end < tokens.length && !tokens[end].partner; end++, this.inserted++)
+        for (let end = i; end < tokens.length && !tokens[end].partner; end++)
           text += CHARACTERS.get(tokens[end].text) ?? wellFormed(tokens[end].text);
         notes.insert(this.#at, text);
+        this.inserted += text.length > 2 ? text.length : [...text].length;
       }
       token.index = this.#at;
       this.#at += token.size;
@@ -357,6 +394,10 @@ class Writer {
   #writeLine(item, $parent) {
     const { notes } = this;
     const { node, tokens } = item;
+    const isPre = node.type.whitespace === "pre" || node.textContent.includes("\n");
+    const textShape = isPre ? "pre" : undefined;
+    const reserved = { $shape: node.isTextblock ? textShape : "leaf", $parent };
+    if (item.anchor) this.flush();
     this.#moveTo(item.anchor ? notes.indexOf(item.anchor) : this.#nextIndex());
     const lead = tokens[0].partner?.item.shadow.source.lead;
     if (lead) {
@@ -364,19 +405,15 @@ class Writer {
       notes.delete(this.#at, lead);
       tokens[0].partner = null;
     }
+    if (lead || !item.anchor) {
+      this.#added.push({ item, values: changes(NO_VALUES, node, null, { ...reserved, $gone: false }) });
+      return;
+    }
     this.#writeTokens(tokens);
     const id = notes.idAt(tokens[0].index);
-    const isPre = node.type.whitespace === "pre" || node.textContent.includes("\n");
-    const textShape = isPre ? "pre" : undefined;
-    const $shape = node.isTextblock ? textShape : "leaf";
     const stored = tokens[0].partner ? notes.values(id) : NO_VALUES;
-    const isAdded = tokens.every(({ partner }) => !partner); // and not split off another line
-    notes.set(
-      id,
-      changes(stored, node, tokens[0].partner?.item.node, { $shape, $parent, ...(isAdded && { $gone: false }) }),
-    );
-    item.written = { id, length: this.#at - tokens[0].index - 1 };
-    this.#lines.push({ tokens, type: node.type, start: () => notes.indexOf(id) });
+    notes.set(id, changes(stored, node, tokens[0].partner?.item.node, reserved));
+    this.#noteLine(item, id, this.#at - tokens[0].index - 1);
   }
 
   /** Writes a top node that holds text. Its line has no "\n", so people who start it at once don't get two. */
