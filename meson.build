@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 project('weft', 'c',
-  version: '1.0.0',
+  version: '1.0.0-rc.1',
   license: 'MIT',
   meson_version: '>=1.0.0',
   default_options: [
@@ -92,7 +92,7 @@ libweft = shared_library('weft',
   link_whole: libweft_parts,
   dependencies: sodium,
   link_args: shared,
-  version: meson.project_version(),
+  version: meson.project_version().split('-')[0],
   soversion: '1', # raise when programs built with an older libweft would not run with this one
   install: true)
 # The same as a static archive of one object. Its internal symbols are local, so they cannot collide with others.

@@ -70,7 +70,8 @@ def versions():
     version = pkg_config("--modversion")[0]
     assert run(os.path.join(PREFIX, "bin/weft"), "--version").split()[1].split("~")[0] == version
     with open(os.path.join(PREFIX, "include/weft/weft.h"), encoding="utf-8") as file:
-        assert ".".join(re.findall(r"^#define WEFT_VERSION_\w+ (\d+)", file.read(), re.MULTILINE)) == version
+        numbers = re.findall(r"^#define WEFT_VERSION_\w+ (\d+)", file.read(), re.MULTILINE)
+    assert ".".join(numbers) == version.partition("-")[0]
 
 
 def shared():
