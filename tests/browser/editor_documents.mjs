@@ -565,7 +565,8 @@ async function aLinkGrantsItsRightsAndIsRemovedFromTheAddressBar() {
   expect(reader.url() === `${at.origin}/?doc=shared`, reader.url());
   await reader.reload(); // the pass is kept
   await showing(reader, "We meet on Tuesday. At nine.");
-  expect(at.received.filter(([type]) => type === HELLO).at(-1).at(-1).includes("Pread"), "another pass");
+  const [, ...hello] = at.received.findLast(([type]) => type === HELLO);
+  expect(hello[5].includes("Pread"), "another pass");
 
   at.allow(READ);
   await page.waitForSelector("text=Read only");

@@ -90,6 +90,7 @@ export async function gate(node, rules = {}) {
     http.closeAllConnections();
   };
   await new Promise((done) => http.listen(0, "127.0.0.1", done));
+  http.unref(); // a test that fails does not stop it
   it.origin = `http://127.0.0.1:${http.address().port}`;
   return it;
 }

@@ -118,10 +118,15 @@ static void change(decoder *decode_bytes, struct span bytes)
     free(changed);
 }
 
-/// Returns whether a message between nodes ends just before an optional field.
-static bool ends_early(struct span bytes)
+/// Returns whether a record or a message between nodes ends just before an optional field.
+static bool ends_early(decoder *decode_bytes, struct span bytes)
 {
+    struct record_recovery part;
     struct peer_message message;
+    if (decode_bytes == recovery)
+        return record_recovery_decode(&part, bytes) == WEFT_OK && part.cuts.size == 0;
+    if (decode_bytes != peer)
+        return false;
     cr_assert_eq(peer_decode(&message, bytes), WEFT_OK);
     return (message.type == PEER_ENTRIES && message.shard.size == 0) ||
            (message.type == PEER_PULL_CHANGED && message.followed_incarnation == 0) ||
@@ -134,7 +139,7 @@ static void extend(decoder *decode_bytes, const char *name, struct span bytes)
 {
     static const uint8_t extras[][3] = {{0xc0}, {0x93, 0x01, 0xa0}, {0x81, 0x01, 0xc3}};
     static const size_t sizes[] = {1, 3, 3};
-    enum weft_status wanted = decode_bytes == peer && ends_early(bytes) ? WEFT_MALFORMED : WEFT_OK;
+    enum weft_status wanted = ends_early(decode_bytes, bytes) ? WEFT_MALFORMED : WEFT_OK;
     uint8_t longer[4096];
     memcpy(longer, bytes.data, bytes.size);
     bool is_array16 = longer[0] == 0xdc; // followed by a big-endian count
