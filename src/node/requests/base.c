@@ -59,7 +59,8 @@ static bool add_atoms(void *context, uint64_t agent, uint64_t next)
     return true;
 }
 
-uint64_t base_count_atoms(struct span version)
+/// Returns the number of atoms in a version vector; 0 if it is empty or malformed.
+static uint64_t count_atoms(struct span version)
 {
     uint64_t atoms = 0;
     return weft_version_visit(version.data, version.size, add_atoms, &atoms) ? 0 : atoms;
@@ -76,7 +77,7 @@ static bool encode(struct weft_buffer *out, struct span name, const struct weft_
     if (size + CHECK_SIZE > sizeof(token) || weft_buffer_reserve(out, 2 * (size + CHECK_SIZE)))
         return false;
     wire_epoch_encode(token, epoch);
-    endian_put_u64(token + ATOMS_AT, base_count_atoms(version));
+    endian_put_u64(token + ATOMS_AT, count_atoms(version));
     endian_put_u64(token + HASH_AT, hash_of(name, version));
     memcpy(token + VECTOR_AT, latest.data, latest.size);
     endian_put_u32(token + size, (uint32_t)hash_of(name, (struct span){token, size}));
@@ -120,7 +121,7 @@ bool base_write_stored_token(struct weft_buffer *out, const struct node *node, s
     times_init(&times, &out->allocator);
     bool written = doc_store_times(&times, &node->storage.doc_store, name) == WEFT_OK &&
                    past_timed(&version, &times) == WEFT_OK &&
-                   base_count_atoms(span_of_buffer(&version)) == head->atoms &&
+                   count_atoms(span_of_buffer(&version)) == head->atoms &&
                    write_token(out, name, &head->epoch, span_of_buffer(&version), NULL, &times);
     times_finish(&times);
     weft_buffer_finish(&version);
@@ -196,7 +197,7 @@ enum weft_status base_find(struct weft_buffer *out, struct node *node, const str
     size -= CHECK_SIZE;
     struct span latest = {token + VECTOR_AT, size - VECTOR_AT};
     if (endian_get_u32(token + size) != (uint32_t)hash_of(name, (struct span){token, size}) ||
-        base_count_atoms(latest) == 0)
+        count_atoms(latest) == 0)
         return WEFT_MALFORMED;
 
     struct weft_epoch epoch = wire_epoch_decode(token);
@@ -343,7 +344,7 @@ enum weft_status base_edit(struct base_edit *edit, struct node *node,
 {
     struct span version = edit->version;
     uint64_t agent = edit->agent;
-    uint64_t atoms = base_count_atoms(version);
+    uint64_t atoms = count_atoms(version);
     enum weft_status status;
     if (atoms == weft_doc_stats(room->doc).atoms) {
         status = request_change_text(node, params, room->doc, agent);

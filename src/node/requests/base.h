@@ -35,8 +35,6 @@ WEFT_MUST_USE enum weft_status base_find(struct weft_buffer *out, struct node *n
 void base_refuse(struct node *node, struct request_id id, const struct room *room,
                  enum weft_status status);
 
-/// Returns the number of atoms in a version vector; 0 if it is empty or malformed.
-uint64_t base_count_atoms(struct span version);
 /// Returns the seq of an agent's next operation at a valid version.
 uint64_t base_next_seq(struct span version, uint64_t agent);
 /// Returns an agent of this node that can edit a version, because the version has all of its

@@ -136,7 +136,8 @@ static void dispatch(struct node *node, struct request_id id, const struct reque
     if (!request)
         return;
     if (!writes) {
-        request_enqueue(node, request, false);
+        if (request_save_body(node, request, params->body))
+            request_enqueue(node, request, false);
         return;
     }
     if (request_edits_list(params))
@@ -215,6 +216,7 @@ void request_deferred(struct node *node, struct request *request)
         if (request_find(node, request->id) == request) {
             request_destroy(node, request);
         } else {
+            request_drop_body(node, request);
             node->metrics.requests--;
             principal_release(node, request->params.principal);
             node_free(node, request, sizeof(*request) + request->bytes_size);

@@ -4,10 +4,10 @@
 
 #include <assert.h>
 
+#include "codec/version.h"
 #include "node/access/principal.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
-#include "node/requests/base.h"
 #include "node/rooms/room.h"
 #include "node/rooms/task.h"
 #include "node/storage/journal.h"
@@ -81,13 +81,28 @@ static void enqueue(struct node *node, struct request *request, struct room *roo
     exported->head.version = span_of_buffer(&request->token);
 }
 
+/// Returns how many of a document's atoms a version lacks. The version may have others, too.
+static uint64_t count_missing(const struct weft_doc *doc, struct span version)
+{
+    uint64_t atoms = weft_doc_stats(doc).atoms;
+    struct version_reader reader;
+    struct version_entry entry;
+    if (version_reader_init(&reader, version))
+        return atoms;
+    while (version_reader_next(&reader, &entry) == WEFT_OK) {
+        uint64_t next = weft_doc_next_seq(doc, entry.agent);
+        atoms -= entry.next < next ? entry.next : next;
+    }
+    return atoms;
+}
+
 void export_respond(struct node *node, struct request_id id, const struct request_params *params,
                     struct room *room, const struct export_options *options,
                     const struct request_head *head, const char *durability)
 {
     struct waiting_export wanted = {.options = *options, .head = *head, .durability = durability};
-    uint64_t atoms = weft_doc_stats(room->doc).atoms -
-                     (options->kind == EXPORT_HISTORY ? base_count_atoms(options->version) : 0);
+    uint64_t atoms = count_missing(room->doc, options->kind == EXPORT_HISTORY ? options->version
+                                                                              : (struct span){0});
     if (!params->without_worker && task_suits(node, atoms * TASK_WEIGHT)) {
         struct request *request = request_create(node, id, params);
         if (request)

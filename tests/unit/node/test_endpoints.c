@@ -171,9 +171,9 @@ Test(endpoints, no_row_asks_for_less_than_its_kind_needs)
         cr_expect(row->body != BODY_JSON || row->body_bytes_max > 0, "%s", row->name);
     }
     // These show deleted text or who wrote it, which `view` must never do.
-    const struct endpoint *const history[] = {&endpoint_get_delta, &endpoint_get_past_text,
-                                              &endpoint_get_digest, &endpoint_get_times,
-                                              &endpoint_list_labels};
+    const struct endpoint *const history[] = {&endpoint_get_delta,     &endpoint_find_delta,
+                                              &endpoint_get_past_text, &endpoint_get_digest,
+                                              &endpoint_get_times,     &endpoint_list_labels};
     for (size_t i = 0; i < sizeof(history) / sizeof(*history); i++)
         cr_expect_eq(history[i]->right, RIGHT_READ, "%s", history[i]->name);
     cr_expect_eq(endpoint_list_copies.right, RIGHT_MANAGE);

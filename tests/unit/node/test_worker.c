@@ -2,6 +2,8 @@
 // Large documents are loaded, exported and checkpointed by the worker, while anything may happen.
 #include <string.h>
 
+#include "codec/version.h"
+#include "node/storage/documents.h"
 #include "rig_access.h"
 
 #define READER "ben read:*"
@@ -238,6 +240,40 @@ Test(worker, requesters_may_leave_and_the_node_may_end_during_an_export)
     node_drain(rig->node);
     rig_settle(rig);
     cr_assert_not(node_drained(rig->node));
+}
+
+Test(worker, atoms_that_only_the_requester_has_do_not_make_a_delta_look_small)
+{
+    struct rig *rig = start_export(false);
+    uint32_t responses = rig->response.count;
+    struct weft_buffer version;
+    weft_buffer_init(&version, NULL);
+    cr_assert(!version_put_count(&version, 1) &&
+              !version_put(&version, (struct version_entry){0xf0e1d2c3, TASK_BYTES_MIN}));
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_find_delta,
+                                             .document = rig_text(document),
+                                             .body = span_of_buffer(&version)});
+    weft_buffer_finish(&version);
+    cr_assert_eq(rig->response.count, responses, "it waits for the worker");
+}
+
+Test(worker, a_read_keeps_its_body_while_the_document_is_loaded)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    struct weft_buffer version;
+    weft_buffer_init(&version, NULL);
+    put_large(rig, "first", TASK_BYTES_MIN);
+    cr_assert(
+        !weft_doc_version(&version, documents_find(rig->node, rig_text(document))->room->doc));
+    rig_restart(rig);
+    rig->worker_paused = true;
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_find_delta,
+                                             .document = rig_text(document),
+                                             .body = span_of_buffer(&version)});
+    weft_buffer_finish(&version);
+    cr_assert_not_null(rig->task);
+    resume(rig);
+    cr_assert(rig->response.status == 200 && rig->response.body_size == 0, "nothing is missing");
 }
 
 Test(worker, a_page_does_not_wait_for_a_busy_worker)

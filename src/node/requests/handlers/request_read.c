@@ -5,6 +5,7 @@
 
 #include "base/spans.h"
 #include "base/utf8.h"
+#include "codec/version.h"
 #include "node/access/principal.h"
 #include "node/basics/json.h"
 #include "node/requests/base.h"
@@ -238,6 +239,15 @@ void handle_get_delta(struct node *node, struct request_id id, const struct requ
     else
         respond_delta(node, id, params, room, span_of_buffer(&known));
     weft_buffer_finish(&known);
+}
+
+void handle_find_delta(struct node *node, struct request_id id, const struct request_params *params,
+                       struct room *room)
+{
+    if (version_check(params->body))
+        request_refuse(node, id, WIRE_BAD_REQUEST, "the body is not a version vector");
+    else
+        respond_delta(node, id, params, room, params->body);
 }
 
 void handle_get_digest(struct node *node, struct request_id id, const struct request_params *params,
