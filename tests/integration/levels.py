@@ -84,7 +84,7 @@ def rolling_upgrade():
         restart(cluster, cluster[0], NEXT)
         expect(level_of(cluster[0]), 2, "the level after a restart")
         refusal = weft("check", cluster[2].data, check=False)
-        if refusal.returncode != 5 or b"has format level 2 and needs a newer weft" not in refusal.stderr:
+        if refusal.returncode != 4 or b"has format level 2 and needs a newer weft" not in refusal.stderr:
             raise Failed(f"the old version reads the directory: {refusal.stderr}")
 
 

@@ -154,8 +154,8 @@ static int run_check(const struct arguments *arguments)
     memset(&report, 0, sizeof(report));
     enum weft_status status = store_lmdb_verify(path, &visitor, &report, error);
     if (status != WEFT_OK && status != WEFT_MALFORMED)
-        return print_error_about(status == WEFT_NOT_FOUND ? EXIT_REFUSED : source_code(status),
-                                 path, error[0] != '\0' ? error : weft_status_text(status));
+        return print_error_about(source_open_code(status), path,
+                                 error[0] != '\0' ? error : weft_status_text(status));
     if (report.damages == 0 && report.pages > 0) {
         int code = check_documents(path, &checking);
         if (code != EXIT_FINE)

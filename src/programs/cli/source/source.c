@@ -114,6 +114,11 @@ enum exit_code source_code(enum weft_status status)
     }
 }
 
+enum exit_code source_open_code(enum weft_status status)
+{
+    return status == WEFT_MALFORMED ? EXIT_DAMAGED : EXIT_REFUSED;
+}
+
 enum weft_status source_decode(struct weft_doc **doc_out, struct span name,
                                const struct weft_epoch *epoch, struct span delta)
 {

@@ -137,6 +137,8 @@ int source_print(const struct weft_doc *doc, enum doc_format format);
 
 /// Returns the exit code for a status of the store or the document store.
 enum exit_code source_code(enum weft_status status);
+/// Returns the exit code for a store that cannot be opened. A newer format is not damage.
+enum exit_code source_open_code(enum weft_status status);
 
 // --------------------------------------------------------------------------- the kinds of sources
 
@@ -172,6 +174,9 @@ WEFT_MUST_USE enum weft_status source_describe(struct source_document *row, stru
 /// Creates a document from the delta in the last response. The caller owns it.
 /// @return NULL after printing the error.
 struct weft_doc *source_url_decode_doc(struct source *source, const char *name);
+/// Appends the operations that a version vector lacks. Fails if the document is in another epoch.
+int source_url_delta(struct source *source, const char *name, const struct weft_epoch *epoch,
+                     struct span version, struct weft_buffer *delta_out);
 int source_url_times(struct source *source, const char *name, struct times *times);
 int source_url_file_hashes(struct source *source, const char *name, json_t *hashes);
 

@@ -120,7 +120,7 @@ static int open_store(struct source *source, const char *path)
     char error[STORE_LMDB_ERROR_BYTES];
     enum weft_status status = store_lmdb_open(&source->store, &options, error);
     if (status != WEFT_OK) {
-        enum exit_code code = status == WEFT_NOT_FOUND ? EXIT_REFUSED : source_code(status);
+        enum exit_code code = source_open_code(status);
         return print_error_about(code, source->text, error);
     }
     source->kind = &source_dir;
@@ -200,7 +200,7 @@ int source_backup_open(struct source *source, int fd)
     temporary_directory_remove();
     if (status == WEFT_MALFORMED)
         return open_remains(source, NULL, fd, error);
-    return status ? print_error_about(source_code(status), source->text, error) : code;
+    return status ? print_error_about(source_open_code(status), source->text, error) : code;
 }
 
 /// Says so if something that a command did not find may be in a damaged record.
