@@ -92,7 +92,7 @@ def two_clusters(guarded=False):
 
 @contextlib.contextmanager
 def counting_proxy(node, limit=None):
-    """Forwards connections to a node, and collects the sizes of what it is sent. After `limit` bytes it hangs up."""
+    """Forwards connections to a node, and collects the sizes of all traffic. After `limit` bytes it hangs up."""
     sent = []
 
     class Forward(socketserver.BaseRequestHandler):
@@ -100,7 +100,7 @@ def counting_proxy(node, limit=None):
             with socket.create_connection((node.address, 9338)) as inner:
                 while ready := select.select([self.request, inner], [], [])[0]:
                     data = ready[0].recv(4096)
-                    sent.append(len(data) if ready[0] is self.request else 0)
+                    sent.append(len(data))
                     if not data or limit and sum(sent) > limit:
                         return
                     (inner if ready[0] is self.request else self.request).sendall(data)
@@ -156,9 +156,14 @@ def both_ways():
         expect("and 1 file" in copy(ship.url, "log", home.url), True, "the file")
         with counting_proxy(ship) as (url, sent):
             expect("and 0 files" in copy(home.url, "log", url), True, "a file that the target has")
-            expect(sum(sent) < 3000, True, f"{sum(sent)} bytes were sent")
+            expect(sum(sent) < 5000, True, f"{sum(sent)} bytes went to the target and back")
+        put(home, "log", f"Sunday!\nMonday\n{filler}\nTuesday\n", X_Weft_Author="Ada")
+        with counting_proxy(home) as (url, sent):
+            expect("merged 1 operation " in copy(url, "log", ship.url), True, "an edit")
+            expect(sum(sent) < 8000, True, f"{sum(sent)} bytes came from the source")
+        call(home, "POST", "log", "/delta", b"\x05junk", status=400)
         weft("verify", "--all", "--nodes", f"{home.url},{ship.url}")
-        expect(home.text("log"), f"Sunday\nMonday\n{filler}\nTuesday\n", "the text")
+        expect(home.text("log"), f"Sunday!\nMonday\n{filler}\nTuesday\n", "the text")
         expect(copy(home.url, "log", ship.url), "log: already up to date\n", "once more")
         call(home, "DELETE", "log", file_path(IMAGE))
         expect(copy(ship.url, "log", home.url), "log: already up to date\n", "after the file was deleted")
@@ -195,6 +200,7 @@ def drafts():
         put_rich(node, "plan", "# Plan\n\nLeave on Friday.\n", If_None_Match="*")
         expect("would be copied" in copy(node.url, "plan", node.url, "draft", "--dry-run"), True, "a dry run")
         expect(node.text("draft"), None, "after a dry run")
+        refused("NAME comes after the target", node.url, "plan", "draft", code=2)
         copy(node.url, "plan", node.url, "draft")
         put_rich(node, "draft", "# Plan\n\nLeave on **Monday**.\n")
         put_rich(node, "plan", "# Our plan\n\nLeave on Friday.\n")
@@ -251,6 +257,21 @@ def refusals():
         expect(home.text("renewed"), long + "more and more", "the renewed document")
 
 
+def too_large():
+    """a history that exceeds the target's limit is refused as a whole, and other documents are copied"""
+    with Cluster(1).start() as home, Cluster(1) as small:
+        small[0].options = ["--max-document-bytes", "64KiB"]
+        source, target = home[0], small.start()[0]
+        for text in (random.Random(4).randbytes(50_000).hex(), "short"):
+            put(source, "long", text)
+        put(source, "other", "text")
+        for words in ("max_document_bytes", "including deleted text", "1 failed"):
+            refused(words, source.url, "--prefix", "", target.url)
+        expect((target.text("long"), target.text("other")), (None, "text"), "the target")
+        weft("renew", source.url, "long")
+        copy(source.url, "long", target.url)
+
+
 def archives_merge():
     """an archive keeps what it has, and takes new edits and documents"""
     with two_clusters() as (folder, home, ship):
@@ -268,6 +289,8 @@ def archives_merge():
         copy(file, "--prefix", "", home.url)
         expect(home.text("team/a"), "home\nteam/a\nship\n", "the merged text")
         weft("verify", "--all", "--nodes", f"{home.url},{file}")
+        found = weft("put", file, "team/a", check=False)
+        expect((found.returncode, b"needs a running node" in found.stderr), (2, True), found.stderr)
         refused("no document begins", home.url, "--prefix", "none/", file, code=1)
 
 
@@ -289,7 +312,13 @@ def with_access_control():
         expect(travel(home, ship).stderr, b"plan: copied with its history and 1 file\n", "with the right to write")
         expect(authors(ship.data, "plan"), {"one\n": "Ada, passed on by Bob"}, "on the ship")
         expect(travel(ship, home).stderr, b"plan: already up to date\n", "when only receipts are missing")
+        verify = ("verify", "plan", "--nodes", f"{home.data},{ship.data}")
+        found = weft(*verify, check=False)
+        expect((found.returncode, b"the same edits" in found.stdout), (1, True), found.stdout)
+        weft(*verify, "--ignore-receipts")
         put(ship, "plan", "one\ntwo\n", **signed(ship, "Cem"))
+        found = weft(*verify, "--ignore-receipts", check=False)
+        expect((found.returncode, b"the same edits" in found.stdout), (1, False), found.stdout)
         expect(travel(ship, home).returncode, 0, "merging back")
         expect(authors(home.data, "plan"), {"one\n": "Ada", "two\n": "Cem, passed on by Bob"}, "at home")
         before = digest(home.data, "plan"), digest(ship.data, "plan")
@@ -373,5 +402,5 @@ def with_shards():
             weft("verify", "--all", "--nodes", f"{other.folder}/all.weft,{place}")
 
 
-run(whole_documents, both_ways, interrupted, drafts, refusals, archives_merge, with_access_control, hostile_imports,
-    with_shards)
+run(whole_documents, both_ways, interrupted, drafts, refusals, too_large, archives_merge, with_access_control,
+    hostile_imports, with_shards)

@@ -379,7 +379,7 @@ static void begin(struct http_connection *connection)
     connection->chunks = (struct http_chunks){.state = HTTP_CHUNKS_SIZE};
     connection->state = HTTP_BODY;
     if (head->content_length > http->config.body_bytes_max) {
-        http_refuse(connection, 413, "the body is larger than the limit for a document");
+        http_refuse(connection, 413, "the body is larger than max_document_bytes");
         return;
     }
     http->config.began(http->config.context, connection, head);
@@ -417,7 +417,7 @@ static struct span feed_body(struct http_connection *connection, struct span byt
             bytes.size -= piece.size;
         }
         if (connection->body.size + piece.size > http->config.body_bytes_max) {
-            http_refuse(connection, 413, "the body is larger than the limit for a document");
+            http_refuse(connection, 413, "the body is larger than max_document_bytes");
         } else if (!http_bytes_add(connection, &connection->body, piece)) {
             http_refuse(connection, 503, "this node has too many open requests; try again");
         } else if (chunked && chunks->state == HTTP_CHUNKS_BAD) {

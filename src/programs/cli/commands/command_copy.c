@@ -24,10 +24,8 @@ struct copying {
 
 /// One document on its way.
 struct job {
-    const char *name; // at the source
+    struct copy_state here; // at the source, but with the ids that it has at the target
     struct copy_state there;
-    struct weft_doc *doc; // of the source; after carry(), with the name and epoch of the target
-    struct times times;
     uint64_t operations; // that the target lacked
     size_t files;
 };
@@ -37,76 +35,92 @@ struct job {
 /// Gives the initial content the ids that it has under the target's name and epoch.
 static enum weft_status carry(struct job *job)
 {
-    struct weft_epoch epoch = weft_doc_epoch(job->doc);
-    if (strcmp(job->name, job->there.name) == 0 &&
-        weft_epoch_compare(&epoch, &job->there.epoch) == 0)
-        return WEFT_OK;
+    struct copy_state *here = &job->here;
     struct weft_doc_options options = {.name = (const uint8_t *)job->there.name,
                                        .name_size = strlen(job->there.name),
                                        .epoch = job->there.epoch};
-    struct weft_doc *original = job->doc;
-    struct times times = job->times;
-    job->doc = NULL;
-    times_init(&job->times, NULL);
+    struct weft_doc *original = here->doc;
+    struct times times = here->times;
+    here->doc = NULL;
+    times_init(&here->times, NULL);
     enum weft_status status =
-        doc_store_carry_over(&job->doc, &job->times, original, &times, &options);
+        doc_store_carry_over(&here->doc, &here->times, original, &times, &options);
     weft_doc_destroy(original);
     times_finish(&times);
-    return status;
+    return status ? status : copy_state_describe(here);
+}
+
+static bool has_same_ids(const struct job *job)
+{
+    return strcmp(job->here.name, job->there.name) == 0 &&
+           weft_epoch_compare(&job->here.epoch, &job->there.epoch) == 0;
+}
+
+/// Finds out what the source has. This loads the history unless a node can send just what is new.
+/// @param epoch_out The source's.
+static int read_source(struct weft_epoch *epoch_out, struct copying *copying, struct job *job)
+{
+    struct copy_state *here = &job->here;
+    bool exists_there = job->there.version.size > 0;
+    int code = source_check_name(here->name);
+    if (code == EXIT_FINE && exists_there && copying->source.kind == &source_url)
+        code = copy_state_fetch(here, &copying->source.remote);
+    if (code == EXIT_FINE && (here->version.size == 0 || !has_same_ids(job)))
+        code = copy_state_load(here, &copying->source);
+    *epoch_out = here->epoch;
+    if (copying->target.is_archive && !exists_there)
+        job->there.epoch = here->epoch;
+    return code != EXIT_FINE || has_same_ids(job) ? code : print_status_error(carry(job));
 }
 
 /// How the source's history relates to the target's.
 struct comparison {
-    const struct weft_doc *doc;
-    uint64_t atoms; // that both have
-    uint64_t atoms_there;
-    uint64_t agents;           // that both have, without the reserved ones of initial content
-    uint64_t initial;          // reserved agents that both have
-    uint64_t initial_there;    // reserved agents of the target
-    uint64_t initial_here;     // and of the source
-    struct weft_buffer shared; // struct version_entry: the version after which the delta begins
-    enum weft_status status;
+    bool has_common_agent;     // apart from the reserved ones of initial content
+    bool has_other_initial;    // the sides differ in their initial content, or have none
+    struct weft_buffer shared; // the version after which the delta begins
 };
 
-static bool compare_agent(void *context, uint64_t agent, uint64_t next)
+/// Returns the next entry of a version that has been checked. After the last one, `next` is 0.
+static struct version_entry next_entry(struct version_reader *reader)
 {
-    struct comparison *comparison = context;
-    uint64_t here = weft_doc_next_seq(comparison->doc, agent);
-    bool is_initial = agent & WEFT_AGENT_RESERVED_BIT;
-    comparison->atoms_there += next;
-    next = here < next ? here : next;
-    comparison->atoms += next;
-    comparison->agents += !is_initial && next > 0;
-    comparison->initial += is_initial && next > 0;
-    comparison->initial_there += is_initial;
-    // The delta repeats each agent's last atoms, so the target notices if they are not its own.
-    if (!is_initial)
-        next -= next < WEFT_OVERLAP_ATOMS ? next : WEFT_OVERLAP_ATOMS;
-    if (next > 0)
-        comparison->status =
-            weft_buffer_append(&comparison->shared, &(struct version_entry){agent, next},
-                               sizeof(struct version_entry));
-    return comparison->status == WEFT_OK;
+    struct version_entry entry;
+    return version_reader_next(reader, &entry) ? (struct version_entry){UINT64_MAX, 0} : entry;
 }
 
-static bool count_initial(void *context, uint64_t agent, uint64_t next)
+static enum weft_status compare(struct comparison *comparison, const struct job *job)
 {
-    (void)next;
-    *(uint64_t *)context += (agent & WEFT_AGENT_RESERVED_BIT) != 0;
-    return true;
-}
-
-static enum weft_status compare(struct comparison *comparison, const struct weft_buffer *there)
-{
-    struct weft_buffer here;
-    weft_buffer_init(&here, NULL);
-    enum weft_status status = weft_doc_version(&here, comparison->doc);
+    struct version_reader here;
+    struct version_reader there;
+    struct weft_buffer entries;
+    uint64_t count = 0;
+    if (version_reader_init(&here, span_of_buffer(&job->here.version)) ||
+        version_reader_init(&there, span_of_buffer(&job->there.version)))
+        return WEFT_MALFORMED;
+    enum weft_status status = WEFT_OK;
+    struct version_entry a = next_entry(&here);
+    struct version_entry b = next_entry(&there);
+    weft_buffer_init(&entries, NULL);
+    while (status == WEFT_OK && (a.next > 0 || b.next > 0)) {
+        uint64_t agent = a.agent < b.agent ? a.agent : b.agent;
+        uint64_t next = a.agent != b.agent ? 0 : a.next < b.next ? a.next : b.next;
+        bool is_initial = agent & WEFT_AGENT_RESERVED_BIT;
+        comparison->has_common_agent |= !is_initial && next > 0;
+        comparison->has_other_initial |= is_initial && next == 0;
+        // The delta repeats each agent's last atoms, so the target notices if they are not its own.
+        uint64_t overlap = is_initial ? 0 : WEFT_OVERLAP_ATOMS;
+        count += next > overlap;
+        if (next > overlap)
+            status = version_put(&entries, (struct version_entry){agent, next - overlap});
+        a = a.agent == agent ? next_entry(&here) : a;
+        b = b.agent == agent ? next_entry(&there) : b;
+    }
     if (status == WEFT_OK)
-        status = weft_version_visit(here.data, here.size, count_initial, &comparison->initial_here);
+        status = version_put_count(&comparison->shared, count);
     if (status == WEFT_OK)
-        status = weft_version_visit(there->data, there->size, compare_agent, comparison);
-    weft_buffer_finish(&here);
-    return status ? status : comparison->status;
+        status = weft_buffer_append(&comparison->shared, entries.data, entries.size);
+    comparison->has_other_initial |= count == 0;
+    weft_buffer_finish(&entries);
+    return status;
 }
 
 /// Refuses to merge two histories that would only be joined, with all their text twice.
@@ -114,16 +128,15 @@ static enum weft_status compare(struct comparison *comparison, const struct weft
 static int check_related(const struct job *job, const struct comparison *comparison,
                          const struct weft_epoch *epoch)
 {
-    if (job->there.version.size == 0 || comparison->agents > 0)
+    if (job->there.version.size == 0 || comparison->has_common_agent)
         return EXIT_FINE;
     // A part is not enough: a long document may begin with the same runs after it was renewed.
-    if (comparison->initial == 0 || comparison->initial != comparison->initial_here ||
-        comparison->initial != comparison->initial_there)
+    if (comparison->has_other_initial)
         return print_error(EXIT_REFUSED,
                            "%s: the two histories have no common operation, so one was renewed or "
                            "they are different documents" ADVICE,
                            job->there.name);
-    if (strcmp(job->name, job->there.name) == 0 &&
+    if (strcmp(job->here.name, job->there.name) == 0 &&
         epoch->counter < erasure_before(&job->there.epoch))
         return print_error(EXIT_REFUSED, "%s: it was erased at the target and created again" ADVICE,
                            job->there.name);
@@ -131,75 +144,69 @@ static int check_related(const struct job *job, const struct comparison *compari
 }
 
 /// Refuses a fork that no delta would show, because both sides have the same version.
-static int check_same(struct job *job, const struct comparison *comparison)
+static int check_same(const struct job *job)
 {
-    struct source_document here = {0};
-    if (comparison->atoms != comparison->atoms_there || job->there.digest[0] == '\0' ||
-        comparison->atoms != weft_doc_stats(job->doc).atoms)
-        return EXIT_FINE;
-    int code = print_status_error(source_describe(&here, job->doc));
-    if (code != EXIT_FINE || strcmp(here.digest, job->there.digest) == 0)
-        return code;
-    return print_error(EXIT_REFUSED, "%s: " DOC_STORE_FORKED, job->there.name);
+    if (span_equal(span_of_buffer(&job->here.version), span_of_buffer(&job->there.version)) &&
+        strcmp(job->here.digest, job->there.digest) != 0)
+        return print_error(EXIT_REFUSED, "%s: " DOC_STORE_FORKED, job->there.name);
+    return EXIT_FINE;
 }
 
-/// Appends what the target lacks, unless that is only receipts. A node answers receipts from
-/// elsewhere with its own, so copying them back and forth would never end.
-static enum weft_status find_missing(struct weft_buffer *delta_out, const struct job *job,
-                                     const struct weft_buffer *shared)
+/// Reads the source's operations that a version lacks.
+static int read_delta(struct weft_buffer *delta_out, struct copying *copying, const struct job *job,
+                      const struct weft_buffer *version)
 {
-    const struct version_entry *entries = (const void *)shared->data;
-    size_t count = shared->size / sizeof(*entries);
-    struct weft_delta_extent extent = {0};
-    struct weft_buffer version;
-    enum weft_status status =
-        weft_doc_delta_since(delta_out, job->doc, job->there.version.data, job->there.version.size);
-    if (status || delta_out->size == 0 || job->there.version.size == 0)
-        return status;
-    status = weft_delta_measure(&extent, delta_out->data, delta_out->size);
     delta_out->size = 0;
-    if (status || extent.kinds == 1U << WEFT_RUN_RECEIPT)
-        return status;
-    weft_buffer_init(&version, NULL);
-    status = version_put_count(&version, count);
-    for (size_t i = 0; i < count && status == WEFT_OK; i++)
-        status = version_put(&version, entries[i]);
-    if (status == WEFT_OK)
-        status = weft_doc_delta_since(delta_out, job->doc, version.data, version.size);
-    weft_buffer_finish(&version);
-    return status;
+    if (!job->here.doc)
+        return source_url_delta(&copying->source, job->here.name, &job->here.epoch,
+                                span_of_buffer(version), delta_out);
+    return print_status_error(
+        weft_doc_delta_since(delta_out, job->here.doc, version->data, version->size));
+}
+
+/// Reads what the target lacks, unless that is only receipts. A node answers receipts from
+/// elsewhere with its own, so copying them back and forth would never end.
+static int find_missing(struct weft_buffer *delta_out, struct copying *copying, struct job *job,
+                        const struct weft_buffer *shared)
+{
+    struct weft_delta_extent extent = {0};
+    int code = read_delta(delta_out, copying, job, &job->there.version);
+    if (code != EXIT_FINE || delta_out->size == 0 || job->there.version.size == 0)
+        return code;
+    code = print_status_error(weft_delta_measure(&extent, delta_out->data, delta_out->size));
+    delta_out->size = 0;
+    if (code != EXIT_FINE || extent.kinds == 1U << WEFT_RUN_RECEIPT)
+        return code;
+    job->operations = extent.atoms;
+    code = read_delta(delta_out, copying, job, shared);
+    if (code == EXIT_FINE && !job->here.doc)
+        code = source_url_times(&copying->source, job->here.name, &job->here.times);
+    return code;
 }
 
 static int copy_history(struct copying *copying, struct job *job)
 {
-    int code = source_doc_times(&copying->source, job->name, &job->doc, &job->times);
-    if (code != EXIT_FINE)
-        return code;
-    struct weft_epoch epoch = weft_doc_epoch(job->doc);
-    if (copying->target.is_archive && job->there.version.size == 0)
-        job->there.epoch = epoch;
+    struct comparison comparison = {0};
+    struct weft_epoch epoch;
     struct weft_buffer delta;
     struct times times;
-    code = print_status_error(carry(job));
-    struct comparison comparison = {.doc = job->doc};
     weft_buffer_init(&comparison.shared, NULL);
     weft_buffer_init(&delta, NULL);
     times_init(&times, NULL);
+    int code = read_source(&epoch, copying, job);
     if (code == EXIT_FINE)
-        code = print_status_error(compare(&comparison, &job->there.version));
+        code = print_status_error(compare(&comparison, job));
     if (code == EXIT_FINE)
         code = check_related(job, &comparison, &epoch);
     if (code == EXIT_FINE)
-        code = check_same(job, &comparison);
+        code = check_same(job);
     if (code == EXIT_FINE)
-        code = print_status_error(find_missing(&delta, job, &comparison.shared));
+        code = find_missing(&delta, copying, job, &comparison.shared);
     if (code == EXIT_FINE)
         code = print_status_error(
-            times_add_since(&times, &job->times, span_of_buffer(&job->there.version)));
+            times_add_since(&times, &job->here.times, span_of_buffer(&job->there.version)));
     if (code == EXIT_FINE)
         code = copy_target_merge(&copying->target, &job->there, span_of_buffer(&delta), &times);
-    if (code == EXIT_FINE && delta.size > 0)
-        job->operations = weft_doc_stats(job->doc).atoms - comparison.atoms;
     times_finish(&times);
     weft_buffer_finish(&delta);
     weft_buffer_finish(&comparison.shared);
@@ -216,10 +223,10 @@ static int copy_file(struct copying *copying, struct job *job, const char *hash)
     if (code != EXIT_FINE || !lacks)
         return code;
     weft_buffer_init(&bytes, NULL);
-    code = source_file(&copying->source, job->name, hash, &bytes);
+    code = source_file(&copying->source, job->here.name, hash, &bytes);
     if (code == EXIT_DIFFERENT)
         remark("%s: skipped the file %s, which is incomplete or belongs to an earlier document",
-               job->name, hash);
+               job->here.name, hash);
     if (code == EXIT_FINE && !copying->target.is_dry_run)
         code =
             copy_target_put_file(&copying->target, job->there.name, hash, span_of_buffer(&bytes));
@@ -237,7 +244,7 @@ static bool must_stop(const struct copying *copying, int code)
 static int copy_files(struct copying *copying, struct job *job)
 {
     json_t *hashes = json_array();
-    int code = source_file_hashes(&copying->source, job->name, hashes);
+    int code = source_file_hashes(&copying->source, job->here.name, hashes);
     for (size_t i = 0; i < json_array_size(hashes) && !must_stop(copying, code); i++) {
         int file_code = copy_file(copying, job, json_string_value(json_array_get(hashes, i)));
         code = file_code != EXIT_FINE ? file_code : code;
@@ -274,9 +281,10 @@ static int report(const struct copying *copying, const struct job *job, enum out
 static int copy_document(struct copying *copying, const char *name, const char *digest,
                          const char *new_name)
 {
-    struct job job = {.name = name};
-    times_init(&job.times, NULL);
-    int code = copy_state_init(&job.there, &copying->target, new_name);
+    struct job job = {0};
+    copy_state_init(&job.here, name);
+    copy_state_init(&job.there, new_name);
+    int code = copy_target_find(&job.there, &copying->target);
     bool is_equal =
         !copying->target.is_archive && digest[0] != '\0' && strcmp(digest, job.there.digest) == 0;
     if (code == EXIT_FINE && !is_equal)
@@ -291,8 +299,7 @@ static int copy_document(struct copying *copying, const char *name, const char *
     if (code == EXIT_FINE)
         code = report(copying, &job, outcome);
     copy_state_finish(&job.there);
-    weft_doc_destroy(job.doc);
-    times_finish(&job.times);
+    copy_state_finish(&job.here);
     return code;
 }
 

@@ -31,6 +31,7 @@ struct verification {
     uint64_t copies_until_ms; // how long to wait for all recovery copies, or all files
     struct output output;
     bool different;
+    bool ignores_receipts;
     bool has_archive; // which knows no shards, rights or recovery copies
 };
 
@@ -82,7 +83,24 @@ static void describe(char *text_out, size_t room, const struct history_atom *ato
                  atom->target.agent, atom->target.seq, url);
 }
 
-static void explain_difference(char *text_out, size_t room, struct weft_doc *a, struct weft_doc *b,
+/// Returns whether `doc` has all operations of `other` that are not receipts.
+static bool lacks_only_receipts(const struct weft_doc *doc, const struct weft_doc *other)
+{
+    struct weft_delta_extent extent = {0};
+    struct weft_buffer version;
+    struct weft_buffer delta;
+    weft_buffer_init(&version, NULL);
+    weft_buffer_init(&delta, NULL);
+    bool failed = weft_doc_version(&version, doc) ||
+                  weft_doc_delta_since(&delta, other, version.data, version.size) ||
+                  (delta.size > 0 && weft_delta_measure(&extent, delta.data, delta.size));
+    weft_buffer_finish(&version);
+    weft_buffer_finish(&delta);
+    return !failed && (extent.kinds & ~(1U << WEFT_RUN_RECEIPT)) == 0;
+}
+
+/// @return Whether the documents differ only in their receipts.
+static bool explain_difference(char *text_out, size_t room, struct weft_doc *a, struct weft_doc *b,
                                const char *url_a, const char *url_b)
 {
     struct history history_a;
@@ -93,6 +111,7 @@ static void explain_difference(char *text_out, size_t room, struct weft_doc *a, 
     struct weft_epoch epoch_b = weft_doc_epoch(b);
     char held_a[300];
     char held_b[300];
+    bool only_receipts = false;
     bool ready = history_init(&history_a, a) == WEFT_OK;
     ready = history_init(&history_b, b) == WEFT_OK && ready;
     if (weft_epoch_compare(&epoch_a, &epoch_b) != 0) {
@@ -103,14 +122,18 @@ static void explain_difference(char *text_out, size_t room, struct weft_doc *a, 
         describe(held_a, sizeof(held_a), &atom_a, url_a);
         describe(held_b, sizeof(held_b), &atom_b, url_b);
         bool fork = atom_a.kind != UINT8_MAX && atom_b.kind != UINT8_MAX;
+        only_receipts = !fork && lacks_only_receipts(a, b) && lacks_only_receipts(b, a);
         snprintf(text_out, room, "%soperation %016" PRIx64 ":%" PRIu64 ": %s, %s",
-                 fork ? "a fork, an id was used twice: " : "", atom->id.agent, atom->id.seq, held_a,
-                 held_b);
+                 fork            ? "a fork, an id was used twice: "
+                 : only_receipts ? "the same edits, but other receipts (see --ignore-receipts): "
+                                 : "",
+                 atom->id.agent, atom->id.seq, held_a, held_b);
     } else {
         snprintf(text_out, room, "the nodes differed, and agreed when asked again");
     }
     history_finish(&history_a);
     history_finish(&history_b);
+    return only_receipts;
 }
 
 static int find_difference(struct verification *verification, const char *name, size_t odd,
@@ -121,16 +144,15 @@ static int find_difference(struct verification *verification, const char *name, 
     struct weft_doc *a = NULL;
     struct weft_doc *b = NULL;
     if (!has_first || !has_odd) {
-        snprintf(text_out, room, "there is none at %s",
-                 has_first ? verification->nodes[odd].text : verification->nodes[0].text);
+        snprintf(text_out, room, "there is none at %s", has_first ? other->text : first->text);
         return EXIT_FINE;
     }
     int code = source_doc(first, name, &a);
     if (code == EXIT_FINE)
         code = source_doc(other, name, &b);
-    if (code == EXIT_FINE)
-        explain_difference(text_out, room, a, b, verification->nodes[0].text,
-                           verification->nodes[odd].text);
+    if (code == EXIT_FINE && explain_difference(text_out, room, a, b, first->text, other->text) &&
+        verification->ignores_receipts)
+        text_out[0] = '\0';
     weft_doc_destroy(a);
     weft_doc_destroy(b);
     return code;
@@ -176,8 +198,10 @@ static int verify_document(struct verification *verification, const char *name, 
     if (odd == 0 && digests[0][0] == '\0') {
         return print_error(EXIT_DIFFERENT, "none of these nodes has a document \"%s\"", name);
     } else if (odd != 0) {
-        code = find_difference(verification, name, odd, digests[0][0] != '\0',
-                               digests[odd][0] != '\0', difference, sizeof(difference));
+        for (; odd < verification->count && code == EXIT_FINE && !difference[0]; odd++)
+            if (strcmp(digests[odd], digests[0]) != 0)
+                code = find_difference(verification, name, odd, digests[0][0] != '\0',
+                                       digests[odd][0] != '\0', difference, sizeof(difference));
     } else {
         code = compare_texts(verification, name, digests[0], &odd);
         if (code == EXIT_FINE && odd != 0)
@@ -547,6 +571,9 @@ static int run_verify(const struct arguments *arguments)
         return print_error(EXIT_REFUSED, "out of memory");
     }
     int code = open_nodes(verification, urls);
+    verification->ignores_receipts = arguments_has(arguments, "ignore-receipts");
+    if (verification->ignores_receipts) // such digests never become equal
+        verification->wait_ms = 0;
     if (code == EXIT_FINE)
         code = arguments_number(&verification->wait_ms, arguments, "wait", CONFIG_TIME, 0, 3600000);
     if (code == EXIT_FINE) {
@@ -570,6 +597,7 @@ static const struct command_option verify_options[] = {
     {"nodes", '\0', "URL|DIR|FILE,...",
      "the nodes, data directories, backups or archives to compare"},
     {"all", '\0', NULL, "compare all documents, recovery copies and files"},
+    {"ignore-receipts", '\0', NULL, "ignore who passed edits on, which differs after weft copy"},
     {"wait", '\0', "TIME", "how long to wait for edits that are still under way; default 2s"},
     {.name = NULL},
 };

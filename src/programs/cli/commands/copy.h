@@ -24,13 +24,13 @@ struct copy_target {
     json_t *written; // the names of its records, as keys
 };
 
-/// A document as the target has it.
+/// A document as one side has it.
 struct copy_state {
     const char *name; // borrowed
     struct weft_epoch epoch;
     struct weft_buffer version; // empty: the document does not exist
     char digest[HEX_DIGEST_BYTES];
-    struct weft_doc *doc; // owned; only in an archive or a dry run
+    struct weft_doc *doc; // owned; NULL unless it was loaded
     struct times times;   // of `doc`
 };
 
@@ -40,9 +40,18 @@ int copy_target_open(struct copy_target *target, const char *text,
 /// Completes an archive with the records that it had before, or discards the new one.
 int copy_target_close(struct copy_target *target, bool discards);
 
-/// Finds out what the target has of a document. Always call copy_state_finish() afterwards.
-int copy_state_init(struct copy_state *state, struct copy_target *target, const char *name);
+void copy_state_init(struct copy_state *state, const char *name);
 void copy_state_finish(struct copy_state *state);
+/// Asks a node for the epoch, version and digest. A missing document is not an error.
+int copy_state_fetch(struct copy_state *state, struct remote *remote);
+/// Reads the whole history.
+int copy_state_load(struct copy_state *state, struct source *source);
+/// Takes the epoch, version and digest from `state->doc`.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status copy_state_describe(struct copy_state *state);
+
+/// Finds out what the target has of a document. It is loaded for an archive or a dry run.
+int copy_target_find(struct copy_state *state, struct copy_target *target);
 
 /// Adds operations to a document at the target, and to `state->doc` if that is loaded.
 /// @param delta In the name and epoch of `state`; empty: there is nothing new.

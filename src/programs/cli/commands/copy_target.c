@@ -10,6 +10,7 @@
 #include "base/hex.h"
 #include "base/spans.h"
 #include "codec/format_level.h"
+#include "codec/version.h"
 #include "node/basics/epoch_hex.h"
 #include "node/storage/file.h"
 #include "programs/cli/commands/copy.h"
@@ -124,10 +125,10 @@ static bool read_version(struct weft_buffer *out, const char *text)
     if (size == 0 || weft_buffer_reserve(out, size) || !hex_decode(out->data, text, size))
         return false;
     out->size = size;
-    return true;
+    return version_check(span_of_buffer(out)) == WEFT_OK;
 }
 
-static int fetch_state(struct copy_state *state, struct remote *remote)
+int copy_state_fetch(struct copy_state *state, struct remote *remote)
 {
     struct remote_request request = {.path = {"/v1/docs/", state->name, "/digest"}};
     int code = remote_call(remote, &request);
@@ -165,6 +166,10 @@ static int import(struct copy_target *target, const struct copy_state *state, st
                                                         .fields = {OCTETS},
                                                         .body = span_of_buffer(&body),
                                                         .slow = true});
+    if (code != EXIT_FINE && target->source.remote.status == 413)
+        remark("%s: the operations to copy have %zu bytes, including deleted text; raise the "
+               "target's limit",
+               state->name, body.size);
     weft_buffer_finish(&body);
     return code;
 }
@@ -187,6 +192,11 @@ int copy_target_open(struct copy_target *target, const char *text,
         return print_error(EXIT_USAGE, "%s is not a regular file; - is standard output", text);
     if (target->is_archive)
         return open_archive(target, exists);
+    if (!exists && !source_is_url(text))
+        return print_error(EXIT_USAGE,
+                           "the target \"%s\" is not a URL, a data directory or a file that ends "
+                           "in .weft; a new NAME comes after the target",
+                           text);
     target->source = (struct source){.text = text, .kind = &source_url};
     weft_buffer_init(&target->source.records, NULL);
     int code = remote_init(&target->source.remote, text);
@@ -209,27 +219,37 @@ int copy_target_close(struct copy_target *target, bool discards)
     return code;
 }
 
-int copy_state_init(struct copy_state *state, struct copy_target *target, const char *name)
+void copy_state_init(struct copy_state *state, const char *name)
 {
     *state = (struct copy_state){.name = name};
     weft_buffer_init(&state->version, NULL);
     times_init(&state->times, NULL);
-    int code = source_check_name(name);
-    if (code == EXIT_FINE && !target->is_archive)
-        code = fetch_state(state, &target->source.remote);
-    bool loads = target->is_archive ? source_archive_find(&target->source, name) != NULL
-                                    : target->is_dry_run && state->version.size > 0;
-    if (code != EXIT_FINE || !loads)
-        return code;
-    code = source_doc_times(&target->source, name, &state->doc, &state->times);
-    if (code != EXIT_FINE)
-        return code;
-    state->epoch = weft_doc_epoch(state->doc);
-    state->version.size = 0;
+}
+
+enum weft_status copy_state_describe(struct copy_state *state)
+{
     struct source_document row = {0};
     enum weft_status status = source_describe(&row, state->doc);
     memcpy(state->digest, row.digest, sizeof(state->digest));
-    return print_status_error(status ? status : weft_doc_version(&state->version, state->doc));
+    state->epoch = weft_doc_epoch(state->doc);
+    state->version.size = 0;
+    return status ? status : weft_doc_version(&state->version, state->doc);
+}
+
+int copy_state_load(struct copy_state *state, struct source *source)
+{
+    int code = source_doc_times(source, state->name, &state->doc, &state->times);
+    return code != EXIT_FINE ? code : print_status_error(copy_state_describe(state));
+}
+
+int copy_target_find(struct copy_state *state, struct copy_target *target)
+{
+    int code = source_check_name(state->name);
+    if (code == EXIT_FINE && !target->is_archive)
+        code = copy_state_fetch(state, &target->source.remote);
+    bool loads = target->is_archive ? source_archive_find(&target->source, state->name) != NULL
+                                    : target->is_dry_run && state->version.size > 0;
+    return code == EXIT_FINE && loads ? copy_state_load(state, &target->source) : code;
 }
 
 void copy_state_finish(struct copy_state *state)

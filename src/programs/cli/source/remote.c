@@ -25,7 +25,11 @@ static int find_socket(struct remote *remote, const char *directory)
         access(directory, F_OK) != 0)
         return print_error(EXIT_REFUSED, "%s: %s; a node's URL begins with http://", remote->base,
                            strerror(errno));
-    if (access(remote->socket, F_OK) != 0)
+    bool is_missing = access(remote->socket, F_OK) != 0;
+    if (is_missing && errno == ENOTDIR)
+        return print_error(EXIT_USAGE, "%s is a file, but this command needs a running node",
+                           remote->base);
+    if (is_missing)
         return print_error(EXIT_UNREACHABLE,
                            "no node is running in %s; start it, or give another node's URL",
                            remote->base);

@@ -224,6 +224,23 @@ static int url_doc(struct source *source, const char *name, struct weft_doc **do
     return code;
 }
 
+int source_url_delta(struct source *source, const char *name, const struct weft_epoch *epoch,
+                     struct span version, struct weft_buffer *delta_out)
+{
+    char hex[HEX_EPOCH_BYTES];
+    struct remote_request request = {.method = "POST",
+                                     .path = {"/v1/docs/", name, "/delta"},
+                                     .accept = "application/octet-stream",
+                                     .fields = {"Content-Type: application/octet-stream"},
+                                     .body = version};
+    int code = remote_expect(&source->remote, &request);
+    epoch_hex(hex, epoch);
+    if (code == EXIT_FINE && strcmp(hex, source->remote.epoch) != 0)
+        return print_error(EXIT_REFUSED, "%s: \"%s\" has just been renewed; try again",
+                           source->text, name);
+    return code == EXIT_FINE ? append(delta_out, &source->remote.body) : code;
+}
+
 /// Adds the steps of one agent from the answer to /times.
 static enum weft_status note_steps(struct times *times, uint64_t agent, const json_t *steps)
 {
