@@ -6,23 +6,23 @@ import os
 import random
 import re
 
-from reader import (CANCEL, DELETE, INSERT, MARK, MISTAKES, NEW, NOTES, ROOT, SET, UNDELETE, Document, Run, Tree, u64,
-                    without_empty)
+from reader import (AUTHOR, CANCEL, COMMENTS, DELETE, INSERT, MARK, MISTAKES, NEW, NOTES, RECEIPT, ROOT, SET, UNDELETE,
+                    Authors, Comments, Document, Run, Tree, blake, u64, without_empty)
 from support import libweft
 from support.tap import run
 
 FOLDER = os.path.dirname(os.path.abspath(__file__))
 
 
-def vectors():
+def vectors(files=("delta.txt", "documents.txt", "trees.txt", "comments.txt")):
     """Yields the name, the delta, the epoch and the lines of each vector that has a delta."""
-    for file in ("delta.txt", "documents.txt", "trees.txt"):
+    for file in files:
         with open(f"{FOLDER}/{file}", encoding="utf-8") as text:
             for block in re.sub(r"(?m)^#.*\n", "", text.read()).strip().split("\n\n"):
                 name, *lines = block.split("\n")
                 parts = {line.split()[0]: bytes.fromhex(line.split(" ", 1)[1]) for line in lines if line[0] != " "}
                 yield name, parts["bytes"], parts.get("epoch", bytes(24)), dict(
-                    line.strip().split(" ", 1) for line in lines if re.match(r" +(text|digest|tree) ", line))
+                    line.strip().split(" ", 1) for line in lines if re.match(r" +(text|digest|tree|comments) ", line))
 
 
 def failures(mistake=None):
@@ -31,13 +31,27 @@ def failures(mistake=None):
         text = re.sub(r'[\x00-\x1f"\\]', lambda match: f"\\{ord(match[0]):02x}", document.text())
         if f'"{text}"' != expected["text"] or \
                 ("digest" in expected and document.digest().hex() != expected["digest"]) or \
-                ("tree" in expected and without_empty(Tree(document).json()) != json.loads(expected["tree"])):
+                ("tree" in expected and without_empty(Tree(document).json()) != json.loads(expected["tree"])) or \
+                ("comments" in expected and Comments(document).json() != json.loads(expected["comments"])):
             yield name
 
 
 def vectors_pass():
-    """a second implementation gets the text, the digest and the tree of each vector"""
+    """a second implementation gets the text, the digest, the tree and the comments of each vector"""
     assert not (failed := list(failures())), failed
+
+
+def loaded(delta):
+    document = libweft.Document("notes")
+    result = document.apply(delta, strict=True)
+    assert result.runs_invalid == result.runs_missing == 0
+    return document
+
+
+def comment_vectors():
+    """libweft lists the comments of each vector"""
+    for name, delta, _, expected in vectors(["comments.txt"]):
+        assert loaded(delta).comments() == json.loads(expected["comments"]), name
 
 
 def mistakes_show():
@@ -53,8 +67,13 @@ def difference(value, predicted):
     return varint(2 * (value - predicted) if value >= predicted else 2 * (predicted - value) - 1)
 
 
+def header(names):
+    return varint(len(names)) + b"".join(b"\0" if name == ROOT else b"\2" + u64(name[0]) + varint(name[1])
+                                         for name in names)
+
+
 class History:
-    """Writes runs by hand. Each method returns the id of its first atom."""
+    """Writes runs of the document "notes" by hand. Each method returns the id of its first atom."""
 
     def __init__(self):
         self.runs, self.next, self.lamport = [], {}, 1
@@ -68,8 +87,8 @@ class History:
     def insert(self, agent, parent, text, left=False, **options):
         return self.add(INSERT, agent, len(text), parent, text.encode(), left, **options)
 
-    def note(self, agent, form, refs=(), pairs=None, after=(False, False)):
-        """A value of `pairs` is None, an id, or JSON as a string."""
+    def note(self, agent, form, refs=(), pairs=None, after=(False, False), kind=NOTES):
+        """A value of `pairs` is None, an id, or JSON as a string. Without an agent, it is initial content."""
         def string(text):
             return varint(len(text.encode()) << 1) + text.encode()
 
@@ -79,8 +98,29 @@ class History:
         for key, value in (pairs or {}).items():
             body += string(key) + (b"\0" if value is None else b"\2" + string(value) if isinstance(value, str) else
                                    b"\1" + varint(2 * names.index(value)))
-        header = b"".join(b"\0" if name == ROOT else b"\2" + u64(name[0]) + varint(name[1]) for name in names)
-        return self.add(NOTES, agent, 1, data=varint(len(names)) + header + body)
+        if not agent:
+            base = blake(b"weft initial content\0" + u64(5) + b"notes" + bytes(24))
+            hashed = blake(base + u64(0, 1 << 8 | kind, self.lamport) + header(names) + body)
+            agent = int.from_bytes(hashed[:8], "little") | 1 << 63
+        return self.add(kind, agent, 1, data=header(names) + body)
+
+    def name(self, agent, named, name):
+        return self.add(AUTHOR, agent, 1, data=u64(named) + name.encode())
+
+    def receipt(self, agent, form, names, person, sender="", claim=""):
+        """`person` is the first byte of an id."""
+        text = sender.encode() if form < 2 else varint(len(sender.encode())) + (sender + claim).encode() + bytes(8)
+        return self.add(RECEIPT, agent, 1, data=header(names) + bytes([form, person]) + bytes(15) + text)
+
+    def move(self, agent, elements, parent):
+        """Moves visible elements, which are in document order, behind another one."""
+        atoms = Document(self.delta()).atoms
+        for name in elements:
+            self.add(DELETE, agent, 1, name)
+        copy = self.insert(agent, parent, "".join(atoms[name].character for name in elements))
+        starts = [i for i, (who, seq) in enumerate(elements) if i == 0 or elements[i - 1] != (who, seq - 1)]
+        return [self.note(agent, MARK, [elements[start], elements[end - 1]], {"$moved": (agent, copy[1] + start)},
+                          (False, True)) for start, end in zip(starts, [*starts[1:], len(elements)])][0]
 
     def delta(self):
         agents, columns, touched, end = sorted(self.next), [b""] * 4, {}, None
@@ -149,10 +189,14 @@ def random_history(draw):
     return history.delta()
 
 
+def seeds():
+    first = int(os.environ.get("WEFT_SEED", 0))
+    return range(first, first + int(os.environ.get("WEFT_ROUNDS", 200)))
+
+
 def random_documents():
     """the second implementation and libweft agree on random documents"""
-    first = int(os.environ.get("WEFT_SEED", 0))
-    for seed in range(first, first + int(os.environ.get("WEFT_ROUNDS", 200))):
+    for seed in seeds():
         delta = random_history(random.Random(seed))
         ours, theirs = Document(delta), libweft.Document("notes")
         theirs.apply(delta, strict=True)
@@ -161,5 +205,54 @@ def random_documents():
         assert tree == json.loads(theirs.tree()), f"seed {seed}:\n{json.dumps(tree)}\n{theirs.tree()}"
 
 
+def random_discussion(draw):
+    """Comments on text that moves, with names and receipts that contradict each other."""
+    history, comments = History(), []
+    names = ["Ada", "Bob", "Guest 7", "", "A\n", "Ada (guest)", "Ada, through Bob", "Ada, passed on by Bob"]
+    history.insert(1, ROOT, "abcdefgh")
+    for _ in range(draw.randrange(40)):
+        agent, action, document = draw.randint(1, 4), draw.randrange(11), Document(history.delta())
+        atoms, order = [*document.atoms], document.order
+        first, last = sorted(draw.choices(range(len(order)), k=2))
+        visible = [name for name in order[first:last + 1] if name not in document.deleted]
+        if action == 0:
+            history.insert(agent, order[first], "xy")
+        elif action == 1 and visible:
+            history.move(agent, visible, draw.choice(order))
+        elif action == 2:
+            history.note(agent, CANCEL, [draw.choice(atoms)] * 2)
+        elif action == 3:
+            history.name(agent, draw.choice([agent, draw.choice(atoms)[0]]), draw.choice(names))
+        elif action < 7:
+            about = draw.choice(atoms)
+            ends = draw.choices([name for name in atoms if name[0] == about[0] or draw.random() < 0.1], k=2)
+            history.receipt(draw.choice([8, 9, agent]), draw.randrange(6), [draw.choice([about, (about[0], 0)]), *ends],
+                            draw.randrange(3), draw.choice(names), draw.choice(["", *names[:3]]))
+        else:
+            choices = {"body": ['"a"', '"b"', None], "resolved": ["true", "1"], "removed": ["true", None, None],
+                       "$shown": ["false", "true", "true"], "$author": ['"Ada"'], "$person": [f'"01{"00" * 15}"'],
+                       "$parent": [*comments, ROOT, None], "$to": [draw.choice(atoms)]}
+            pairs = {key: draw.choice(values) for key, values in choices.items()
+                     if draw.random() < (0.8 if key == "body" else 0.2)}
+            if action < 9 and comments:
+                history.note(agent, SET, [draw.choice(comments)], pairs, kind=COMMENTS)
+            else:
+                comments.append(history.note(draw.choice([agent, agent, None]), NEW, kind=COMMENTS,
+                                             pairs={"$from": order[first], "$to": order[last], **pairs}))
+    return history.delta()
+
+
+def random_discussions():
+    """they agree on the authors and comments of random documents; libweft may widen a range"""
+    for seed in seeds():
+        delta = random_discussion(random.Random(seed))
+        ours, theirs = Document(delta), loaded(delta)
+        authors = Authors(ours)
+        assert [*map(authors.text, ours.atoms)] == [theirs.author(*atom) for atom in ours.atoms], f"seed {seed}"
+        for a, b in zip(Comments(ours).json(), theirs.comments(), strict=True):
+            inner, outer = a.pop("covers"), b.pop("covers")
+            assert a == b and (not inner or outer[0] <= inner[0] and inner[1] <= outer[1]), f"seed {seed}: {a}\n{b}"
+
+
 if __name__ == "__main__":
-    run(vectors_pass, mistakes_show, random_documents)
+    run(vectors_pass, comment_vectors, mistakes_show, random_documents, random_discussions)

@@ -7,14 +7,16 @@ wrong in one of the ways in MISTAKES, so that check_reader.py can show that the 
 import hashlib
 import itertools
 import json
+import re
 import struct
 from collections import defaultdict, namedtuple
 
 MISTAKES = ("outer left siblings by time", "outer right siblings by time", "no form 04", "no form 05", "no form 09",
             "forms 0b and 0c as 02 and 03", "no chunks", "no blocks", "form 08 in each chunk", "big-endian epoch",
             "any character in an undelete", "no $gone", "no $last", "no $exact", "cancelled $gone: false",
-            "hidden marks are shown")
-INSERT, DELETE, UNDELETE, NOTES = range(4)
+            "hidden marks are shown", "forged receipts count", "no second owner", "anybody changes a comment",
+            "only authors resolve", "$author counts everywhere", "no moves", "the oldest move counts")
+INSERT, DELETE, UNDELETE, NOTES, NOP, LABEL, AUTHOR, RECEIPT, COMMENTS = range(9)
 ROOT = (0, 2**64 - 1)
 Run = namedtuple("Run", "kind agent seq lamport length target flag behind data")  # flag: left, or descending
 Atom = namedtuple("Atom", "id lamport target left behind character run")
@@ -115,7 +117,7 @@ def header_of(run):
 
 
 class Document:
-    """The result of a delta whose agents are not reserved."""
+    """The result of a delta. It does not check the ids of reserved agents."""
 
     def __init__(self, delta, epoch=bytes(24), mistake=None):
         self.epoch, self.mistake, self.atoms, self.runs, self.next = epoch, mistake, {}, [], {}
@@ -145,14 +147,14 @@ class Document:
         return name in self.atoms and self.atoms[name].run.kind == kind
 
     def has_names(self, run):
-        return run.kind < NOTES or 4 <= run.kind <= 6 or \
+        return run.kind < NOTES or NOP <= run.kind <= AUTHOR or \
             all(name in (ROOT, None) or name in self.atoms for name in header_of(run)[0])
 
     def is_valid(self, run, atoms):
         if run.lamport <= (self.atoms[run.agent, run.seq - 1].lamport if run.seq else 0):
             return False
         if run.kind >= NOTES or run.target == ROOT:
-            return run.kind != 4 or not run.data
+            return run.kind != NOP or not run.data
         for atom in atoms[:1] if run.kind == INSERT else atoms:
             if not self.is_kind(atom.target, DELETE if run.kind == UNDELETE else INSERT) or \
                     atom.lamport <= self.atoms[atom.target].lamport:
@@ -268,6 +270,12 @@ def notes_of(document, run):
         return
 
 
+def notes_in(document, kind):
+    """The notes of one kind that do not refer to nothing, oldest first."""
+    return sorted((note for run in document.runs if run.kind == kind for note in notes_of(document, run)
+                   if NOTHING not in [*note.refs, *note.pairs.values()]), key=lambda note: document.age(note.id))
+
+
 class Node:
     """The root, a box, or a line with its elements."""
 
@@ -287,8 +295,7 @@ class Tree:
     def __init__(self, document):
         self.document, self.mistake = document, document.mistake
         self.place = {name: index for index, name in enumerate(document.order)}
-        notes = sorted((note for run in document.runs if run.kind == NOTES for note in notes_of(document, run)
-                        if NOTHING not in [*note.refs, *note.pairs.values()]), key=lambda note: document.age(note.id))
+        self.notes = notes = notes_in(document, NOTES)
         self.boxes = [note.id for note in notes if note.form == NEW]
         self.cancelled = set()
         for note in reversed(notes):
@@ -486,3 +493,160 @@ def without_empty(node):
     """Leaves out the empty members of a node, and of those below it."""
     return {key: [*map(without_empty, value)] if key in ("content", "marks") else value
             for key, value in node.items() if value}
+
+
+# ------------------------------------------------------------------------------------------------ authors and comments
+
+OWNER, RANGE, DEPUTY = 2, 3, 4
+GUEST = re.compile("(Guest( [0-9]*)?)?")
+Receipt = namedtuple("Receipt", "first age last form person sender claim")
+
+
+def is_name(text):
+    return not re.search("[\0-\x1f\x7f-\x9f\u2028\u2029\udc80-\udcff]", text) and len(text.encode()) <= 256
+
+
+def parse_author(text):
+    """The form, the sender and the claim of an author as text."""
+    if match := re.fullmatch(r"(.*)( \(guest\)|, through |, passed on by )(.*)", text, re.DOTALL):
+        return DEPUTY if match[2] == ", through " else OWNER, "" if match[2] == " (guest)" else match[3], match[1]
+    return (OWNER, "", text) if GUEST.fullmatch(text) else (OWNER, text, "")
+
+
+def receipts_of(run):
+    """Yields what a receipt says about each agent."""
+    names, body = header_of(run)
+    source = Bytes(body)
+    try:
+        form, person = source.take(1)[0], source.take(16)
+        if form < OWNER and len(source.rest) <= 144:
+            text = source.rest.decode(errors="surrogateescape")
+            form, sender, claim = parse_author(text) if form == 0 else (RANGE, text, "")
+        else:
+            sender, claim = source.take(source.varint()).decode(), source.rest[:-8].decode()
+            source.take(8)
+    except ValueError:
+        return
+    if not OWNER <= form <= DEPUTY or not is_name(sender) or not is_name(claim) or not names or not names[0] or \
+            names[0] == ROOT:
+        return
+    first, ends = names[0], [name or ROOT for name in names[1:]]
+    parts = [(first, name) for name in ends if name[0] == first[0]][:1] if form == RANGE else [(first, None)]
+    if form == RANGE and ends and ends[0][0] not in (0, first[0]):
+        parts.append(((ends[0][0], 0), ends[0]))
+    for start, last in parts:
+        yield Receipt(start, (run.lamport, run.agent), last, form, person, sender, claim)
+
+
+class Authors:
+    def __init__(self, document):
+        self.mistake, self.trusted, self.names = document.mistake, [], {}
+        for run in reversed([run for run in document.runs if run.kind == RECEIPT]):
+            if not self.ranges((run.agent, run.seq)) or self.mistake == "forged receipts count":
+                self.trusted += receipts_of(run)
+        self.trusted.sort(key=lambda receipt: (receipt.first, receipt.age))
+        self.renewed = {run.agent for run in document.runs if run.kind == COMMENTS and run.agent >> 63}
+        claims = [(int.from_bytes(run.data[:8], "little"), run.data[8:].decode(errors="surrogateescape"), run)
+                  for run in document.runs if run.kind == AUTHOR]
+        for agent, name, run in sorted(claims, key=lambda x: (x[0] != x[2].agent, x[2].lamport, x[2].agent)):
+            if name and is_name(name) and agent not in self.renewed:
+                self.names.setdefault(agent, (name, (run.agent, run.seq)))
+
+    def ranges(self, atom):
+        return [each for each in self.trusted if each.form == RANGE and each.first <= atom <= each.last]
+
+    def owners(self, atom):
+        """The receipts of an atom's owner and second owner, as far as it has them."""
+        owners = [each for each in self.trusted if each.form != RANGE and (atom[0], 0) <= each.first <= atom]
+        second = [each for each in owners if each.person != owners[0].person and self.mistake != "no second owner"]
+        return owners[:1] + second[:1]
+
+    def sender(self, atom):
+        return next(iter(self.ranges(atom) + self.owners(atom)[::-1]), None)
+
+    def claim(self, atom):
+        return self.names.get(atom[0], [""])[0]
+
+    def name(self, atom):
+        owners = self.owners(atom)
+        return owners[0].claim or owners[0].sender if owners else self.claim(atom)
+
+    def text(self, atom):
+        owner, sender, name = next(iter(self.owners(atom)), None), self.sender(atom), self.name(atom)
+        witness = sender or (self.claim(atom) and self.sender(self.names[atom[0]][1]))
+        is_own = owner and owner.person == sender.person
+        if is_own and not owner.sender:
+            return name if GUEST.fullmatch(name) else f"{name} (guest)"
+        if not witness or (is_own and not owner.claim) or (not owner and name and sender and sender.sender == name):
+            return name
+        if is_own and owner.form == DEPUTY:
+            return f"{name}, through {sender.sender or 'a guest'}"
+        if atom[0] >> 63 and not name and atom[0] not in self.renewed:
+            return ""
+        return f"{name or 'Somebody'}, passed on by {witness.sender or 'a guest'}"
+
+
+class Comments:
+    """The comments that are shown. It does not widen their ranges."""
+
+    def __init__(self, document):
+        self.document, self.mistake, self.tree, self.authors = document, document.mistake, Tree(document), Authors(document)
+        self.moves = [note for note in self.tree.notes if note.form == MARK and note.id not in self.tree.cancelled and
+                      isinstance(note.pairs.get("$moved"), tuple) and note.refs[0][0] == note.refs[1][0] and
+                      self.mistake != "no moves"]
+        self.values = {}
+        for note in notes_in(document, COMMENTS):
+            hidden = () if note.id[0] >> 63 and note.form == NEW or self.mistake == "$author counts everywhere" else \
+                ("$author", "$person")
+            pairs = {key: value for key, value in note.pairs.items() if key not in hidden}
+            if note.form == NEW:
+                self.values[note.id] = pairs
+            elif note.form == SET and note.refs[0] in self.values:
+                is_own = self.is_by_author(note.id, note.refs[0]) or self.mistake == "anybody changes a comment"
+                common = ("resolved", "$shown") if self.mistake != "only authors resolve" else ()
+                self.values[note.refs[0]].update(pair for pair in pairs.items() if is_own or pair[0] in common)
+
+    def is_by_author(self, note, comment):
+        authors, values = self.authors, self.values[comment]
+        sender, claim = authors.sender(note), authors.claim(note)
+        if comment[0] >> 63:
+            return any(sender.person) and values.get("$person") == f'"{sender.person.hex()}"' if sender else \
+                values.get("$author") == (json.dumps(claim, ensure_ascii=False) if claim else None)
+        if not sender:
+            return claim == authors.claim(comment) or "" != claim == authors.name(comment)
+        author = next(iter(authors.owners(comment)), None) or authors.sender(comment)
+        return author and author.person == sender.person and (any(sender.person) or note[0] == comment[0])
+
+    def is_one_move(self, a, b):
+        (agent, first), last = min(a.id, b.id), max(a.id, b.id)[1]
+        atoms = [self.document.atoms[agent, seq] for seq in range(first, last + 1)] if a.id[0] == b.id[0] else []
+        return atoms and all(x.run.kind == NOTES and x.lamport == atoms[0].lamport + i for i, x in enumerate(atoms))
+
+    def follow(self, first, last, previous=None):
+        """The places from which and up to which a range goes, after it has followed all moves."""
+        place = self.tree.place
+        elements = self.document.order[place[first]:place[last] + 1]
+        moves = self.moves if self.mistake == "the oldest move counts" else self.moves[::-1]
+        taken = [(move, (move.pairs["$moved"][0], move.pairs["$moved"][1] + name[1] - move.refs[0][1]))
+                 for name in elements for move in moves if move.refs[0] <= name <= move.refs[1]]
+        copies = [copy for move, copy in taken if self.is_one_move(move, taken[0][0])]
+        if len(copies) > len(set(elements) - self.document.deleted) and copies[0] != previous and \
+                place.get(copies[0], len(place)) <= place.get(copies[-1], -1):
+            return self.follow(copies[0], copies[-1], first)
+        return place[first], place[last] + 1
+
+    def describe(self, name, thread):
+        values, ends = self.values[name], [self.values[thread].get(key) for key in ("$from", "$to")]
+        start, end = self.follow(*ends) if all(each in self.tree.place for each in ends) else (0, 0)
+        visible = [i for i, each in enumerate(self.document.order) if each not in self.document.deleted]
+        covered = [index for index, place in enumerate(visible) if start <= place < end]
+        return {"id": f"{name[0]:x}:{name[1]}", "author": self.authors.text(name), "reply": name != thread,
+                "resolved": self.values[thread].get("resolved") == "true",
+                "covers": [covered[0], covered[-1] + 1] if covered else [],
+                "values": {key: json.loads(value) for key, value in values.items() if isinstance(value, str)}}
+
+    def json(self):
+        shown = {name: values.get("$parent") for name, values in self.values.items()
+                 if values.get("removed") != "true" and values.get("$shown") != "false"}
+        return [self.describe(name, thread) for thread in shown if not isinstance(shown[thread], tuple)
+                for name in [thread, *(reply for reply in shown if shown[reply] == thread)]]

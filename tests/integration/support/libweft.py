@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """A libweft document, accessed through the shared library that WEFT_LIBRARY names."""
 import ctypes
+import json
 import os
 
 _lib = ctypes.CDLL(os.environ["WEFT_LIBRARY"])
@@ -37,6 +38,20 @@ class _Result(ctypes.Structure):
                 ("runs_parked", ctypes.c_uint32), ("runs_missing", ctypes.c_uint32),
                 ("runs_invalid", ctypes.c_uint32), ("reason", ctypes.c_int),
                 ("invalid_agent", ctypes.c_uint64), ("invalid_seq", ctypes.c_uint64)]
+
+
+class _Id(ctypes.Structure):
+    _fields_ = [("agent", ctypes.c_uint64), ("seq", ctypes.c_uint64)]
+
+
+class _Value(ctypes.Structure):
+    _fields_ = [("key", ctypes.c_void_p), ("key_size", ctypes.c_size_t), ("type", ctypes.c_int),
+                ("json", ctypes.c_void_p), ("json_size", ctypes.c_size_t), ("ref", _Id), ("note", _Id)]
+
+
+class _Comment(ctypes.Structure):
+    _fields_ = [("id", _Id), ("thread", _Id), ("index", ctypes.c_uint64), ("length", ctypes.c_uint64),
+                ("resolved", ctypes.c_bool), ("values", ctypes.POINTER(_Value)), ("count", ctypes.c_size_t)]
 
 
 _lib.weft_status_text.restype = ctypes.c_char_p
@@ -112,6 +127,30 @@ class Document:
 
     def tree(self):
         return self._collect(_lib.weft_rich_json).decode()
+
+    def author(self, agent, seq):
+        """The author of an atom, as text."""
+        author, text = (ctypes.c_uint64 * 16)(), ctypes.create_string_buffer(1024)
+        _check(_lib.weft_doc_find_author(author, self._doc, _Id(agent, seq)))
+        size = _lib.weft_author_format(text, author)
+        return text.raw[:size].decode()
+
+    def comments(self):
+        """The comments that are shown, as in tests/golden/comments.txt."""
+        found = []
+
+        @ctypes.CFUNCTYPE(ctypes.c_bool, ctypes.c_void_p, ctypes.POINTER(_Comment))
+        def visit(_, pointer):
+            each = pointer.contents
+            values = {ctypes.string_at(x.key, x.key_size).decode(): json.loads(ctypes.string_at(x.json, x.json_size))
+                      for x in each.values[:each.count] if x.json_size}
+            found.append({"id": f"{each.id.agent:x}:{each.id.seq}", "author": self.author(each.id.agent, each.id.seq),
+                          "reply": each.thread.agent != 0, "resolved": each.resolved,
+                          "covers": [each.index, each.index + each.length] if each.length else [], "values": values})
+            return True
+
+        _check(_lib.weft_rich_comments(self._doc, SCALARS, visit, None))
+        return found
 
     def version(self):
         return self._collect(_lib.weft_doc_version)
