@@ -315,6 +315,7 @@ def with_access_control():
         verify = ("verify", "plan", "--nodes", f"{home.data},{ship.data}")
         found = weft(*verify, check=False)
         expect((found.returncode, b"the same edits" in found.stdout), (1, True), found.stdout)
+        expect(f"receipt at {ship.data}".encode() in found.stdout, True, found.stdout)
         weft(*verify, "--ignore-receipts")
         put(ship, "plan", "one\ntwo\n", **signed(ship, "Cem"))
         found = weft(*verify, "--ignore-receipts", check=False)

@@ -14,7 +14,8 @@ static int read_file(char text[CREDENTIAL_ROOM], const char *path)
 {
     FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
     if (!file)
-        return print_error(EXIT_USAGE, "--token: %.200s: %s", path, strerror(errno));
+        return print_error(EXIT_USAGE, "cannot read the token in %.200s: %s", path,
+                           strerror(errno));
     size_t size = fread(text, 1, CREDENTIAL_ROOM - 1, file);
     if (file != stdin)
         fclose(file);
@@ -30,7 +31,7 @@ int credential_read_into(char text[CREDENTIAL_ROOM], const char *path)
         snprintf(text, CREDENTIAL_ROOM, "%s", variable);
     text[strcspn(text, "\r\n")] = '\0';
     if (code == EXIT_FINE && path && text[0] == '\0')
-        return print_error(EXIT_USAGE, "--token: %.200s is empty", path);
+        return print_error(EXIT_USAGE, "%.200s has no token", path);
     // Accepts a whole link: the key follows #k=.
     const char *key = strstr(text, "#k=");
     if (key)

@@ -72,15 +72,20 @@ static int compare_digests(struct verification *verification, const char *name, 
 
 static void describe(char *text_out, size_t room, const struct history_atom *atom, const char *url)
 {
+    char target[48] = "";
+    if (atom->kind <= WEFT_RUN_UNDELETE && atom->target.agent != 0)
+        snprintf(target, sizeof(target), "%s %016" PRIx64 ":%" PRIu64,
+                 atom->kind != WEFT_RUN_INSERT ? ""
+                 : atom->left                  ? " before"
+                                               : " after",
+                 atom->target.agent, atom->target.seq);
     if (atom->kind == UINT8_MAX)
         snprintf(text_out, room, "nothing at %s", url);
     else if (atom->kind == WEFT_RUN_INSERT && atom->text[0] >= 32)
-        snprintf(text_out, room, "insert \"%.*s\" after %016" PRIx64 ":%" PRIu64 " at %s",
-                 (int)atom->text_size, (const char *)atom->text, atom->target.agent,
-                 atom->target.seq, url);
+        snprintf(text_out, room, "insert \"%.*s\"%s at %s", (int)atom->text_size,
+                 (const char *)atom->text, target, url);
     else
-        snprintf(text_out, room, "%s %016" PRIx64 ":%" PRIu64 " at %s", history_kind(atom->kind),
-                 atom->target.agent, atom->target.seq, url);
+        snprintf(text_out, room, "%s%s at %s", history_kind(atom->kind), target, url);
 }
 
 /// Returns whether `doc` has all operations of `other` that are not receipts.
