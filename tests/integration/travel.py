@@ -338,6 +338,12 @@ def with_access_control():
         expect(len(weft("ls", f"{folder}/all.weft").stdout.splitlines()), 1, "documents in an archive")
         weft("verify", "--all", "--nodes", f"{home.data},{folder}/all.weft")
 
+        link = pathlib.Path(folder, "link")
+        link.write_bytes(weft("link", ship.data, "other", "write").stdout)
+        put(home, "other", "one\n", **signed(home, "Ada"))
+        copy(home.data, "other", ship.url, "--target-token", link)
+        expect(authors(ship.data, "other"), {"one\n": "Ada (guest)"}, "copied by a guest")
+
         # Receipts from a node that Mallory runs prove nothing, and she cannot moderate comments there either.
         put(ship, "plan", "one\ntwo\nthree\nforged\n", **signed(ship, "Ada"))
         travel(ship, home)

@@ -61,19 +61,21 @@ static void attribute(struct attribution *out, struct node *node,
     if (!sender->recorded)
         return;
     bool is_guest = sender->name_size == 0;
+    bool imports = endpoint->flags & ENDPOINT_IMPORTS;
     bool may_name =
         params->principal &&
         right_includes(principal_right(node, params->principal, span_of_text("*")), RIGHT_MANAGE);
     // A recovery copy has its receipts already, unless the requester adds edits to it.
     out->has_receipt = !(endpoint->flags & ENDPOINT_HAS_RECEIPTS) || params->body.size > 0;
-    if (!(endpoint->flags & ENDPOINT_IMPORTS) && (may_name || (is_guest && out->has_receipt)) &&
+    if (!imports && (may_name || (is_guest && out->has_receipt)) &&
         !span_equal(params->display_name, (struct span){sender->name, sender->name_size}))
         out->on_behalf = params->display_name;
     if (is_guest && out->on_behalf.size == 0) {
         snprintf(out->unnamed, sizeof(out->unnamed), "HTTP via %s", node->name);
         sender_set_name(sender, span_of_text(out->unnamed));
         if (!principal_signed_in(params->principal)) { // a guest only claims that name
-            out->on_behalf = (struct span){(const uint8_t *)out->unnamed, sender->name_size};
+            if (!imports)                              // imported edits have names of their own
+                out->on_behalf = (struct span){(const uint8_t *)out->unnamed, sender->name_size};
             sender->name_size = 0;
         }
     } else if (is_guest && may_name) {
