@@ -169,6 +169,13 @@ def a_team_with_links():
         if end_of(share(key, "manage")) < time.time() + 86400:
             raise Failed("the manager's links end with the 15 minutes of the first one")
 
+        # A job that makes backups needs a manager's link that works for longer than those 15 minutes.
+        brief = weft("link", node.data, "--for", "1s").stdout.decode().strip()
+        wait_until(lambda: node.request("GET", "/v1/docs", headers=bearer(key_of(brief))).status == 401, 20,
+                   lambda: "--for is ignored for the manager's link")
+        lasting = weft("link", node.data, "--for", "3650d").stdout.decode().strip()
+        weft("backup", node.url, "-", env={"WEFT_TOKEN": lasting})
+
         # Members of a cluster may do everything: other programs on the machine can't become one.
         cluster.add().start(wait=False)
         wait_until(lambda: "peer has no cluster key" in node.tail(20), 20, node.tail)

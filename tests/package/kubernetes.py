@@ -153,7 +153,9 @@ def back_up(name):
 def installed():
     """the image is pushed, the chart is installed, and the ingress leads to the documents"""
     shell("kubectl create secret tls docs-tls --cert=tls.crt --key=tls.key")
-    user.token = guide.follow("helm install")[-2].strip().split("#k=")[1]
+    guide.follow("helm install")
+    # The whole test uses the token of the nightly backup, so it notices if that expires like a sign-in link.
+    user.token = shell("kubectl get secret weft-backup -o jsonpath='{.data.token}' | base64 -d").strip().split("#k=")[1]
     wait_until(lambda: '"status":404' in user.request("GET", "nothing")[1],
                lambda: user.request("GET", "nothing"))
     with user:

@@ -150,7 +150,7 @@ static void make(struct http_requests *requests, struct http_connection *connect
     const char *why = trusted ? NULL : limit(link, access, credential);
     if (link->first && !trusted)
         why = "only the node's own machine can make a link for its manager";
-    else if (link->first)
+    else if (link->first && link->seconds == 0)
         link->seconds = ACCESS_OPEN_S;
     if (why) {
         http_problem(connection, 403, WIRE_FORBIDDEN, why, NULL);

@@ -56,16 +56,17 @@ static int run_link(const struct arguments *arguments)
                            "add what the link allows: view, read, comment, write or manage");
     if (right && check_right(right) != EXIT_FINE)
         return EXIT_USAGE;
-    json_t *body =
-        !document ? json_pack("{s:s, s:s, s:b}", "document", "*", "right", "manage", "operate", 1)
-                  : json_pack("{s:s, s:s, s:s*, s:o*}", "document", document, "right", right,
-                              "name", arguments_value(arguments, "name"), "for",
-                              seconds > 0 ? json_integer((json_int_t)seconds) : NULL);
+    json_t *duration = seconds > 0 ? json_integer((json_int_t)seconds) : NULL;
+    json_t *body = !document
+                       ? json_pack("{s:s, s:s, s:b, s:o*}", "document", "*", "right", "manage",
+                                   "operate", 1, "for", duration)
+                       : json_pack("{s:s, s:s, s:s*, s:o*}", "document", document, "right", right,
+                                   "name", arguments_value(arguments, "name"), "for", duration);
     code = remote_post(arguments_word(arguments, 0), "/v1/links", "link", body, &response);
     const char *url = json_string_value(json_object_get(response, "url"));
     if (code == EXIT_FINE)
         printf("%s\n", url ? url : "");
-    if (code == EXIT_FINE && !document)
+    if (code == EXIT_FINE && !document && seconds == 0)
         remark("Open it within %u minutes. It makes you the manager in that browser.",
                ACCESS_OPEN_S / 60);
     json_decref(response);
@@ -83,7 +84,7 @@ const struct command link_command = {
     .arguments = "URL|DIR [DOC|PATTERN view|read|comment|write|manage]",
     .summary = "Print a link that lets others in, without an account.",
     .details = "A PATTERN ends in *. Given only the data directory, this prints a link for the "
-               "manager.",
+               "manager, which works for 15 minutes unless you add --for.",
     .options = link_options,
     .examples = {"weft link ./data '*' write --name Berta",
                  "weft link ./data notes read --for 30d"},
