@@ -424,6 +424,19 @@ static bool is_held(const struct final_document *final, uint32_t index)
     return false;
 }
 
+/// Returns whether somebody deleted another marker with the same id. That deletion may have reached
+/// this marker before the fork was found, and no node can tell the two apart then.
+static bool has_deleted_twin(const struct ledger *ledger, const struct marker *marker)
+{
+    for (uint32_t i = 0; marker->id.agent != 0 && i < ledger->marker_count; i++) {
+        const struct marker *other = &ledger->markers[i];
+        if (other->delete_issued && other->document == marker->document &&
+            other->id.agent == marker->id.agent && other->id.seq == marker->id.seq)
+            return true;
+    }
+    return false;
+}
+
 /// @param seen How often each marker stands in the final text.
 /// @param kept Likewise, in recovery copies.
 static void check_marker(const struct ledger *ledger, const struct final_document *final,
@@ -450,9 +463,7 @@ static void check_marker(const struct ledger *ledger, const struct final_documen
     bool current = final->epoch_known && ledger_binds_in(ledger, &marker->insert, &final->epoch);
     if (!marker->delete_issued && seen[index] == 0 && ledger_binds(ledger, &marker->insert)) {
         if (ledger->forked[final->document]) {
-            // A delete may have met the other branch's element of the same number: then it is
-            // deleted, as somebody saw.
-            if (kept[index] == 0 && !is_held(final, index))
+            if (kept[index] == 0 && !(has_deleted_twin(ledger, marker) && is_held(final, index)))
                 fail_marker(ledger, index, "was acked, and is neither there nor in a copy",
                             &marker->insert);
         } else if (current)

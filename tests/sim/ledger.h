@@ -59,6 +59,7 @@ struct marker {
     uint32_t document;
     bool epoch_known;
     struct weft_epoch epoch; // in which it was inserted
+    struct weft_id id;       // as its client counted; 0 for other authors
     bool delete_issued;      // someone deleted it: it may be gone
     bool loose;              // a PUT named it blindly, or wrote it anew: it may come back or twice
     struct evidence insert;
@@ -150,7 +151,7 @@ struct final_document {
     struct weft_epoch epoch;
     struct span text;
     const struct marker_list *recovered; // all recovery copies of all nodes
-    const struct marker_list *held;      // of a forked one: all its elements, deleted or not
+    const struct marker_list *held;      // if forked: all elements of it and its copies
 };
 /// Fails the world for the first marker that is lost, doubled, risen from the dead or strange.
 void ledger_check(const struct ledger *ledger, const struct final_document *final);

@@ -22,7 +22,7 @@ sim_sources = files(
   'sim_join.c',
   'sim_map.c',
   'sim_network.c',
-  'sim_node.c',
+  'sim_node.c', 'sim_peek.c',
   'sim_people.c',
   'sim_pull.c',
   'sim_renewal.c',

@@ -10,6 +10,7 @@
 #include "sim_disk.h"
 #include "sim_map.h"
 #include "sim_node.h"
+#include "sim_peek.h"
 
 /// Reads a document from a node's disk.
 /// @return Whether it has any operations.
@@ -87,16 +88,19 @@ static bool is_promised(const struct sim_join *join, const struct cluster *clust
            join->node_count == cluster->node_count;
 }
 
-/// Returns whether a document has a later epoch on the disk of a node that is answering a request.
-static bool was_renewed(struct sim_node *node, struct span name)
+/// Returns whether the request that a node is answering found its document in a later epoch than
+/// the first. After an edit the disk does not tell, because the same commit may have renewed it.
+static bool was_renewed(struct sim_node *node, struct request_id id, struct span name)
 {
     struct doc_store doc_store = {.store = sim_disk_port(node->disk)};
     struct weft_epoch epoch;
-    return doc_store_epoch(&epoch, &doc_store, name) == WEFT_OK && epoch.counter > 0;
+    return (sim_peek_creation(&epoch, node->node, id) ||
+            doc_store_epoch(&epoch, &doc_store, name) == WEFT_OK) &&
+           epoch.counter > 0;
 }
 
-void sim_join_check_response(struct sim_node *node, const struct request_params *params,
-                             uint16_t status)
+void sim_join_check_response(struct sim_node *node, struct request_id id,
+                             const struct request_params *params, uint16_t status)
 {
     struct cluster *cluster = node->cluster;
     uint32_t document = cluster_find_document(cluster, params->document);
@@ -106,7 +110,7 @@ void sim_join_check_response(struct sim_node *node, const struct request_params 
         shards_check_denial(node, document);
     if (denies && document < SIM_DOCUMENTS_MAX && !cluster->shards.deleted[document] &&
         (cluster->ledger.loss_count == 0 || cluster->plan.rot) &&
-        was_renewed(node, params->document))
+        was_renewed(node, id, params->document))
         world_fail(&cluster->world, "n%u denies document %u, which was only renewed", node->slot,
                    document);
     if (denies && !cluster->plan.deletes && !cluster->plan.renews &&

@@ -48,8 +48,8 @@ void sim_join_begin_move(struct cluster *cluster);
 void sim_join_finish(struct sim_join *join);
 
 /// Fails the world if the node may not give this response.
-void sim_join_check_response(struct sim_node *node, const struct request_params *params,
-                             uint16_t status);
+void sim_join_check_response(struct sim_node *node, struct request_id id,
+                             const struct request_params *params, uint16_t status);
 /// Fails the world if the node may not call this replica synced.
 void sim_join_check_synced(struct sim_node *node, uint32_t document, const struct weft_doc *doc,
                            uint64_t sent_us);

@@ -162,7 +162,7 @@ void sim_request_respond(struct sim_node *node, struct request_id id,
         return;
     world_trace(world, response->status, response->body.data, response->body.size);
     node->cluster->request_count++;
-    sim_join_check_response(node, &request->params, response->status);
+    sim_join_check_response(node, id, &request->params, response->status);
     size_t body_size = response->body.size;
     request->answer = world_resize(NULL, body_size + response->etag.size + 1);
     if (body_size > 0)

@@ -211,6 +211,7 @@ void sim_room_insert(struct sim_room *room, uint64_t index, uint32_t count)
     for (uint32_t i = 0; i < count; i++) {
         uint32_t marker =
             ledger_add(ledger_of(room), room->document, room->client->index, &room->epoch);
+        ledger_of(room)->markers[marker].id = (struct weft_id){room->agent, room->next_seq + i};
         marker_list_add(&room->op_markers, marker);
         ledger_append_text(&text, marker);
     }

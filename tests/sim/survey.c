@@ -8,7 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/storage/doc_store.h"
+
 #include "sim_client.h"
+#include "sim_disk.h"
 #include "sim_node.h"
 #include "sim_request.h"
 
@@ -352,6 +355,38 @@ static bool read_elements(const struct survey *survey, uint32_t document, struct
     return false;
 }
 
+static bool note_copy(void *context, const struct doc_store_recovery *copy)
+{
+    return weft_buffer_append(context, &copy->epoch, sizeof(copy->epoch)) == WEFT_OK;
+}
+
+/// Adds all elements of a document's recovery copies, deleted or not.
+static void read_elements_of_copies(const struct survey *survey, uint32_t document,
+                                    struct marker_list *list)
+{
+    const struct cluster *cluster = survey->cluster;
+    struct elements elements = {&cluster->ledger, list};
+    struct span name = cluster_document_name(document);
+    struct weft_buffer copies;
+    weft_buffer_init(&copies, NULL);
+    for (uint32_t n = 0; n < cluster->node_count; n++) {
+        struct doc_store doc_store = {.store = sim_disk_port(cluster->nodes[n]->disk),
+                                      .allocator = copies.allocator};
+        copies.size = 0;
+        (void)!doc_store_recoveries(&doc_store, name, NULL, note_copy, &copies);
+        for (size_t at = 0; at < copies.size; at += sizeof(struct weft_epoch)) {
+            struct weft_doc *doc;
+            if (doc_store_recovery_document(&doc, NULL, NULL, &doc_store, name,
+                                            (const void *)(copies.data + at), UINT64_MAX))
+                continue;
+            weft_doc_visit_spans(doc, note_span, &elements);
+            weft_doc_destroy(doc);
+        }
+        doc_store.store->release(doc_store.store);
+    }
+    weft_buffer_finish(&copies);
+}
+
 void survey_check(const struct survey *survey)
 {
     const struct cluster *cluster = survey->cluster;
@@ -366,8 +401,10 @@ void survey_check(const struct survey *survey)
                                        .text = {view->text.data, view->text.size},
                                        .recovered = &survey->recovered[d]};
         struct marker_list held = {0};
-        if (cluster->ledger.forked[d] && read_elements(survey, d, &held))
+        if (cluster->ledger.forked[d] && read_elements(survey, d, &held)) {
+            read_elements_of_copies(survey, d, &held);
             final.held = &held;
+        }
         ledger_check(&cluster->ledger, &final);
         marker_list_finish(&held);
     }

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: MIT
+// Reads what a node's ports do not show. This needs a file of its own, because the node and the
+// simulator use the same names for their structs. May include: node/.
+#ifndef WEFT_SIM_PEEK_H
+#define WEFT_SIM_PEEK_H
+
+#include "node/node.h"
+
+/// Returns whether a request that the node is answering has created its document, and if so, in
+/// which epoch.
+bool sim_peek_creation(struct weft_epoch *epoch_out, struct node *node, struct request_id id);
+
+#endif
