@@ -50,7 +50,7 @@ struct member {
     uint64_t listed_ms;  // forgotten: when another node last listed it as a member; 0: not lately
     uint64_t lone_ms;    // since when it is known without a pipe
     uint64_t own_synced; // of this node's feed, as it last reported
-    uint64_t adoptions;  // its cluster.adoptions, when this node last had everything that it had
+    uint64_t adoptions;  // what it reported when this node last had everything that it had
     uint64_t next_life;  // a later incarnation on the same disk; 0: none known
     bool behind;         // it reported entries that this node lacks
     uint64_t lag;        // how many
@@ -327,7 +327,6 @@ struct cluster {
 
     struct catch_up catch_up;
     uint64_t adopted_number; // the last journal number when feeds were last adopted; 0: never
-    uint64_t adoptions;      // how often that has happened; the start counts as the first time
     // The journal had a damaged entry, and no comparison with a member that is sure of its data is
     // complete. Until then, this node does not say in comparisons what it holds.
     bool unsure;

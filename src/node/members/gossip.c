@@ -156,7 +156,7 @@ void gossip_beat(struct node *node, bool now)
         .journal = node->cluster.unsure ? 0 : journal_synced(node),
         .documents_fetched = node->metrics.documents_fetched,
         .entries_received = node->metrics.entries_received,
-        .adoptions = node->cluster.adoptions,
+        .adoptions = feeds_count_adoptions(node),
         .level = format_level_known(),
     };
     message.flags =
@@ -190,7 +190,7 @@ void gossip_synced(struct node *node)
         return;
     gossip_flush(node, true);
     struct peer_message message = {
-        .type = PEER_SYNCED, .self = self_of(node), .adoptions = node->cluster.adoptions};
+        .type = PEER_SYNCED, .self = self_of(node), .adoptions = feeds_count_adoptions(node)};
     struct pack_writer writer = node_begin_message(node, &message);
     feeds_put_list(node, &writer, true, FEEDS_NEEDED);
     if (send(node, &writer)) {

@@ -2,8 +2,9 @@
 // Counts the disks that have an edit, for replicated:n. This disk counts too. Private to node/.
 //
 // An edit is on a member's disk if the member has reported a synced prefix of this node's feed that
-// includes the edit's entry. An edit that was already known (a resend) came through some other
-// feed. So its ack waits for a barrier: a list of everything that was held here at that moment.
+// includes the edit's entry. An edit that was already known (a resend) has no new entry. Its
+// ack waits for a barrier instead: a list of all feeds that were held here at that moment.
+// edit_stage_known() makes sure that the edit is in one of them.
 //
 // A member that compares documents adopts feeds, and so reports entries that it has never seen. It
 // has their edits, unless their epoch has ended there. Nothing is acked as replicated once its

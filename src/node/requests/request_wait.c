@@ -13,6 +13,7 @@
 #include "node/requests/changes.h"
 #include "node/requests/export.h"
 #include "node/requests/request.h"
+#include "node/rooms/edit.h"
 #include "node/rooms/epoch.h"
 #include "node/rooms/room.h"
 #include "node/storage/journal.h"
@@ -202,6 +203,8 @@ void request_await(struct node *node, struct request *request, struct room *room
     request->room = room;
     request->epoch = room->head.epoch;
     room_pin(node, room);
+    if (request->repeated && request->params.wait_level > 1)
+        edit_stage_known(node, room);
     if (room_on_disk(room)) {
         committed(node, request, 0); // it changed nothing
         return;

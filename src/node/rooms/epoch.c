@@ -121,6 +121,8 @@ static enum weft_status save_whole(struct node *node, struct room *room,
                                                document_name(room->document), &epoch, &room->times,
                                                span_of_buffer(&room->cuts), renewed, wall_ms);
     }
+    if (room->cuts.size > 0) // the epoch may end at other nodes before they hear of the fork
+        recovery_announce(node, document_name(room->document));
     return status;
 }
 

@@ -32,14 +32,21 @@ static struct doc_store_copy copy_of(const struct room *room, const struct weft_
     return copy;
 }
 
+/// @param cuts Those that `doc` was rebuilt with. Restoring the copy needs to know its heirs.
 static enum weft_status save_whole(struct node *node, struct room *room, struct weft_doc *doc,
+                                   const struct weft_buffer *cuts,
                                    const struct doc_store_copy *copy)
 {
+    const struct doc_store *doc_store = &node->storage.doc_store;
+    struct span name = document_name(room->document);
+    uint64_t wall_ms = node->clock->wall_ms(node->clock);
     uint64_t parts = 0;
-    enum weft_status status = doc_store_save_recovery_whole(&parts, &node->storage.doc_store,
-                                                            document_name(room->document), copy,
-                                                            doc, node->clock->wall_ms(node->clock));
-    recovery_announce(node, document_name(room->document));
+    enum weft_status status =
+        doc_store_save_recovery_whole(&parts, doc_store, name, copy, doc, wall_ms);
+    if (status == WEFT_OK && cuts->size > 0)
+        status = doc_store_save_recovery_times(doc_store, name, &copy->name, &(struct times){0},
+                                               span_of_buffer(cuts), NULL, wall_ms);
+    recovery_announce(node, name);
     node->metrics.recoveries += parts;
     stage_room(node, room);
     return status;
@@ -56,7 +63,7 @@ void heal_save_late(struct node *node, struct room *room, struct span delta)
 {
     struct doc_store_copy copy = doc_store_left_out(&room->head.epoch);
     // Later edits may refer to it.
-    if (!room->has_copy && save_whole(node, room, room->doc, &copy)) {
+    if (!room->has_copy && save_whole(node, room, room->doc, &room->cuts, &copy)) {
         journal_fail(node);
         stage_room(node, room);
         return;
@@ -82,7 +89,7 @@ uint32_t heal_save_orphan(struct node *node, struct room *room, struct client_id
                   !doc_store_has_part(&node->storage.doc_store, name, &copy, 0);
     if (!recovery_charge(node, room, delta.size + (begins ? recovery_size(room) : 0)))
         return WIRE_STORAGE_FULL;
-    if (begins && save_whole(node, room, room->doc, &copy)) {
+    if (begins && save_whole(node, room, room->doc, &room->cuts, &copy)) {
         journal_fail(node);
         return WIRE_INTERNAL;
     }
@@ -113,7 +120,7 @@ void heal_save_branch(struct node *node, struct room *room, struct weft_id at, s
     if (status == WEFT_OK)
         status = weft_doc_rebuild(&start, &rebuilt, &cuts, room->doc);
     if (status == WEFT_OK)
-        status = save_whole(node, room, start ? start : room->doc, &copy);
+        status = save_whole(node, room, start ? start : room->doc, &cuts, &copy);
     weft_doc_destroy(start);
     weft_buffer_finish(&cuts);
     if (status) {
@@ -189,7 +196,7 @@ static enum weft_status rebuild(struct node *node, struct room *room, struct wef
     enum weft_status status = weft_doc_digest(&digest, room->doc);
     struct doc_store_copy copy = copy_of(room, &digest);
     if (status == WEFT_OK && rebuilt->atoms_dropped > 0)
-        status = save_whole(node, room, room->doc, &copy);
+        status = save_whole(node, room, room->doc, &room->cuts, &copy);
     if (status == WEFT_OK)
         status = stage(node, room, doc, span_of_buffer(cuts));
     if (status) {

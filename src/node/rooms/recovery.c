@@ -54,7 +54,8 @@ bool recovery_charge(struct node *node, const struct room *room, uint64_t bytes)
 
 uint64_t recovery_size(const struct room *room)
 {
-    return weft_doc_length(room->doc, WEFT_UTF8) + weft_doc_stats(room->doc).atoms;
+    return weft_doc_length(room->doc, WEFT_UTF8) + weft_doc_stats(room->doc).atoms +
+           room->cuts.size;
 }
 
 void recovery_announce(struct node *node, struct span name)

@@ -223,12 +223,17 @@ WEFT_MUST_USE enum weft_status
 doc_store_save_recovery_times(const struct doc_store *doc_store, struct span name,
                               const struct weft_epoch *epoch, const struct times *times,
                               struct span cuts, const struct weft_epoch *renewed, uint64_t wall_ms);
-/// Appends the cuts that an epoch had when it ended, if there were any.
+/// Appends the cuts that a copy was saved with, if there were any.
 /// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status doc_store_recovery_cuts(struct weft_buffer *out,
                                                        const struct doc_store *doc_store,
                                                        struct span name,
                                                        const struct weft_epoch *epoch);
+/// Appends the cuts of all copies of a document, one set after another. They may contradict each
+/// other, so the result is no valid set.
+WEFT_MUST_USE enum weft_status doc_store_all_recovery_cuts(struct weft_buffer *out,
+                                                           const struct doc_store *doc_store,
+                                                           struct span name);
 /// Returns whether an epoch is known to continue with the text of this epoch's copy.
 bool doc_store_was_renewed(struct weft_epoch *renewed_out, const struct doc_store *doc_store,
                            struct span name, const struct weft_epoch *epoch);

@@ -13,7 +13,8 @@
 #include "node/limits.h"
 
 #define LATE_PART (UINT64_C(1) << 63) // parts that arrived after the epoch ended
-// Not a delta: when the operations of the other parts arrived, and which epoch continues the text.
+// Not a delta: when the operations of the other parts arrived, which epoch continues the text, and
+// which agents have heirs.
 #define TIMES_PART (LATE_PART - 1)
 
 // Each node divides a document into parts 0, 1, ... by itself, so equal numbers may stand for
@@ -162,6 +163,38 @@ enum weft_status doc_store_recovery_cuts(struct weft_buffer *out, const struct d
         !weft_cuts_valid(record.cuts.data, record.cuts.size))
         return WEFT_OK;
     return weft_buffer_append(out, record.cuts.data, record.cuts.size);
+}
+
+struct all_cuts {
+    struct span name;
+    struct weft_buffer *out;
+    enum weft_status status;
+};
+
+static bool all_cuts_visit(void *context, struct span key, struct span value)
+{
+    struct all_cuts *all = context;
+    struct record_recovery record;
+    struct span document;
+    struct weft_epoch epoch;
+    uint64_t part;
+    if (!record_key_recovery_decode(&document, &epoch, &part, key))
+        return true;
+    if (!span_equal(document, all->name))
+        return false;
+    if (part == TIMES_PART && value.data && record_recovery_decode(&record, value) == WEFT_OK &&
+        record.cuts.size > 0 && weft_cuts_valid(record.cuts.data, record.cuts.size))
+        all->status = weft_buffer_append(all->out, record.cuts.data, record.cuts.size);
+    return all->status == WEFT_OK;
+}
+
+enum weft_status doc_store_all_recovery_cuts(struct weft_buffer *out,
+                                             const struct doc_store *doc_store, struct span name)
+{
+    struct all_cuts all = {.name = name, .out = out};
+    enum weft_status status =
+        doc_store->store->scan(doc_store->store, STORE_RECOVERY, name, all_cuts_visit, &all);
+    return status ? status : all.status;
 }
 
 struct removal {
@@ -576,9 +609,8 @@ enum weft_status doc_store_recovery_text(struct weft_buffer *text_out,
 bool doc_store_is_local_part(uint64_t part, struct span value)
 {
     struct record_recovery record;
-    return part >= LATE_PART ||
-           (part != TIMES_PART && record_recovery_decode(&record, value) == WEFT_OK &&
-            record.branch);
+    return part >= LATE_PART || (record_recovery_decode(&record, value) == WEFT_OK &&
+                                 (part == TIMES_PART ? record.cuts.size > 0 : record.branch));
 }
 
 /// Returns whether a copy that this node made itself has all operations of a delta.
@@ -609,6 +641,29 @@ bool doc_store_copy_covers(const struct doc_store *doc_store, struct span name,
     return own_copy_covers(doc_store, name, copy, 0, delta);
 }
 
+/// Adds what another node knows about a copy: more times, a renewal, or cuts.
+static enum weft_status merge_times_part(const struct doc_store *doc_store, struct span name,
+                                         const struct weft_epoch *copy,
+                                         const struct record_recovery *own,
+                                         const struct record_recovery *other)
+{
+    bool changed =
+        other->branch == own->branch ? other->delta.size > own->delta.size : other->branch;
+    struct record_recovery merged = changed ? *other : *own;
+    struct weft_buffer cuts;
+    weft_buffer_init(&cuts, &doc_store->allocator);
+    enum weft_status status =
+        own->cuts.size > 0 ? weft_cuts_merge(&(bool){false}, &cuts, own->cuts.data, own->cuts.size)
+                           : WEFT_OK;
+    if (status == WEFT_OK && other->cuts.size > 0)
+        status = weft_cuts_merge(&changed, &cuts, other->cuts.data, other->cuts.size);
+    merged.cuts = span_of_buffer(&cuts);
+    if (status == WEFT_OK && changed)
+        status = put_part(doc_store, name, copy, TIMES_PART, &merged);
+    weft_buffer_finish(&cuts);
+    return status == WEFT_LIMIT ? WEFT_MALFORMED : status;
+}
+
 enum weft_status doc_store_import_recovery(const struct doc_store *doc_store, struct span name,
                                            const struct weft_epoch *copy, uint64_t part,
                                            struct span value)
@@ -620,15 +675,11 @@ enum weft_status doc_store_import_recovery(const struct doc_store *doc_store, st
         return WEFT_MALFORMED;
     if (part < IMPORT_NUMBER_MAX)
         part = imported_part(part, record.delta);
-    if (find_part(&own, doc_store, name, copy, part)) {
-        // Only the times can differ: the other node may know more of them, or of a renewal.
-        bool knows_more =
-            record.branch == own.branch ? record.delta.size > own.delta.size : record.branch;
-        if (part != TIMES_PART || !knows_more)
-            return WEFT_OK;
-    } else if (part < TIMES_PART && own_copy_covers(doc_store, name, copy, number, record.delta)) {
+    if (find_part(&own, doc_store, name, copy, part))
+        return part == TIMES_PART ? merge_times_part(doc_store, name, copy, &own, &record)
+                                  : WEFT_OK;
+    if (part < TIMES_PART && own_copy_covers(doc_store, name, copy, number, record.delta))
         return WEFT_OK;
-    }
     struct record_key key = record_key_recovery(name, copy, part);
     return doc_store->store->put(doc_store->store, STORE_RECOVERY, record_key_span(&key), value);
 }

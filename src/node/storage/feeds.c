@@ -213,7 +213,13 @@ void feeds_adopt(struct node *node, struct feed *feed, uint64_t prefix)
         feed->prefix = prefix;
         feed->first = 0;
         feeds_touch(node, feed);
+        node->storage.pending->adopts = true;
     }
+}
+
+uint64_t feeds_count_adoptions(const struct node *node)
+{
+    return node->storage.adoptions + 1; // earlier processes may have adopted some
 }
 
 void feeds_replay(struct node *node, uint64_t incarnation, uint64_t sequence, uint64_t number)
@@ -307,8 +313,9 @@ void feeds_stage(struct node *node, struct batch *batch)
     node->storage.dirty_feed_count = 0;
 }
 
-void feeds_committed(const struct batch *batch)
+void feeds_committed(struct node *node, const struct batch *batch)
 {
+    node->storage.adoptions += batch->adopts;
     for (uint32_t i = 0; i < batch->feed_count; i++) {
         struct feed *feed = batch->feeds[i].feed;
         assert(feed->synced <= batch->feeds[i].prefix && batch->feeds[i].prefix <= feed->prefix);

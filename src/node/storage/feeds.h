@@ -43,6 +43,9 @@ void feeds_set_own(struct node *node, struct feed *feed);
 void feeds_advance(struct node *node, struct feed *feed, uint64_t number);
 /// Notes that everything up to `prefix` is here, though not in the journal.
 void feeds_adopt(struct node *node, struct feed *feed, uint64_t prefix);
+/// Returns a number that is never 0, and grows whenever adopted feeds reach the disk. So it changes
+/// together with the list of feeds that are on disk (members/replicas.h).
+uint64_t feeds_count_adoptions(const struct node *node);
 /// Marks a feed's record to be staged.
 void feeds_touch(struct node *node, struct feed *feed);
 /// Stages the record of one feed.
@@ -50,7 +53,7 @@ WEFT_MUST_USE enum weft_status feeds_stage_one(struct node *node, const struct f
 /// Stages the records of all marked feeds and lists them in the batch that is being closed.
 void feeds_stage(struct node *node, struct batch *batch);
 /// Notes that the batch is on disk.
-void feeds_committed(const struct batch *batch);
+void feeds_committed(struct node *node, const struct batch *batch);
 /// Resets the feeds to what is on disk, because the batch and everything staged after it are lost.
 void feeds_failed(struct node *node, const struct batch *batch);
 /// Notes that journal entries below `number` are gone.

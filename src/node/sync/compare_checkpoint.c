@@ -30,7 +30,6 @@ static enum weft_status read_number(struct node *node, const char *key, uint64_t
 
 void compare_checkpoint_start(struct node *node)
 {
-    node->cluster.adoptions = 1;
     enum weft_status status = read_number(node, RECORD_META_ADOPTED, &node->cluster.adopted_number);
     if (status && status != WEFT_NOT_FOUND)
         node->cluster.adopted_number = node->storage.journal_next; // assume the worst
@@ -100,7 +99,6 @@ void compare_checkpoint_follow(struct node *node, struct member *member, uint64_
 
 void compare_checkpoint_adopted(struct node *node)
 {
-    node->cluster.adoptions++;
     node->cluster.adopted_number = node->storage.journal_next - 1;
     if (journal_put_meta(node, RECORD_META_ADOPTED, node->cluster.adopted_number))
         journal_fail(node);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include <weft/history.h>
+#include <weft/rich.h>
 
 #include "node/basics/epoch_hex.h"
 #include "node/rooms/recovery.h"
@@ -662,4 +663,130 @@ Test(forks, a_copy_that_nodes_began_with_different_branches_reads_the_same_at_al
     }
     cr_expect_str_eq(rigs[0]->response.body, rigs[1]->response.body);
     cr_expect(strstr(rigs[0]->response.body, "alpha") && strstr(rigs[0]->response.body, "beta"));
+}
+
+// --------------------------------------------------------------------------------------- restoring
+
+static uint32_t count_in_text(struct rig *rig, const char *word)
+{
+    char text[256];
+    uint32_t count = 0;
+    text_of(rig, text);
+    for (const char *at = text; (at = strstr(at, word)) != NULL; at++)
+        count++;
+    return count;
+}
+
+static uint16_t restore(struct rig *rig, const char *epoch)
+{
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_restore_copy,
+                                             .document = rig_text(document),
+                                             .epoch = {(const uint8_t *)epoch, 48}});
+    return rig->response.status;
+}
+
+Test(forks, a_copy_does_not_bring_text_that_the_document_has_under_another_id)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    struct author one, two, third, unknown;
+    struct weft_rich_value body = {.key = (const uint8_t *)"body",
+                                   .key_size = 4,
+                                   .type = WEFT_RICH_JSON,
+                                   .json = (const uint8_t *)"1",
+                                   .json_size = 1};
+    uint32_t room = two_of_one_id(rig, &one, &two);
+    // A comment on the first branch moves its author to an heir in the copy of the second.
+    author_init(&third, document, 8);
+    pull(&third, &one);
+    cr_assert_eq(weft_rich_add_comment(&(struct weft_id){0}, third.doc, WEFT_SCALARS, 9, 4,
+                                       (struct weft_rich_values){&body, 1}),
+                 WEFT_OK);
+    cr_assert_eq(weft_doc_insert(third.doc, WEFT_SCALARS, 0, (const uint8_t *)"All ", 4), WEFT_OK);
+    cr_assert_eq(weft_doc_delta_own(&third.delta, third.doc, third.agent, 0), WEFT_OK);
+    send_delta(rig, 0, room, 3, &third.delta);
+    // The second branch builds on text that no node has, so restoring it conflicts with nothing.
+    author_init(&unknown, document, 9);
+    pull(&unknown, &two);
+    cr_assert_eq(weft_doc_insert(unknown.doc, WEFT_SCALARS, 9, (const uint8_t *)"?", 1), WEFT_OK);
+    pull(&two, &unknown);
+    author_type(&two, rig, 1, room, "there");
+    rig_settle(rig);
+    cr_assert(rig_keeps(rig, "All together"));
+    char copy[48];
+    rig_request(rig, &endpoint_list_copies, document, "");
+    memcpy(copy, strstr(rig->response.body, "\"epoch\":\"") + 9, sizeof(copy));
+    cr_assert_eq(restore(rig, copy), 409);
+    cr_assert(rig_shows(rig, document, "All together here"));
+    author_finish(&one);
+    author_finish(&two);
+    author_finish(&third);
+    author_finish(&unknown);
+}
+
+/// A third node has one branch, and deletes the document before it hears of the fork.
+static void restore_at_two_nodes(bool has_alpha)
+{
+    struct halves halves = {rig_start("a", NULL, NULL), NULL, .room_a = 0};
+    char first[2 * WIRE_EPOCH_SIZE + 1];
+    halves.b = rig_start("b", NULL, "a");
+    struct rig *c = rig_start("c", NULL, "a");
+    rig_mesh(3000);
+    fork_in_two_halves(&halves);
+    rig_hear(c, has_alpha ? halves.a : halves.b);
+    rig_settle(c);
+    cr_assert_eq(count_in_text(c, has_alpha ? "(on alpha)" : "(on beta)"), 1);
+    rig_cut(halves.a, c);
+    rig_cut(halves.b, c);
+    for (uint32_t i = 0; i < 2; i++)
+        c->parted[i] = halves.a->parted[c->index] = halves.b->parted[c->index] = true;
+    cr_assert_eq(rig_request(c, &endpoint_delete_document, document, ""), 200);
+    rig_mesh(20000);
+    cr_assert(same_state(halves.a, halves.b));
+    for (uint32_t i = 0; i < 2; i++)
+        c->parted[i] = halves.a->parted[c->index] = halves.b->parted[c->index] = false;
+    rig_mesh(20000);
+    epoch_hex(first, &(struct weft_epoch){0});
+    cr_assert_eq(restore(halves.a, first), 201);
+    rig_mesh(2000);
+    restore(c, first);
+    cr_assert_leq(count_in_text(c, "(on alpha)"), 1);
+    cr_assert_leq(count_in_text(c, "(on beta)"), 1);
+    halves_finish(&halves);
+}
+
+Test(forks, a_node_that_has_not_healed_does_not_restore_the_first_branch_again)
+{
+    restore_at_two_nodes(true);
+}
+
+Test(forks, a_node_that_has_not_healed_does_not_restore_the_second_branch_again)
+{
+    restore_at_two_nodes(false);
+}
+
+Test(forks, a_copy_with_the_heir_and_both_branches_has_the_survivor_once)
+{
+    struct halves halves = {rig_start("a", NULL, NULL), NULL, .room_a = 0};
+    struct rig *a = halves.a;
+    char first[2 * WIRE_EPOCH_SIZE + 1];
+    halves.b = rig_start("b", NULL, "a");
+    rig_mesh(1000);
+    fork_in_two_halves(&halves);
+    rig_mesh(20000);
+    bool alpha = count_in_text(a, "(on alpha)") > 0;
+    cr_assert_eq(rig_request(a, &endpoint_delete_document, document, ""), 200);
+    // Its author hands in the survivor under the old ids, with an edit of somebody who was cut.
+    struct author *winner = alpha ? &halves.on_a : &halves.on_b;
+    struct author late;
+    author_init(&late, document, alpha ? 9 : 8);
+    pull(&late, winner);
+    cr_assert_eq(weft_doc_insert(late.doc, WEFT_SCALARS, 0, (const uint8_t *)"late ", 5), WEFT_OK);
+    rig_greet(a, 2, 0);
+    send_orphans(a, 2, 1, &late);
+    rig_settle(a);
+    epoch_hex(first, &(struct weft_epoch){0});
+    cr_assert_eq(restore(a, first), 201);
+    cr_assert_eq(count_in_text(a, alpha ? "(on alpha)" : "(on beta)"), 1);
+    author_finish(&late);
+    halves_finish(&halves);
 }

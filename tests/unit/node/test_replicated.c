@@ -7,8 +7,12 @@
 
 #include "codec/peer.h"
 #include "node/limits.h"
+#include "node/rooms/edit.h"
+#include "node/rooms/room.h"
 #include "node/state.h"
+#include "node/storage/feeds.h"
 #include "node/sync/compare.h"
+#include "node/sync/compare_checkpoint.h"
 #include "rig.h"
 
 TestSuite(replicated, .fini = rig_finish_all);
@@ -169,6 +173,93 @@ Test(replicated, a_request_that_changes_nothing_still_waits_for_replicas)
     rig_hear(a, b);
     cr_assert_eq(a->response.count, 1);
     cr_assert_str_eq(a->response.durability, "replicated:2");
+}
+
+/// Gives a node an author's text as a fetch does, outside of any feed.
+static void fetch_text(struct rig *rig, struct author *author)
+{
+    struct room *room;
+    author_init(author, document, 7);
+    cr_assert_eq(weft_doc_insert(author->doc, WEFT_SCALARS, 0, (const uint8_t *)"text", 4),
+                 WEFT_OK);
+    cr_assert_eq(weft_doc_delta_since(&author->delta, author->doc, NULL, 0), WEFT_OK);
+    cr_assert_eq(room_open(rig->node, rig_text(document), &room), WEFT_OK);
+    cr_assert_eq(edit_admit_loose(rig->node, room, span_of_buffer(&author->delta), false),
+                 EDIT_ADMITTED);
+    rig_settle(rig);
+}
+
+Test(replicated, a_resent_edit_that_is_in_no_feed_waits_until_a_member_has_it)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    struct author author;
+    rig_mesh(3000);
+    fetch_text(a, &author);
+    rig_greet(a, 0, 2);
+    rig_send(a, 0,
+             &(struct wire_message){.type = WIRE_DELTA,
+                                    .room = rig_join(a, 0, document),
+                                    .number = 1,
+                                    .deltas[0] = span_of_buffer(&author.delta),
+                                    .delta_count = 1});
+    rig_settle(a);
+    rig_wait(b, 1000);
+    rig_hear(a, b);
+    rig_settle(a);
+    cr_assert_eq(told_level(a, 1), 1, "b does not have it");
+    rig_mesh(5000);
+    cr_assert_eq(told_level(a, 1), 2);
+    cr_assert(rig_shows(b, document, "text"));
+    author_finish(&author);
+}
+
+Test(replicated, a_request_for_text_that_is_in_no_feed_waits_after_a_restart_too)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    struct author author;
+    rig_mesh(3000);
+    fetch_text(a, &author);
+    rig_restart(a);
+    b->pull[0] = a->pull[0] = 'x'; // nothing can be fetched
+    rig_mesh(8000);
+    cr_assert_eq(node_unready(a->node), 0);
+    rig_submit(a, &(struct request_params){.endpoint = &endpoint_put_text,
+                                           .document = rig_text(document),
+                                           .body = rig_text("text"),
+                                           .wait_level = 2});
+    rig_mesh(REPLICATED_WAIT_MS + 1000);
+    cr_assert_eq(a->response.count, 1);
+    cr_assert_str_eq(a->response.durability, "durable");
+    author_finish(&author);
+}
+
+Test(replicated, a_member_that_adopts_feeds_counts_only_when_this_node_has_them_too)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    struct author author;
+    author_init(&author, document, 7);
+    rig_mesh(3000);
+    rig_greet(a, 0, 2);
+    author_type(&author, a, 0, rig_join(a, 0, document), "text");
+    rig_settle(a);
+    // b compares with a third node, whose feed has ended the epoch of the edit.
+    feeds_adopt(b->node, feeds_find(b->node, a->node->storage.incarnation),
+                feeds_own(a->node)->prefix);
+    feeds_adopt(b->node, feeds_get(b->node, &(struct peer_feed){.incarnation = 99}), 1);
+    compare_checkpoint_adopted(b->node);
+    b->now_ms += 1000;
+    rig_step(b, &(struct node_event){.kind = NODE_TICK});
+    rig_turn(b); // a heartbeat, before the commit
+    rig_hear(a, b);
+    rig_settle(b);
+    rig_wait(b, 1000);
+    rig_hear(a, b);
+    rig_settle(a);
+    cr_assert_eq(told_level(a, 1), 1);
+    author_finish(&author);
 }
 
 /// A heartbeat as a copy of the node that is five entries ahead would say it.

@@ -9,6 +9,7 @@
 #include <weft/fork.h>
 #include <weft/version.h>
 
+#include "base/endian.h"
 #include "base/spans.h"
 #include "codec/archive.h"
 #include "codec/format_level.h"
@@ -169,8 +170,27 @@ static enum weft_status gather(struct weft_doc **doc_out, struct times *times, s
     return add_from_requester(&result, node, *doc_out, delta);
 }
 
-/// Heals a copy's forks as they were healed in its epoch. Clients hand in a branch under its old
-/// id, so its text would be restored twice. A copy of a branch that has lost stays as it is.
+/// Returns whether two documents together may have a branch twice: under its old id, and under
+/// that of its heir. Branches that one of them has twice already do not count if `a` is not `b`.
+static bool is_doubled(const struct weft_buffer *cuts, const struct weft_doc *a,
+                       const struct weft_doc *b)
+{
+    for (size_t at = 0; at < cuts->size; at += WEFT_CUT_SIZE) {
+        struct weft_cut cut;
+        if (weft_cuts_find(&cut, cuts->data + at, WEFT_CUT_SIZE, endian_get_u64(cuts->data + at)))
+            continue;
+        bool has_old = weft_doc_next_seq(a, cut.agent) > cut.seq;
+        bool has_heir = cut.heir == WEFT_HEIR_EACH || weft_doc_next_seq(a, cut.heir) > 0;
+        if ((a == b || !(has_old && has_heir)) &&
+            (has_old || weft_doc_next_seq(b, cut.agent) > cut.seq) &&
+            (has_heir || weft_doc_next_seq(b, cut.heir) > 0))
+            return true;
+    }
+    return false;
+}
+
+/// Heals a copy's forks as they were healed in its epoch, because clients hand in a branch under
+/// its old id. A copy that has only the branch that has lost stays as it is.
 static enum weft_status heal_copy(struct weft_doc **doc, struct node *node, struct room *room)
 {
     struct weft_epoch epoch = weft_doc_epoch(*doc);
@@ -182,10 +202,10 @@ static enum weft_status heal_copy(struct weft_doc **doc, struct node *node, stru
                                                       document_name(room->document), &epoch);
     if (status == WEFT_OK && cuts.size > 0)
         status = heal_rebuild(&healed, &rebuilt, node, room, &cuts, *doc);
+    bool is_better = healed && (rebuilt.atoms_dropped == 0 || is_doubled(&cuts, *doc, *doc));
     weft_buffer_finish(&cuts);
-    bool is_whole = healed && rebuilt.atoms_dropped == 0;
-    weft_doc_destroy(is_whole ? *doc : healed);
-    if (is_whole)
+    weft_doc_destroy(is_better ? *doc : healed);
+    if (is_better)
         *doc = healed;
     return status;
 }
@@ -308,6 +328,20 @@ static enum weft_status find_missing(struct weft_buffer *delta_out, struct node 
     return check_text(node, room, doc);
 }
 
+/// Checks that a copy brings no branch under a second id, whichever epoch had the fork.
+static enum weft_status check_heirs(struct node *node, struct room *room,
+                                    const struct weft_doc *doc)
+{
+    struct weft_buffer cuts;
+    weft_buffer_init(&cuts, &node->allocator);
+    enum weft_status status =
+        doc_store_all_recovery_cuts(&cuts, &node->storage.doc_store, document_name(room->document));
+    if (status == WEFT_OK && is_doubled(&cuts, room->doc, doc))
+        status = WEFT_CONFLICT;
+    weft_buffer_finish(&cuts);
+    return status;
+}
+
 /// Checks whether the document may grow by this much.
 static enum weft_status check_size(struct node *node, struct room *room, const struct weft_doc *doc,
                                    struct span missing)
@@ -335,6 +369,9 @@ static enum weft_status apply_copy(struct node *node, struct room *room,
     weft_buffer_init(&delta, &node->allocator);
     enum weft_status status = find_missing(&delta, node, room, copy->doc);
     if (status || delta.size == 0)
+        goto out;
+    status = check_heirs(node, room, copy->doc);
+    if (status)
         goto out;
     status = check_size(node, room, copy->doc, span_of_buffer(&delta));
     if (status)
