@@ -57,9 +57,9 @@ static void finish(struct node *node, struct request *request, const char *durab
     request_destroy(node, request);
 }
 
-/// Answers a request if enough disks have its edit, or if nobody waits any more. After its epoch
-/// has ended, no member is counted: members that compare documents count as having the edit, but
-/// lack this node's recovery copy.
+/// Answers a request if enough disks have its edit, or if nobody waits any more. After a new epoch
+/// or a healed fork has replaced the document, no member is counted: the edit may be only in this
+/// node's recovery copy, which members that compare documents do not get.
 /// @return Whether it was answered.
 static bool respond_if_due(struct node *node, struct request *request)
 {
@@ -67,7 +67,7 @@ static bool respond_if_due(struct node *node, struct request *request)
     assert(request->state == REQUEST_AWAITING && request->room);
     if (request_edits_list(&request->params))
         return request_respond_spread(node, request);
-    bool ended = weft_epoch_compare(&request->epoch, &request->room->head.epoch) != 0;
+    bool ended = request->loads != request->room->loads;
     replicas_retain(node, &request->barrier);
     uint32_t count = ended ? 1 : replicas_count(node, request->sequence, request->barrier);
     if (ended)
@@ -202,6 +202,7 @@ void request_await(struct node *node, struct request *request, struct room *room
         request_drop_body(node, request);
     request->room = room;
     request->epoch = room->head.epoch;
+    request->loads = room->loads;
     room_pin(node, room);
     if (request->repeated && request->params.wait_level > 1)
         edit_stage_known(node, room);

@@ -47,6 +47,7 @@ struct request {
     uint32_t slices;         // of a file: how many have been staged
     uint16_t status;         // for the response
     struct weft_epoch epoch; // the epoch of its edit
+    uint32_t loads;          // room->loads at its edit
     uint64_t sequence;       // REQUEST_AWAITING: entry of the own feed
     uint64_t barrier;
     uint64_t list_edits;  // GRANT, REVOKE: how many edits of the list members must confirm

@@ -5,14 +5,20 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <weft/fork.h>
+
 #include "codec/peer.h"
 #include "node/limits.h"
+#include "node/members/members.h"
 #include "node/rooms/edit.h"
+#include "node/rooms/epoch.h"
+#include "node/rooms/heal.h"
 #include "node/rooms/room.h"
 #include "node/state.h"
 #include "node/storage/feeds.h"
 #include "node/sync/compare.h"
 #include "node/sync/compare_checkpoint.h"
+#include "node/sync/pull.h"
 #include "rig.h"
 
 TestSuite(replicated, .fini = rig_finish_all);
@@ -37,6 +43,32 @@ Test(replicated, an_edit_of_an_ended_epoch_is_not_reported_as_replicated)
     rig_wait(a, 100);
     cr_assert_eq(a->response.count, answers + 2, "it waits for who may never have it");
     cr_assert_str_eq(a->response.durability, "durable");
+}
+
+Test(replicated, an_edit_that_healing_has_removed_is_not_reported_as_replicated)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct author author;
+    struct weft_buffer cuts;
+    struct room *room;
+    rig_start("b", NULL, "a");
+    author_init(&author, document, 7);
+    rig_mesh(2000);
+    rig_greet(a, 0, 0);
+    author_type(&author, a, 0, rig_join(a, 0, document), "text");
+    rig_mesh(1000);
+    rig_submit(a, &(struct request_params){.endpoint = &endpoint_put_text,
+                                           .document = rig_text(document),
+                                           .body = rig_text("text and more"),
+                                           .wait_level = 2});
+    weft_buffer_init(&cuts, NULL);
+    cr_assert_eq(weft_cuts_add(&(bool){false}, &cuts, &(struct weft_cut){7, 2, 0}), WEFT_OK);
+    cr_assert_eq(room_open(a->node, rig_text(document), &room), WEFT_OK);
+    cr_assert_eq(heal_learn(a->node, room, span_of_buffer(&cuts)), WEFT_OK);
+    rig_mesh(2000);
+    cr_assert_str_eq(a->response.durability, "durable");
+    weft_buffer_finish(&cuts);
+    author_finish(&author);
 }
 
 Test(replicated, replicated_counts_disks)
@@ -260,6 +292,45 @@ Test(replicated, a_member_that_adopts_feeds_counts_only_when_this_node_has_them_
     rig_settle(a);
     cr_assert_eq(told_level(a, 1), 1);
     author_finish(&author);
+}
+
+/// A member has fetched a later epoch, and then compares with a node that waits for replicas.
+static void compare_after_fetching_an_epoch(bool has_text)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    struct author author;
+    struct room *room;
+    author_init(&author, document, 7);
+    rig_mesh(3000);
+    rig_greet(a, 0, 2);
+    author_type(&author, a, 0, rig_join(a, 0, document), "text");
+    rig_settle(a);
+    for (uint32_t i = 0; i < a->bus.count; i++)
+        a->bus.items[i].size = 0; // b misses the entry
+    cr_assert_eq(room_open(b->node, rig_text(document), &room), WEFT_OK);
+    cr_assert(epoch_adopt(b->node, room, &(struct weft_epoch){.counter = 1}));
+    if (has_text) {
+        cr_assert_eq(weft_doc_insert_initial(room->doc, (const uint8_t *)"new", 3), WEFT_OK);
+        edit_stage_new(b->node, room, EDIT_FETCHED, 0);
+    }
+    rig_settle(b);
+    members_find(b->node, a->node->storage.incarnation)->must_compare = true;
+    pull_soon(b->node);
+    rig_mesh(10000);
+    cr_assert(told_level(a, 1) < 2 || rig_keeps(b, "text"));
+    cr_assert(rig_keeps(a, "text"), "its epoch has not ended");
+    author_finish(&author);
+}
+
+Test(replicated, a_member_that_has_fetched_a_deletion_does_not_count_for_earlier_edits)
+{
+    compare_after_fetching_an_epoch(false);
+}
+
+Test(replicated, a_member_that_has_fetched_a_later_text_does_not_count_for_earlier_edits)
+{
+    compare_after_fetching_an_epoch(true);
 }
 
 /// A heartbeat as a copy of the node that is five entries ahead would say it.
