@@ -91,12 +91,13 @@ def two_clusters(guarded=False):
 
 
 @contextlib.contextmanager
-def counting_proxy(node, limit=None):
+def counting_proxy(node, limit=None, on_connect=lambda: None):
     """Forwards connections to a node, and collects the sizes of all traffic. After `limit` bytes it hangs up."""
     sent = []
 
     class Forward(socketserver.BaseRequestHandler):
         def handle(self):
+            on_connect()
             with socket.create_connection((node.address, 9338)) as inner:
                 while ready := select.select([self.request, inner], [], [])[0]:
                     data = ready[0].recv(4096)
@@ -289,6 +290,11 @@ def archives_merge():
         copy(file, "--prefix", "", home.url)
         expect(home.text("team/a"), "home\nteam/a\nship\n", "the merged text")
         weft("verify", "--all", "--nodes", f"{home.url},{file}")
+        both = f"{folder}/both.weft"
+        for what in ("a new archive", "an existing archive"):
+            with counting_proxy(home, on_connect=lambda: copy(home.url, "team/a", both, "quick")) as (url, _):
+                refused("another command", url, "team/a", both, "slow")
+            expect([row.split()[0] for row in weft("ls", both).stdout.splitlines()], [b"quick"], what)
         found = weft("put", file, "team/a", check=False)
         expect((found.returncode, b"needs a running node" in found.stderr), (2, True), found.stderr)
         refused("no document begins", home.url, "--prefix", "none/", file, code=1)

@@ -8,6 +8,8 @@
 #ifndef WEFT_PROGRAMS_CLI_COPY_H
 #define WEFT_PROGRAMS_CLI_COPY_H
 
+#include <sys/types.h>
+
 #include "programs/cli/credential.h"
 #include "programs/cli/source/source.h"
 
@@ -19,6 +21,7 @@ struct copy_target {
     struct source source; // the node, or the archive as it was; without a kind if there was none
     char token[CREDENTIAL_ROOM];
     // Of the new archive:
+    ino_t replaces; // the old file; 0: there was none
     FILE *file;
     uint64_t offset;
     json_t *written; // the names of its records, as keys

@@ -2,8 +2,13 @@
 // The targets of weft copy. A node gets only the new operations. An archive is written anew: first
 // the documents that are copied, then all other records of the old one.
 #include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <weft/fork.h>
 
@@ -109,6 +114,28 @@ static int complete_archive(struct copy_target *target)
     return code ? code : write_record(target, &(struct archive_record){.kind = ARCHIVE_END});
 }
 
+/// Puts the new archive in place of the old one, unless another command has replaced that already.
+static int replace_archive(struct copy_target *target)
+{
+    char path[PATH_MAX];
+    struct stat info;
+    int code = complete_archive(target);
+    if (target->file == stdout)
+        return code;
+    snprintf(path, sizeof(path), "%s", target->text);
+    int folder = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (folder >= 0)
+        flock(folder, LOCK_EX); // some file systems have no locks, which leaves a short race
+    if (code == EXIT_FINE && (stat(target->text, &info) ? 0 : info.st_ino) != target->replaces)
+        code = print_error(EXIT_REFUSED,
+                           "another command has changed %s, so nothing was copied; try again",
+                           target->text);
+    code = temporary_file_close(target->file, target->text, code);
+    if (folder >= 0)
+        close(folder);
+    return code;
+}
+
 // ------------------------------------------------------------------------------------------- nodes
 
 static int deliver(struct copy_target *target, const struct remote_request *request)
@@ -190,6 +217,7 @@ int copy_target_open(struct copy_target *target, const char *text,
                      (!source_is_url(text) && span_ends(span_of_text(text), span_of_text(".weft")));
     if (exists && target->is_archive && !S_ISREG(info.st_mode))
         return print_error(EXIT_USAGE, "%s is not a regular file; - is standard output", text);
+    target->replaces = exists ? info.st_ino : 0;
     if (target->is_archive)
         return open_archive(target, exists);
     if (!exists && !source_is_url(text))
@@ -212,7 +240,7 @@ int copy_target_close(struct copy_target *target, bool discards)
     if (target->file && discards)
         temporary_file_close(target->file, target->text, EXIT_REFUSED);
     else if (target->file)
-        code = temporary_file_close(target->file, target->text, complete_archive(target));
+        code = replace_archive(target);
     if (target->source.text)
         source_close(&target->source);
     json_decref(target->written);
