@@ -52,7 +52,7 @@ def serve(scenario, seconds, full="", quick="-s 1"):
 
 # name: (seconds on two cores, command, arguments, arguments with --quick, parser).
 PARTS = {
-    "hold": serve("hold", 150, "-s 10", "-s 2 -c 2000"),
+    "hold": serve("hold", 150, "-s 10", "-s 2 --connections 2000"),
     "storm": serve("storm", 35),
     "readers": serve("readers", 50),
     "steady": serve("steady", 50, "-s 5"),
@@ -72,7 +72,7 @@ PARTS = {
     "editors": (40, f"{COMPARE} --editors", "", "", json_lines),
     "core": (30, "build/weft bench core -o ndjson", "--seconds 0.2", "--seconds 0.01 friendsforever", json_lines),
     "store": serve("store", 40, "-d 100000", "-d 300"),
-    "search": (85, f"{PAGE}/search.mjs", "20000", "200 1", json_lines),
+    "search": (240, f"{PAGE}/search.mjs", "20000", "200 1", json_lines),
     "worst": (60, "build/bench/bench_worst", "", "500", worst_lines),
     "crowd": (2, "build/bench/bench_crowd", "", "50", crowd_lines),
     "gossip": (3, "build/tests/sim/sim_cost", "", "2 3", markdown_tables),

@@ -56,7 +56,7 @@ async function type(bytes, options, isSearching) {
   }
   const timers = [];
   for (const document of documents) {
-    const keys = [...prose(1000)];
+    const keys = [...prose(10000)];
     timers.push(setInterval(() => document.text.insert(document.text.length, keys.shift()), KEY_MS));
     await sleep(KEY_MS / TYPISTS);
   }
@@ -68,7 +68,7 @@ async function type(bytes, options, isSearching) {
   for (const marker of isSearching ? ["xylophone", "zither"] : []) { // the second comes at the worst moment
     const began = Date.now();
     documents[0].text.insert(0, `${marker} `);
-    await until("the word is found", async () => (await search(node, marker)).documents.length > 0);
+    await until("the word is found", async () => (await search(node, marker)).documents.length > 0, 600000);
     foundMs = Date.now() - began;
   }
   timers.forEach(clearInterval);

@@ -262,8 +262,8 @@ def people_write(cluster, others):
         return [processor_time(process.pid) for process in [*(node.process for node in cluster), *others]]
 
     before, memory = used(), 0
-    writers = [subprocess.Popen([BINARY, "bench", "serve", "-c", str(PEOPLE // 3), "-d", str(PEOPLE // 12), "-r", "2",
-                                 "-s", str(SECONDS), "-o", "ndjson", node.url],
+    writers = [subprocess.Popen([BINARY, "bench", "serve", "--connections", str(PEOPLE // 3), "-d", str(PEOPLE // 12),
+                                 "--rate", "2", "-s", str(SECONDS), "-o", "ndjson", node.url],
                                 env=environment(), stdout=subprocess.PIPE)
                for node in cluster]
     while any(writer.poll() is None for writer in writers):
