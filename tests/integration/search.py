@@ -184,7 +184,8 @@ def folders_colleagues_and_concerns_follow_the_rights():
         put(node, "team/c", "roof", ben, folder="Projects old", trashed=True)
         put(node, "team/d", "roof", ben, folder="no//folder")
         put(node, "vault", "pay", bearer("Cem", "*=write"), folder="Board")
-        for who, wanted in ((ada, ["Board", "Projects", "Projects/Roof"]), (eve, ["Projects"])):
+        few = bearer("Few", "a*=view", "team/=view", "team/aa*=view", "team/d=view", "v*=view", "z=view")
+        for who, wanted in ((ada, ["Board", "Projects", "Projects/Roof"]), (eve, ["Projects"]), (few, ["Board"])):
             becomes("/v1/folders", who, lambda page: [row["name"] for row in page["folders"]], wanted)
         becomes("/v1/folders?limit=1&after=Board", ada, lambda page: page, {"folders": [{"name": "Projects"}],
                                                                            "next": "Projects"})

@@ -15,7 +15,7 @@
 #include "io/search/words.h"
 
 #define FILE_NAME "search.db"
-#define FORMAT 3 // raise it when the tables or the words change, so that indexes are built again
+#define FORMAT 4 // raise it when the tables or the words change, so that indexes are built again
 #define COUNTER_BITS 18
 #define CHANGED_MS_MAX ((1ULL << 42) - 2)
 #define ID_END (1ULL << 60)             // all ids are below it; `after` is stage * ID_END + id
@@ -36,7 +36,9 @@ static const char schema[] =
     "CREATE TABLE IF NOT EXISTS state (format, incarnation, through, erasing);"
     "CREATE TABLE IF NOT EXISTS documents (id INTEGER PRIMARY KEY, name UNIQUE, trashed,"
     "    erased_before);"
-    "CREATE TABLE IF NOT EXISTS tags (tag, id, detail, PRIMARY KEY (tag, id)) WITHOUT ROWID;"
+    "CREATE TABLE IF NOT EXISTS tags (tag, id, detail, name, PRIMARY KEY (tag, id))"
+    "    WITHOUT ROWID;"
+    "CREATE INDEX IF NOT EXISTS names_of_tags ON tags (tag, name);"
     "CREATE INDEX IF NOT EXISTS tags_of_documents ON tags (id);"
     "CREATE VIRTUAL TABLE IF NOT EXISTS texts USING fts5 (heading, text,"
     "    tokenize = " WORDS_TOKENIZER ", prefix = '1 2', detail = column, columnsize = 0);";
@@ -53,6 +55,7 @@ enum statement {
     MATCH,
     MATCH_TAG,
     NEXT_TAG,
+    NEXT_NAME,
     READ_DOCUMENT,
     READ_HEADING,
     READ_TEXT,
@@ -69,14 +72,15 @@ static const char *const statements[STATEMENT_COUNT] = {
     [ADD_DOCUMENT] = "INSERT INTO documents VALUES (coalesce((SELECT max(id) + 1 FROM documents"
                      " WHERE id BETWEEN ?1 AND ?2), ?1), ?3, ?4, ?5)",
     [ADD_TEXT] = "INSERT INTO texts (rowid, heading, text) VALUES (?1, ?2 || ' ' || ?3, ?4)",
-    [ADD_TAG] = "REPLACE INTO tags VALUES (?1, ?2, ?3)",
+    [ADD_TAG] = "REPLACE INTO tags VALUES (?1, ?2, ?3, ?4)",
     [MATCH] = "SELECT id, name, trashed FROM texts CROSS JOIN documents ON id = texts.rowid"
               " WHERE texts MATCH ?1 AND texts.rowid < ?2 AND (?3 = '' OR EXISTS"
               " (SELECT 1 FROM tags WHERE tag = ?3 AND tags.id = texts.rowid))"
               " ORDER BY texts.rowid DESC",
-    [MATCH_TAG] = "SELECT id, name, trashed, detail FROM tags CROSS JOIN documents USING (id)"
+    [MATCH_TAG] = "SELECT id, tags.name, trashed, detail FROM tags CROSS JOIN documents USING (id)"
                   " WHERE tag = ?3 AND id < ?2 ORDER BY id DESC",
     [NEXT_TAG] = "SELECT tag FROM tags WHERE tag > ?1 ORDER BY tag LIMIT 1",
+    [NEXT_NAME] = "SELECT name FROM tags WHERE tag = ?1 AND name >= ?2 ORDER BY name LIMIT 1",
     [READ_DOCUMENT] = "SELECT name, (SELECT detail FROM tags WHERE tag = ?2 AND id = ?1)"
                       " FROM documents WHERE id = ?1",
     [READ_HEADING] = "SELECT c0 FROM texts_content WHERE id = ?1",
@@ -250,7 +254,7 @@ static int remove_document(struct index *index, const struct search_document *do
     return code ? code : run(index->statements[REMOVE_TEXT]);
 }
 
-static int add_tags(struct index *index, uint64_t id, struct span tags)
+static int add_tags(struct index *index, uint64_t id, struct span name, struct span tags)
 {
     sqlite3_stmt *add = index->statements[ADD_TAG];
     int code = SQLITE_OK;
@@ -258,6 +262,7 @@ static int add_tags(struct index *index, uint64_t id, struct span tags)
         bind_text(add, 1, span_take(&tags));
         bind_number(add, 2, id);
         bind_text(add, 3, span_take(&tags));
+        bind_text(add, 4, name);
         code = run(add);
     }
     return code;
@@ -294,7 +299,7 @@ int index_put(struct index *index, const struct search_document *document)
     bind_text(texts, 3, document->label);
     bind_text(texts, 4, text);
     code = run(texts);
-    return code ? code : add_tags(index, id, document->tags);
+    return code ? code : add_tags(index, id, document->name, document->tags);
 }
 
 int index_commit(struct index *index, uint64_t through)
@@ -613,6 +618,31 @@ static int list_matches(struct page *page, uint64_t after)
     return code;
 }
 
+/// Finds out whether a pattern matches a document with a tag. It skips from one pattern to the next,
+/// so the documents that somebody may not see cost nothing.
+static int find_tag_in_patterns(bool *found_out, const struct page *page, struct span tag)
+{
+    sqlite3_stmt *next = page->index->statements[NEXT_NAME];
+    const struct span *pattern = (const struct span *)page->patterns.data;
+    const struct span *end = pattern + page->patterns.size / sizeof(*pattern);
+    int code = SQLITE_OK;
+    int order = -1;
+    while (code == SQLITE_OK && order < 0) {
+        bool open = pattern->data[pattern->size - 1] == '*';
+        bind_text(next, 1, tag);
+        bind_text(next, 2, (struct span){pattern->data, pattern->size - open});
+        order = 1;
+        if (sqlite3_step(next) == SQLITE_ROW) {
+            struct span name = column_text(next, 0);
+            while (pattern < end && (order = compare_with_pattern(&name, pattern)) > 0)
+                pattern++;
+        }
+        code = sqlite3_reset(next);
+    }
+    *found_out = order == 0;
+    return code;
+}
+
 /// Steps MATCH_TAG to its next document that the query may have.
 static bool step_tagged(const struct page *page, sqlite3_stmt *statement)
 {
@@ -626,7 +656,10 @@ static bool step_tagged(const struct page *page, sqlite3_stmt *statement)
 static int list_tagged(struct page *page, uint64_t after)
 {
     sqlite3_stmt *statement = page->index->statements[MATCH_TAG];
-    int code = SQLITE_OK;
+    bool found;
+    int code = find_tag_in_patterns(&found, page, page->query->tag);
+    if (code || !found)
+        return code;
     bind_number(statement, 2, after < ID_END ? after : ID_END);
     bind_text(statement, 3, page->query->tag);
     while (code == SQLITE_OK && !page->more && step_tagged(page, statement))
@@ -640,6 +673,10 @@ static int add_tag(struct page *page)
 {
     sqlite3_stmt *statement = page->index->statements[MATCH_TAG];
     bool failed = false;
+    bool found;
+    int code = find_tag_in_patterns(&found, page, span_of_buffer(&page->text));
+    if (code || !found)
+        return code;
     bind_number(statement, 2, ID_END);
     bind_text(statement, 3, span_of_buffer(&page->text));
     if (step_tagged(page, statement)) {

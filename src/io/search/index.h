@@ -3,7 +3,7 @@
 //
 //   documents  id, name, trashed, erased_before      id = changed_ms << 18 | a counter
 //   texts      id, heading (title and name), text    and for each word, the ids that have it
-//   tags       tag, id, detail                       see struct search_document
+//   tags       tag, id, detail, name                 see struct search_document
 //   state      incarnation, through, erasing
 //
 // Ids grow with the time of the last change. So FTS5 returns the latest matches first, and a query
