@@ -350,6 +350,8 @@ static bool report(bool *again_out, struct hook_worker *worker, struct job *job,
     if (fine && was_deleted && !json_object_get(look.record, "deleted"))
         fail(hook, write_file(path, look.record, true));
     fine = fine && post_events(worker, &look, path);
+    if (fine && job->replica.doc && !look.again)
+        job->replica.reported = weft_doc_mark(job->replica.doc);
     *again_out = look.again;
     json_decref(look.events);
     json_decref(look.next);

@@ -27,6 +27,7 @@ struct comparison {
     const char *epoch;
     const struct weft_doc *doc;
     const struct times *times; // NULL, unless the document has no record
+    struct weft_mark since;    // no run before this is new
     json_t *known;             // the version that was reported
     json_t *version;           // that of the document, or more
     json_t *authors;           // of what is new, except for comments
@@ -305,7 +306,7 @@ static void compare(struct comparison *comparison, const char *digest)
                            comparison->version, "digest", digest, "series", look->series);
     comparison->failed |= !look->next;
     if (comparison->doc && !comparison->failed) {
-        weft_doc_visit_runs(comparison->doc, visit_run, comparison);
+        weft_doc_visit_runs_since(comparison->doc, comparison->since, visit_run, comparison);
         struct weft_rich_visitor visitor = {.enter = visit_node, .context = comparison};
         // A document that is too large to visit must not be retried for ever.
         if ((comparison->kinds & 1U << WEFT_RUN_NOTES) &&
@@ -346,6 +347,8 @@ static int report_changes(struct hook_look *look, struct source *source, const s
         code = source_url_times(source, look->name, &times);
         comparison.times = &times;
     }
+    if (is_known && look->replica->reported.rows > 0) // the last run may have grown
+        comparison.since.rows = look->replica->reported.rows - 1;
     comparison.known =
         is_known ? json_incref(json_object_get(look->record, "version")) : json_object();
     comparison.authors = json_array();

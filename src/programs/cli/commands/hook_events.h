@@ -8,14 +8,17 @@
 #ifndef WEFT_PROGRAMS_CLI_HOOK_EVENTS_H
 #define WEFT_PROGRAMS_CLI_HOOK_EVENTS_H
 
+#include <weft/labels.h>
+
 #include "programs/cli/source/source.h"
 
 #define HOOK_ID_BYTES 33 // 16 bytes in hex and a NUL
 
 /// A document as it was at the last look. The next one then reads only what is new.
 struct hook_replica {
-    struct weft_doc *doc; // owned; NULL: there is none
-    char *version;        // owned: its X-Weft-Version
+    struct weft_doc *doc;      // owned; NULL: there is none
+    char *version;             // owned: its X-Weft-Version
+    struct weft_mark reported; // the record has the operations before this; the caller sets it
 };
 
 /// One look at a document.
