@@ -386,6 +386,21 @@ def gitignore():
             same(listed.split(), sorted([*wanted, ".gitignore", "sub/.gitignore"]))
 
 
+def secrets_and_packages():
+    """they are skipped with a warning in both directions, unless a .gitignore decides"""
+    with node_and_folder() as (node, folder):
+        write(folder, dict.fromkeys(["a.md", "secret.env", "app/node_modules/x/a.md", "keys/id_rsa", "talk.key"], "x"))
+        put(node, "prod.env", "x")
+
+        def skipped():
+            return sorted(line.split(": ")[-3] for line in sync(node, folder).splitlines() if "skipped" in line)
+
+        same(skipped(), ["app/node_modules/", "keys/id_rsa", "prod.env", "secret.env", "talk.key"])
+        same((names(node), (folder / "prod.env").exists()), (["a.md", "prod.env"], False))
+        write(folder, {".gitignore": "node_modules\n*.env\n!talk.key\n"})
+        same((skipped(), names(node)), (["keys/id_rsa"], ["a.md", "prod.env", "talk.key"]))
+
+
 def inside_a_repository():
     """the rules of a repository around the folder count too, unless it ignores the whole folder"""
     with node_and_folder() as (node, folder):
@@ -436,6 +451,41 @@ def moving():
         same((names(node), (other / "a").exists()), (["a/plan.md", "b (2).md", "b.md", "new.md"], False))
         put(node, "new.md", "Quite another text.\n", path="../outside.md")
         same(sync(node, other), "0 uploaded, 0 downloaded, 0 deleted\n")
+
+
+def renumbering_and_swapping():
+    """files that take each other's names keep their documents, but a copy of an edited file is a new one"""
+    with node_and_folder() as (node, folder):
+        other, texts = folder.parent / "other", {name: f"The file {name * 20}\n" for name in "12abck"}
+        write(folder, texts)
+        for each in (folder, other):
+            sync(node, each)
+        for old, new in ("23", "12", "at", "ba", "cb", "tc"):
+            (folder / old).rename(folder / new)
+        write(folder, {"copy": texts["k"], "k": "Rewritten\n"})
+        write(other, {"a": texts["a"] + "More\n"})
+        same(sync(node, folder), "2 uploaded, 0 downloaded, 0 deleted, 5 moved\n")
+        same(sync(node, other), "1 uploaded, 2 downloaded, 0 deleted, 5 moved\n")
+        sync(node, folder)
+        same([node.text(name) for name in "12bc"], [texts[name] for name in "12bc"])
+        same((files(folder)["c"], files(folder)), (texts["a"] + "More\n", files(other)))
+        for each in (folder, other):  # as when both get a commit from git
+            for old, new in ("at", "ba", "tb"):
+                (each / old).rename(each / new)
+        wanted = files(other)
+        put(node, "k", "Rewritten\n", path="k/index")
+        wanted["k/index"] = wanted.pop("k")
+        for each in (folder, other):
+            sync(node, each)
+            same(files(each), wanted)
+        watcher = start_sync(node.url, other, "--watch", stderr=subprocess.PIPE)
+        try:
+            put(node, "1", texts["1"], path="3")
+            next(line for line in watcher.stderr if b"in the way" in line)
+            put(node, "2", texts["2"], path="2")
+            wait_until(lambda: files(other).items() >= {"3": texts["1"], "2": texts["2"]}.items(), 30, "the swap")
+        finally:
+            watcher.kill()
 
 
 def images():
@@ -588,4 +638,5 @@ def rights():
 run(merging, nodes_that_lost_edits, an_upload_during_a_renewal, lost_responses_and_late_edits, responses_of_proxies,
     markdown_that_does_not_fit, names_and_links, rich_documents, deleting, deleting_most, erasing,
     one_cluster_and_one_prefix, gitignore, inside_a_repository, moving, images, images_of_a_wiki,
+    secrets_and_packages, renumbering_and_swapping,
     a_first_sync_of_copies, many_files_twice_at_once, watching, watching_from_offline, watching_costs_one_file, rights)

@@ -118,7 +118,7 @@ static int run_sync(const struct arguments *arguments)
                         .wake_ms = UINT64_MAX,
                         .lock = PTHREAD_MUTEX_INITIALIZER};
     json_t **maps[] = {&sync.rows,  &sync.entries, &sync.owners, &sync.notices, &sync.due,
-                       &sync.fresh, &sync.missing, &sync.failed, &sync.reported};
+                       &sync.fresh, &sync.missing, &sync.failed, &sync.blocked, &sync.reported};
     for (size_t i = 0; i < sizeof(maps) / sizeof(maps[0]); i++)
         *maps[i] = json_object();
     sync.deletes = sync.deletes_many || arguments_has(arguments, "delete");
@@ -153,8 +153,9 @@ const struct command sync_command = {
     .details =
         "Edits on both sides merge without conflict markers, even after weeks offline. Rich "
         "documents become Markdown files. A file that moves keeps its document, and images go "
-        "with the text that uses them. Hidden and binary files, symbolic links, the trash and "
-        "what .gitignore names are skipped. DIR/.weft remembers what was synced. It is safe to "
+        "with the text that uses them. Hidden and binary files, symbolic links, the trash, "
+        "node_modules, secrets such as *.env and what .gitignore names are skipped. DIR/.weft "
+        "remembers what was synced. It is safe to "
         "interrupt this command and to run it again.",
     .options = sync_options,
     .examples = {"weft sync http://127.0.0.1:9338 notes",

@@ -47,6 +47,7 @@ struct sync {
     json_t *notices; // names that the node has reported since the last pass
     json_t *due;     // names that this pass must look at
     json_t *fresh;   // paths that may have no document yet
+    json_t *blocked; // names whose files could not move yet
     json_t *missing; // name -> since when its file has been missing, in ms
     json_t *failed;  // name -> path, to be retried
     char prefix[SYNC_NAME_BYTES];

@@ -20,6 +20,7 @@
 #define GONE_MS 1000
 #define WATCH_GONE_MS 3000
 #define POLL_GONE_MS 30000
+#define SPARE_PATH "weft is moving this file" // for a moment, so that files can swap their names
 #define COMPARISONS_MAX 2000 // of missing files with new ones that are not the same
 #define DELETIONS_MS 60000   // deletions with shorter pauses between them count together
 
@@ -84,6 +85,24 @@ void sync_pairs_reload(struct sync *sync, const char *name)
     set_entry(sync, name, sync_folder_summarize(sync_folder_load(&sync->folder, name)));
 }
 
+/// Says that a file is left out by default, and how to change that.
+static void report_skipped(struct sync *sync, const char *path)
+{
+    sync_report(sync, EXIT_FINE, path,
+                "skipped: this looks like a secret or like installed packages; to sync it, name "
+                "it in .gitignore after a \"!\"");
+}
+
+/// Writes the hash of a file's text; "" if it has none.
+static void hash_file(char hash_out[SYNC_FOLDER_HASH_SIZE], struct sync *sync, const char *path)
+{
+    json_t *text = NULL;
+    hash_out[0] = '\0';
+    if (sync_folder_read(&text, &sync->folder, path, NULL) == 0 && text)
+        sync_folder_hash(hash_out, text);
+    json_decref(text);
+}
+
 // ------------------------------------------------------------------------------------ what changed
 
 static uint64_t gone_ms(const struct sync *sync)
@@ -141,7 +160,12 @@ void sync_pairs_collect(struct sync *sync)
         if (name_of(name, sync, key) && json_object_get(sync->rows, name))
             sync_mark(sync->due, name);
     }
+    json_object_foreach(sync->scan.skipped, key, value)
+    {
+        report_skipped(sync, key);
+    }
     collect_missing(sync);
+    json_object_clear(sync->scan.skipped);
     json_object_clear(sync->scan.changed);
 }
 
@@ -176,8 +200,34 @@ static bool record_move(struct sync *sync, const char *name, const char *path, b
     set_entry(sync, name, sync_folder_summarize(record));
     json_object_del(sync->missing, name);
     sync_mark(sync->due, name);
-    sync->moved++;
+    sync->moved += strcmp(path, SPARE_PATH) != 0;
     return true;
+}
+
+/// Returns where a file has to move, because its document has got that path in another folder;
+/// otherwise NULL.
+static const char *destination_of(const struct sync *sync, const char *name)
+{
+    const char *from = path_of(sync, name);
+    const char *to = wanted_path(sync, name);
+    return !from || !to || strcmp(from, to) == 0 || sync_scan_ignores(&sync->scan, to) ||
+                   json_object_get(json_object_get(sync->entries, name), "moved") ||
+                   (!has_file(sync, from) && !has_file(sync, to))
+               ? NULL
+               : to;
+}
+
+/// Returns whether files are in each other's way, in a circle that includes this document's.
+static bool is_in_circle(const struct sync *sync, const char *name)
+{
+    const char *other = name;
+    for (size_t left = json_object_size(sync->due); other && left > 0; left--) {
+        const char *to = has_file(sync, path_of(sync, other)) ? destination_of(sync, other) : NULL;
+        other = to ? sync_string(sync->owners, to) : NULL;
+        if (other && strcmp(other, name) == 0)
+            return true;
+    }
+    return false;
 }
 
 /// Moves a file to the path that its document has got in another folder.
@@ -186,18 +236,22 @@ static bool record_move(struct sync *sync, const char *name, const char *path, b
 static bool follow_document(struct sync *sync, const char *name, bool is_last)
 {
     const char *from = path_of(sync, name);
-    const char *to = wanted_path(sync, name);
-    if (!from || !to || strcmp(from, to) == 0 || sync_scan_ignores(&sync->scan, to) ||
-        json_object_get(json_object_get(sync->entries, name), "moved") ||
-        (!has_file(sync, from) && !has_file(sync, to)))
+    const char *to = destination_of(sync, name);
+    if (!to)
         return false;
+    size_t length = strlen(from);
+    bool becomes_folder = strncmp(to, from, length) == 0 && to[length] == '/';
+    if (becomes_folder ? has_file(sync, from) : is_in_circle(sync, name))
+        to = SPARE_PATH;
     bool is_free = !json_object_get(sync->owners, to) &&
                    (!has_file(sync, from) || sync_folder_move(&sync->folder, from, to) == 0);
     if (!is_free) {
         char message[400];
         snprintf(message, sizeof(message), "not moved to %.300s: another file is in the way", to);
-        if (is_last)
+        if (is_last) {
             sync_report(sync, EXIT_FINE, from, message);
+            sync_mark(sync->blocked, name);
+        }
         return false;
     }
     json_object_del(sync->scan.files, from);
@@ -209,6 +263,8 @@ static void follow_documents(struct sync *sync)
 {
     const char *name;
     json_t *value;
+    json_object_update(sync->due, sync->blocked);
+    json_object_clear(sync->blocked);
     for (bool is_last = false;;) {
         bool has_moved = false;
         json_object_foreach(sync->due, name, value)
@@ -221,6 +277,21 @@ static void follow_documents(struct sync *sync)
     }
 }
 
+/// Returns whether a document may be given another path.
+static bool may_move(const struct sync *sync, const char *name)
+{
+    const json_t *row = json_object_get(sync->rows, name);
+    return row ? !is_trashed(row) : is_unknown(sync, name);
+}
+
+/// Returns whether a file has no document, and could get one.
+static bool is_new_text(const struct sync *sync, const char *path)
+{
+    char name[SYNC_NAME_BYTES];
+    return !json_object_get(sync->owners, path) && name_of(name, sync, path) &&
+           !sync_images_is_image(span_of_text(path));
+}
+
 /// Returns a map from the path of each new text file to its text.
 /// @param paths_by_hash Gets the set of those paths for the hash of each text.
 static json_t *read_fresh_files(json_t *paths_by_hash, struct sync *sync)
@@ -230,12 +301,10 @@ static json_t *read_fresh_files(json_t *paths_by_hash, struct sync *sync)
     json_t *value;
     json_object_foreach(sync->fresh, path, value)
     {
-        char name[SYNC_NAME_BYTES];
         char hash[SYNC_FOLDER_HASH_SIZE];
         json_t *text;
-        if (json_object_get(sync->owners, path) || !name_of(name, sync, path) ||
-            sync_images_is_image(span_of_text(path)) ||
-            sync_folder_read(&text, &sync->folder, path, NULL) != 0 || !text)
+        if (!is_new_text(sync, path) || sync_folder_read(&text, &sync->folder, path, NULL) != 0 ||
+            !text)
             continue;
         sync_folder_hash(hash, text);
         if (!json_object_get(paths_by_hash, hash))
@@ -278,6 +347,71 @@ static const char *find_moved(struct sync *sync, const char *name, json_t *candi
     return best;
 }
 
+/// Follows files that have taken each other's places, beginning with the one that is at `start` now.
+/// Either that path is new and the last of them has left its own empty, or they form a circle.
+/// @param names Of the documents whose files have changed, by the hashes of their former texts.
+/// @param hashes Of those files and of the new ones, by their paths.
+static void follow_chain(struct sync *sync, json_t *names, const json_t *hashes, const char *start)
+{
+    json_t *moves = json_object(); // name -> path, in an order in which each path is free
+    const char *path = start;
+    const char *name = NULL;
+    bool is_circle = false;
+    while (!is_circle && sync_string(hashes, path) &&
+           (name = sync_string(names, sync_string(hashes, path))) &&
+           !json_object_get(moves, name)) {
+        json_object_set_new(moves, name, json_string(path));
+        path = path_of(sync, name);
+        is_circle = strcmp(path, start) == 0;
+    }
+    bool follows = json_object_size(moves) > 1 &&
+                   (is_circle ? record_move(sync, name, SPARE_PATH, true)
+                              : !json_object_get(sync->owners, start) && !has_file(sync, path));
+    json_t *to;
+    json_object_foreach(follows ? moves : NULL, name, to)
+    {
+        json_object_del(names, sync_string(hashes, json_string_value(to)));
+        if (!record_move(sync, name, json_string_value(to), true))
+            break;
+    }
+    json_decref(moves);
+}
+
+/// Follows unchanged files that were renumbered, or have swapped their names.
+static void follow_chains(struct sync *sync)
+{
+    json_t *names = json_object();
+    json_t *hashes = json_object();
+    char hash[SYNC_FOLDER_HASH_SIZE];
+    const char *key;
+    json_t *value;
+    json_object_foreach(json_object_size(sync->due) > 1 ? sync->due : NULL, key, value)
+    {
+        const char *former = sync_string(json_object_get(sync->entries, key), "hash");
+        if (!former || !may_move(sync, key))
+            continue;
+        hash_file(hash, sync, path_of(sync, key));
+        if (strcmp(hash, former) == 0)
+            continue;
+        json_object_set_new(names, former, json_string(key));
+        if (hash[0] != '\0')
+            json_object_set_new(hashes, path_of(sync, key), json_string(hash));
+    }
+    json_object_foreach(json_object_size(hashes) > 0 ? sync->fresh : NULL, key, value)
+    {
+        if (!is_new_text(sync, key))
+            continue;
+        hash_file(hash, sync, key);
+        json_object_set_new(hashes, key, json_string(hash));
+    }
+    json_object_foreach(hashes, key, value)
+    {
+        follow_chain(sync, names, hashes, key);
+    }
+    json_decref(names);
+    json_decref(hashes);
+}
+
 /// Finds the missing files among the new ones: first those that are the same, then similar ones.
 static void follow_files(struct sync *sync)
 {
@@ -291,9 +425,7 @@ static void follow_files(struct sync *sync)
         json_object_foreach(missing, name, value)
         {
             const char *hash = sync_string(json_object_get(sync->entries, name), "hash");
-            const json_t *row = json_object_get(sync->rows, name);
-            if (!hash || !json_object_get(sync->missing, name) || is_trashed(row) ||
-                (!row && !is_unknown(sync, name)))
+            if (!hash || !json_object_get(sync->missing, name) || !may_move(sync, name))
                 continue;
             const char *path =
                 is_similar
@@ -312,7 +444,10 @@ static void follow_files(struct sync *sync)
 
 static void add_pair(struct sync *sync, const char *name, const char *path)
 {
-    if (sync_scan_ignores(&sync->scan, path))
+    enum sync_ignored ignored = sync_scan_ignores(&sync->scan, path);
+    if (ignored == SYNC_IGNORED_BY_DEFAULT)
+        report_skipped(sync, path);
+    if (ignored)
         return;
     if (json_object_get(sync->owners, path)) {
         sync_report(sync, EXIT_FINE, name, "skipped: another document's file has this name");
@@ -433,16 +568,13 @@ static bool would_delete(struct sync *sync, const struct sync_pair *pair)
 {
     const json_t *entry = json_object_get(sync->entries, pair->name);
     bool has_document = pair->row && !is_trashed(pair->row);
-    char hash[SYNC_FOLDER_HASH_SIZE] = "";
-    json_t *text = NULL;
+    char hash[SYNC_FOLDER_HASH_SIZE];
     if (!sync_string(entry, "hash") || has_document == pair->has_file)
         return false;
     if (has_document) // the list may lack its digest
         return !json_object_get(pair->row, "digest") ||
                json_equal(json_object_get(pair->row, "digest"), json_object_get(entry, "digest"));
-    if (sync_folder_read(&text, &sync->folder, pair->path, NULL) == 0 && text)
-        sync_folder_hash(hash, text);
-    json_decref(text);
+    hash_file(hash, sync, pair->path);
     return strcmp(hash, sync_string(entry, "hash")) == 0;
 }
 
@@ -484,6 +616,7 @@ size_t sync_pairs_make(struct sync_pair **pairs_out, struct sync *sync)
 {
     bool is_waiting = sync->wake_ms != UINT64_MAX; // a new file may be an editor's backup
     size_t total = json_object_size(sync->entries);
+    follow_chains(sync); // first, because another folder may have made the same moves
     follow_documents(sync);
     for (enum claim claim = BY_NAME; claim < CLAIMS; claim++)
         pair_documents(sync, claim);

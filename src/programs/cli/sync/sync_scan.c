@@ -26,6 +26,12 @@
 
 // -------------------------------------------------------------------------------------- .gitignore
 
+// These count only where no .gitignore says anything. An upload of a secret cannot be taken back.
+static const char *const default_rules[] = {
+    "node_modules", "__pycache__", "venv",     "*.env",      "*.key",
+    "*.pem",        "id_rsa",      "id_ecdsa", "id_ed25519",
+};
+
 /// @param name Of the file, relative to `folder_fd`.
 /// @param folder Where its rules apply, from the top of the repository.
 static void read_rules(struct sync_scan *scan, int folder_fd, const char *name, const char *folder)
@@ -68,7 +74,7 @@ static bool matches(const char *pattern, const char *path)
 }
 
 /// Applies the last rule that names a path. That of a folder ends with a slash.
-static bool is_named(const struct sync_scan *scan, const char *below_root)
+static enum sync_ignored apply_rules(const struct sync_scan *scan, const char *below_root)
 {
     char path[2 * PATH_MAX];
     snprintf(path, sizeof(path), "%s%s", scan->above, below_root);
@@ -85,20 +91,24 @@ static bool is_named(const struct sync_scan *scan, const char *below_root)
         bool is_anchored = last && strchr(pattern, '/')[1] != '\0';
         if (is_anchored ? matches(pattern + (pattern[0] == '/'), path + strlen(folder))
                         : matches(pattern, slash ? slash + 1 : path))
-            return line[0] != '!';
+            return line[0] == '!' ? SYNC_NOT_IGNORED : SYNC_IGNORED_BY_RULE;
     }
-    return false;
+    for (size_t i = 0; i < sizeof(default_rules) / sizeof(default_rules[0]); i++)
+        if (matches(default_rules[i], slash ? slash + 1 : path))
+            return SYNC_IGNORED_BY_DEFAULT;
+    return SYNC_NOT_IGNORED;
 }
 
-bool sync_scan_ignores(const struct sync_scan *scan, const char *path)
+enum sync_ignored sync_scan_ignores(const struct sync_scan *scan, const char *path)
 {
     char folder[PATH_MAX];
     for (const char *end = path; (end = strchr(end, '/')) && end - path < PATH_MAX - 2; end++) {
         snprintf(folder, sizeof(folder), "%.*s/", (int)(end - path), path);
-        if (is_named(scan, folder))
-            return true;
+        enum sync_ignored ignored = apply_rules(scan, folder);
+        if (ignored)
+            return ignored;
     }
-    return is_named(scan, path);
+    return apply_rules(scan, path);
 }
 
 /// Reads the rules of the repository around the root, unless that ignores the root itself.
@@ -142,6 +152,15 @@ static void read_inner_rules(struct sync_scan *scan, int folder_fd, const char *
 
 // ---------------------------------------------------------------------------------------- scanning
 
+/// Returns whether a file or a folder that exists is left out.
+static bool skip(struct sync_scan *scan, const char *path)
+{
+    enum sync_ignored ignored = apply_rules(scan, path);
+    if (ignored == SYNC_IGNORED_BY_DEFAULT)
+        json_object_set_new_nocheck(scan->skipped, path, json_true());
+    return ignored != SYNC_NOT_IGNORED;
+}
+
 static void add_file(struct sync_scan *scan, const char *path, const struct stat *status)
 {
     int64_t stamp[] = {status->st_ctim.tv_sec, status->st_ctim.tv_nsec, status->st_size};
@@ -184,7 +203,7 @@ static void scan_folder(struct sync_scan *scan, int fd, char path[PATH_MAX], int
             continue;
         snprintf(path + length, PATH_MAX - length, "%s%s", entry->d_name,
                  S_ISDIR(status.st_mode) ? "/" : "");
-        if (is_named(scan, path))
+        if (skip(scan, path))
             continue;
         if (S_ISDIR(status.st_mode) && depth < DEPTH_MAX)
             scan_folder(scan, openat(fd, entry->d_name, OPEN_FOLDER | O_NOFOLLOW), path, depth + 1);
@@ -241,7 +260,7 @@ static void handle_event(struct sync_scan *scan, const struct inotify_event *eve
     }
     snprintf(text, sizeof(text), "%s/%s%s", scan->root, folder, name);
     const char *path = text + strlen(scan->root) + 1;
-    if (is_named(scan, path))
+    if (skip(scan, path))
         return;
     json_object_set_new_nocheck(scan->changed, path, json_true());
     if (lstat(text, &status) == 0 && S_ISREG(status.st_mode))
@@ -273,6 +292,7 @@ void sync_scan_init(struct sync_scan *scan, const char *root, bool watches)
                                .files = json_object(),
                                .changed = json_object(),
                                .errors = json_object(),
+                               .skipped = json_object(),
                                .rules = json_array(),
                                .folders = json_object(),
                                .notify_fd = watches ? inotify_init1(IN_NONBLOCK | IN_CLOEXEC) : -1};
@@ -283,6 +303,7 @@ void sync_scan_finish(struct sync_scan *scan)
     json_decref(scan->files);
     json_decref(scan->changed);
     json_decref(scan->errors);
+    json_decref(scan->skipped);
     json_decref(scan->rules);
     json_decref(scan->folders);
     if (scan->notify_fd >= 0)

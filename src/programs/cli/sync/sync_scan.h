@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Knows which files a folder has, and which of them have changed. It leaves out what
-// sync_folder_allows() refuses, and what git would ignore.
+// sync_folder_allows() refuses, what git would ignore, and by default secrets and packages.
 //
 // With inotify, only the files that it names are looked at again. A scan of everything follows now
 // and then, because a network file system reports nothing. May include: jansson.
@@ -19,6 +19,7 @@ struct sync_scan {
     json_t *files;    // path of a regular file -> a number that changes with it
     json_t *changed;  // path -> true if it was created, changed or removed; the caller clears this
     json_t *errors;   // path of a folder that cannot be read -> errno
+    json_t *skipped;  // path -> true if left out by default; the caller clears this
     json_t *rules;    // [folder, line] for all .gitignore files, outer ones first
     // From the top of a git repository to the root; empty or with a slash at its end. The folders
     // in `rules` begin with it, or with a part of it.
@@ -33,7 +34,10 @@ void sync_scan_init(struct sync_scan *scan, const char *root, bool watches);
 void sync_scan_finish(struct sync_scan *scan);
 /// Brings everything up to date.
 void sync_scan_update(struct sync_scan *scan);
-/// Returns whether a .gitignore names a file, or a folder around it. The file need not exist.
-bool sync_scan_ignores(const struct sync_scan *scan, const char *path);
+
+enum sync_ignored { SYNC_NOT_IGNORED, SYNC_IGNORED_BY_RULE, SYNC_IGNORED_BY_DEFAULT };
+
+/// Returns why a file, or a folder around it, is left out. The file need not exist.
+enum sync_ignored sync_scan_ignores(const struct sync_scan *scan, const char *path);
 
 #endif
