@@ -239,6 +239,7 @@ AS_WRITTEN = [
     "> [//]: # (a remark)\n> text\n>\n> [a]: b\n\n[c]: d\nwords", "- [a]: b\n  text\n- [c]: d\n- # e\n  [f]: g",
     "1. a\n\n   [b]: c\n   'title'\n\n2. d", "> | a |\n> |---|\n> | b | dropped by renderers |",
     '[a *b*](javascript:void(0) "c") ![d](data:text/html,e) [](<f g> "h")', "a \\\nb",
+    "*a <em>b <em>c</em> b</em> a* **<strong><strong>d</strong></strong>**",
     "*a <em>b</em> c* <em>d</em> **[<strong>e</strong>](f)**",
 ]
 
@@ -262,6 +263,8 @@ def markdown_comes_back_as_it_was_written():
         put(node, "nested", MARKDOWN, "*a _b_ c* **d __e__**\n\nTitle\n===\n[f]: g")
         equal(get(node, "nested", MARKDOWN), "*a <em>b</em> c* **d <strong>e</strong>**\n\n# Title\n\n[f]: g\n",
               "nested emphasis, and a definition after an underlined heading")
+        put(node, "thrice", MARKDOWN, "*a _b *c* b_ a*")
+        equal(get(node, "thrice", MARKDOWN), "*a <em>b <em>c</em> b</em> a*\n", "emphasis within two others")
         for words in ("$a$ and $$", "!!! a", "[^1]: [[a]]", "\\begin{a} [\\a] <u>b</u>"):
             put(node, "plain", JSON, block("doc", block("horizontalRule"), line(words), block("horizontalRule")))
             put(node, "copy", MARKDOWN, get(node, "plain", MARKDOWN))

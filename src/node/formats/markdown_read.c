@@ -544,11 +544,19 @@ static void add_target(struct converter *converter, uint32_t depth, cmark_node *
     add_verbatim(converter, depth, span_of_buffer(&converter->text));
 }
 
+/// Returns whether italics are inside two others. Marks cannot hold that, so they become HTML.
+static bool is_third(const struct converter *converter, enum mark_type type)
+{
+    return type == MARK_ITALIC && converter->open_marks[type] >= 2;
+}
+
 static void enter_node(struct converter *converter, uint32_t depth, cmark_node *node)
 {
     enum mark_type type = mark_of(node);
     if (stays_source(node))
         add_verbatim(converter, depth, span_of_text(is_a(node, "image") ? "![" : "["));
+    if (is_third(converter, type))
+        add_verbatim(converter, depth, span_of_text("<em>"));
     if (type == MARK_OTHER || converter->open_marks[type]++ > 0)
         return;
     converter->outer[type] = measure_outer(node, MARK_CODE);
@@ -563,6 +571,8 @@ static void leave_node(struct converter *converter, uint32_t depth, cmark_node *
         add_target(converter, depth, node);
     else if (type != MARK_OTHER)
         converter->open_marks[type]--;
+    if (is_third(converter, type))
+        add_verbatim(converter, depth, span_of_text("</em>"));
 }
 
 /// A table cell or a heading is a single line of Markdown, so a <br> in it is a hard break.
