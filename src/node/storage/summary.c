@@ -62,10 +62,23 @@ static bool is_title(struct span line, struct span name)
     return span_equal(trim(line), name);
 }
 
+/// Returns what follows a text's front matter; the whole text if it has none.
+static struct span skip_front_matter(struct span text)
+{
+    struct span rest = trim(text);
+    if (!span_is(trim(span_split(&rest, '\n')), "---"))
+        return text;
+    while (rest.size > 0)
+        if (span_is(trim(span_split(&rest, '\n')), "---"))
+            return rest;
+    return text;
+}
+
 /// Returns the first line that says something new.
 static struct span find_line(struct span text, struct span name)
 {
     struct span line = {0};
+    text = skip_front_matter(text);
     while (text.size > 0 && line.size == 0) {
         line = trim(span_split(&text, '\n'));
         if (is_title(line, name))

@@ -109,6 +109,8 @@ Test(lists, the_first_line_shown_does_not_just_repeat_the_name)
     put_as(rig, "Plan", text, "Ben");
     text[SUMMARY_LINE_CHARACTERS] = '"';
     cr_expect(says(rig, "Plan", text));
+    put_as(rig, "Plan", "\n---\ntags: a\n---\n# Plan\nBoots", "Ben");
+    cr_expect(says(rig, "Plan", "\"first_line\":\"Boots\""));
     put_as(rig, "Plan", "\n \n# Plan", "Ben");
     cr_expect_not(says(rig, "Plan", "first_line"));
 }
