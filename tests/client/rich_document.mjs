@@ -51,6 +51,11 @@ async function dataMergesKeyByKey() {
   ben.data.set("tags/urgent", { by: ["Ben", 1.5, null] });
   await inSync(ada, ben);
   assert.deepEqual(ada.data.toJSON(), { "tags/urgent": { by: ["Ben", 1.5, null] } });
+  ada.data.set("card", { z: [undefined, new Date(0)], gone: undefined, a: { toJSON: 1, 10: 0, 9: 0 } });
+  const version = ada.version();
+  ada.data.set("card", { a: { 9: 0, toJSON: 1, 10: 0 }, z: [null, "1970-01-01T00:00:00.000Z"] });
+  ada.data.set("missing", undefined);
+  assert.deepEqual(ada.version(), version, "the same value is no edit");
   assert.throws(() => ada.data.set("$type", 1), TypeError);
   assert.throws(() => ada.data.set("large", "x".repeat(20000)), RangeError);
 }

@@ -29,13 +29,16 @@ export class Ledger {
 
   /** @param {Edits} edits */
   add({ agent, end, at, edits }) {
-    if (this.entries.length >= APART_MAX) this.#join();
     const last = this.entries.at(-1);
-    if (this.entries.length >= APART_MAX && last?.agent === agent && last.level === NOWHERE) {
+    const isFull = this.entries.length >= APART_MAX;
+    this.ids++;
+    if (isFull && last?.agent === agent && last.level === NOWHERE) {
       last.end = end;
       last.edits += edits;
-      this.ids++;
-    } else this.entries.push({ id: ++this.ids, agent, end, at, edits, level: NOWHERE });
+      return;
+    }
+    if (isFull) this.#join();
+    this.entries.push({ id: this.ids, agent, end, at, edits, level: NOWHERE });
   }
 
   // Merges adjacent entries at the same level. If a node is down for days, every edit waits for its disk.

@@ -2,7 +2,7 @@
 // What an editor binding needs of a rich document: it reads parts of it, writes edits and notes, and follows changes.
 // This is the interface between the client and bindings/prosemirror; applications use rich.js instead.
 import { canonicalJson } from "../core/json.js";
-import { REFERENCES, RichDocument, ROOT } from "../core/rich.js";
+import { REFERENCES, RichDocument } from "../core/rich.js";
 import { Merges } from "./merges.js";
 import { Clipboard } from "./moves.js";
 
@@ -97,6 +97,10 @@ class Watcher {
   }
 }
 
+const sizeOf = (key, json) => encoder.encode(key + json).length + VALUE_OVERHEAD_BYTES;
+const tooLarge = (key, size) =>
+  new RangeError(`weft: the value of "${key}" has ${size} bytes, but at most ${VALUES_BYTES_MAX} fit`);
+
 // Splits values into groups that each fit a note. refuse(error) is called for a value that fits none.
 function groupsOf(values, refuse) {
   const keys = Object.keys(values);
@@ -105,9 +109,9 @@ function groupsOf(values, refuse) {
   const groups = [Object.create(null)];
   let free = VALUES_BYTES_MAX;
   for (const [key, value] of Object.entries(values)) {
-    const size = encoder.encode(key + canonicalJson(value)).length + VALUE_OVERHEAD_BYTES;
+    const size = sizeOf(key, canonicalJson(value));
     if (size > VALUES_BYTES_MAX) {
-      refuse(new RangeError(`weft: the value of "${key}" has ${size} bytes, but at most ${VALUES_BYTES_MAX} fit`));
+      refuse(tooLarge(key, size));
       continue;
     }
     if (size > free) [groups[groups.length], free] = [Object.create(null), VALUES_BYTES_MAX];
@@ -151,9 +155,10 @@ export class Notes {
     if (this.#core?.doc !== doc) {
       this.#core = new RichDocument(doc);
       this.#core.changes(true);
-      const values = this.#core.values(ROOT);
-      for (const key of this.#data.keys()) if (!(key in values)) values[key] = undefined;
-      this.#updateData(values);
+      /** @type {Map<string, string | undefined>} */
+      const entries = new Map(this.#core.data());
+      for (const key of this.#data.keys()) entries.set(key, entries.get(key));
+      this.#updateData(entries);
       this.#merges.reset();
       this.#clipboard = new Clipboard();
       this.reset();
@@ -203,12 +208,26 @@ export class Notes {
     return this.core && this.#data.get(key);
   }
 
-  /** @param {Values} values of the root */
-  #updateData(values) {
-    for (const [key, value] of Object.entries(values)) {
-      const json = JSON.stringify(value);
+  /**
+   * Sets or removes one value of doc.data, as an edit of its own.
+   * @param {string} key
+   * @param {string | undefined} json canonical
+   */
+  setData(key, json) {
+    if (json === this.dataJson(key)) return;
+    const mayBeLarge = 3 * (key.length + (json?.length ?? 0)) + VALUE_OVERHEAD_BYTES > VALUES_BYTES_MAX;
+    if (mayBeLarge && sizeOf(key, json) > VALUES_BYTES_MAX) throw tooLarge(key, sizeOf(key, json));
+    this.#host.edit(() => {
+      this.core.write((writer) => writer.setData(key, json));
+      return [];
+    });
+  }
+
+  /** @param {Iterable<[key: string, json: string | undefined]>} entries of the root */
+  #updateData(entries) {
+    for (const [key, json] of entries) {
       if (key.startsWith("$") || json === this.#data.get(key)) continue;
-      if (value === undefined) this.#data.delete(key);
+      if (json === undefined) this.#data.delete(key);
       else this.#data.set(key, json);
       this.#changedKeys.add(key);
     }
@@ -428,7 +447,7 @@ export class Notes {
     const replaced = core !== this.#reported;
     const notes = core.changes();
     this.#reported = core;
-    for (const { kind, values } of notes) if (kind === "root") this.#updateData(values);
+    for (const { entries } of notes) this.#updateData(entries);
     const keys = [...this.#changedKeys];
     this.#changedKeys.clear();
     this.#merges.changed(notes);

@@ -128,10 +128,7 @@ export class Data extends Unwrapped {
   set(key, value) {
     if (typeof key !== "string" || key === "" || key.startsWith("$"))
       throw new TypeError('weft: a key is a string that does not start with "$"');
-    const old = this.get(key);
-    const isSame =
-      old === undefined || value === undefined ? old === value : canonicalJson(old) === canonicalJson(value);
-    if (!isSame) this.#notes.edit(() => this.#notes.set(ROOT, { [key]: value }));
+    this.#notes.setData(key, value === undefined ? value : canonicalJson(value));
   }
 
   /** @returns {Record<string, Json>} */

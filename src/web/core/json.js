@@ -6,14 +6,17 @@
  * @param {unknown} value
  * @returns {string}
  */
-export function canonicalJson(value) {
-  const write = (each) => {
-    if (typeof each !== "object" || each === null) return JSON.stringify(each);
-    if (Array.isArray(each)) return `[${each.map(write)}]`;
-    return `{${Object.keys(each)
-      .sort()
-      .map((key) => `${JSON.stringify(key)}:${write(each[key])}`)}}`;
-  };
-  const text = JSON.stringify(value) ?? "null";
-  return text.includes("{") ? write(JSON.parse(text)) : text;
+export const canonicalJson = (value) => write(value) ?? "null";
+
+// Like JSON.stringify(), it returns undefined for what JSON cannot hold.
+function write(given) {
+  const value = typeof given?.toJSON === "function" ? given.toJSON() : given;
+  if (typeof value !== "object" || value === null) return JSON.stringify(value);
+  if (Array.isArray(value)) return `[${Array.from(value, canonicalJson)}]`;
+  let members = "";
+  for (const key of Object.keys(value).sort()) {
+    const json = write(value[key]);
+    if (json !== undefined) members += `${members && ","}${JSON.stringify(key)}:${json}`;
+  }
+  return `{${members}}`;
 }

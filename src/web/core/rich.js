@@ -24,6 +24,7 @@ import { canonicalJson } from "./json.js";
  * @typedef {object} Writer
  * @property {(values: Values) => string} create
  * @property {(id: string, values: Values) => string} set
+ * @property {(key: string, json: string | undefined) => string} setData sets a value of the root to canonical JSON
  * @property {(from: Cursor, to: Cursor, values: Values) => string} mark
  * @property {(move: Move) => void} move
  */
@@ -81,9 +82,8 @@ function parseId(id) {
   return [lastAgent.number, BigInt(seq.length < 16 ? Number(seq) : seq)];
 }
 
-// The result is valid until the next call.
-function encodeValues(values) {
-  const keys = Object.keys(values);
+// Encodes [key, value] pairs. The result is valid until the next call.
+function encodeValues(entries, toJson = canonicalJson) {
   let at = 0;
   const putNumber = (number) => encoded.setUint32((at += 4) - 4, number, true);
   const putString = (text) => {
@@ -100,9 +100,8 @@ function encodeValues(values) {
     putNumber(size);
     at += size;
   };
-  putNumber(keys.length);
-  for (const key of keys) {
-    const value = values[key];
+  putNumber(entries.length);
+  for (const [key, value] of entries) {
     putString(key);
     if (value === undefined) putNumber(NONE);
     else if (isReference(key, value)) {
@@ -110,7 +109,7 @@ function encodeValues(values) {
       for (const half of parseId(value)) encoded.setBigUint64((at += 8) - 8, half, true);
     } else {
       putNumber(JSON_VALUE);
-      putString(canonicalJson(value));
+      putString(toJson(value));
     }
   }
   return new Uint8Array(encoded.buffer, 0, at);
@@ -200,6 +199,21 @@ class Reader {
   }
 
   /**
+   * Reads values without parsing them. One that was removed, or is no JSON, is `undefined`.
+   * @returns {[key: string, json: string | undefined][]}
+   */
+  entries() {
+    const entries = [];
+    for (let count = this.number(); count > 0; count--) {
+      const key = this.string();
+      const type = this.number();
+      if (type === REF) this.id();
+      entries.push([key, type === JSON_VALUE ? this.string() : undefined]);
+    }
+    return /** @type {[string, string | undefined][]} */ (entries);
+  }
+
+  /**
    * A value of the wrong type for its key is left out.
    * @param {boolean} removals whether such a key, and one that was removed, is there with `undefined`
    * @returns {Values}
@@ -248,7 +262,11 @@ export class RichDocument {
   }
 
   #callWithValues(name, handle, values, ...rest) {
-    const at = this.core.copyIn(encodeValues(values));
+    return this.#callWithBytes(name, handle, encodeValues(Object.entries(values)), ...rest);
+  }
+
+  #callWithBytes(name, handle, bytes, ...rest) {
+    const at = this.core.copyIn(bytes);
     const status = this.doc.exports[name](handle, at, ...rest);
     this.core.release(at);
     check(status, name);
@@ -419,6 +437,11 @@ export class RichDocument {
     return this.#list((reader) => reader.values(), "rich_get", ...parseId(id))[0];
   }
 
+  /** The values of the root, as JSON texts. */
+  data() {
+    return this.#list((reader) => reader.entries(), "rich_get", ...parseId(ROOT))[0];
+  }
+
   /**
    * The stretches of equal marks that cover a range.
    * @param {number} from
@@ -503,7 +526,7 @@ export class RichDocument {
   }
 
   /**
-   * What notes have changed since the last call: [{ kind, id, from, to, values }]. Only the root has values: the new
+   * What notes have changed since the last call: [{ kind, id, from, to, entries }]. Only the root has entries: the new
    * ones. With `discard`, it only forgets the changes.
    */
   changes(discard = false) {
@@ -512,7 +535,7 @@ export class RichDocument {
         const kind = CHANGES[reader.number()];
         const id = reader.id();
         const from = reader.number();
-        return { kind, id, from, to: from + reader.number(), values: reader.values(true) };
+        return { kind, id, from, to: from + reader.number(), entries: reader.entries() };
       },
       "rich_changes",
       discard,
@@ -613,6 +636,8 @@ export class RichDocument {
       call({
         create: (values) => this.#callWithValues("rich_new", writer, values),
         set: (id, values) => this.#callWithValues("rich_set", writer, values, ...parseId(id)),
+        setData: (key, json) =>
+          this.#callWithBytes("rich_set", writer, encodeValues([[key, json]], String), 0n, ROOT_SEQ),
         mark: (from, to, values) => this.#callWithValues("rich_mark", writer, values, ...cursor(from), ...cursor(to)),
         move: ({ first, copy, length, until }) => {
           const words = new BigUint64Array(MOVE_WORDS);
