@@ -136,6 +136,34 @@ async function whatABrowserDrawsAroundWordsIsKept() {
   await leave(page);
 }
 
+async function equationsAndRaisedTextKeepTheirMeaning() {
+  const [page, said] = await importFiles(file("page.html", "<p><math><msup><mn>10</mn><mn>6</mn></msup></math> " +
+    "<math><mfrac><mrow><mi>a</mi><mo>+</mo><mn>1</mn></mrow><mn>2</mn></mfrac></math> " +
+    '<span class="katex"><math><semantics><mi>x</mi><annotation encoding="application/x-tex">x^2</annotation>' +
+    '</semantics></math><span aria-hidden="true">x2</span></span> m<span style="mso-text-raise: 3pt">2</span></p>' +
+    '<div style="font-family: Consolas; white-space: pre"><div>if a:</div><div>  b</div></div>'));
+  assert.equal(said, "Imported 1 document. “page.html” lost its layout of equations.");
+  await becomes(() => get(nameOf(page)), "10<sup>6</sup> (a+1)/2 $x^2$ m<sup>2</sup>\n\n```\nif a:\n  b\n```\n");
+  await leave(page);
+}
+
+async function filesArriveInTheOpenFolderAtOnce() {
+  const page = await colleague("Anna", "write");
+  await page.waitForSelector("#import");
+  await page.goto(new URL("?folder=Trips", page.url()).href);
+  await page.waitForSelector("#none_title:text-is('This folder is empty')");
+  await page.setInputFiles("#import_files", zip("trips.zip", {
+    "Plan.md": "[bus](rome/fares.md#By%20bus)",
+    "Rome/Fares.md": `${"text\n\n".repeat(80)}## By bus`,
+  }));
+  await page.waitForSelector("#folders li a:has-text('Rome')");
+  await page.click("#documents a:has(.name:text-is('Plan'))");
+  await page.click(`${TEXT} a`, { modifiers: ["Control"] });
+  await page.waitForFunction((text) => document.querySelector(`${text} h2`)?.getBoundingClientRect().top < innerHeight,
+    TEXT);
+  await leave(page);
+}
+
 async function aWikiKeepsItsLinksAndImages() {
   const source = "See [[costs/Fares (2023)#By bus|the fares]], [[Nowhere]] and ![[gone.png]]\n\n";
   const [page, said] = await importFiles(zip("wiki.zip", {
@@ -217,6 +245,8 @@ await runWithTeam([
   linksLeadToHeadings,
   webPagesKeepTheirWordsAndLines,
   whatABrowserDrawsAroundWordsIsKept,
+  equationsAndRaisedTextKeepTheirMeaning,
+  filesArriveInTheOpenFolderAtOnce,
   aWikiKeepsItsLinksAndImages,
   wordFilesAreImported,
   theDocsImportWithTheirLinksAndImages,

@@ -60,9 +60,11 @@ async function aMentionAndItsReplyAppearUnderForMe() {
   await becomes(() => texts(ada, "#documents .new .line"), ["Ben Okafor: Done."]);
 
   await select(ben, "May.", true);
-  await ben.keyboard.type(" Ask @ad");
+  await ben.keyboard.type(" Meet @ ");
+  await becomes(() => texts(ben, "#choices [role=option]"), []);
+  await ben.keyboard.type("nine (@ad");
   await ben.waitForSelector("#choices :text('Ada')");
-  await ben.keyboard.press("Enter");
+  await ben.keyboard.press("Tab");
   await press(ben, "Resolve", "#cards");
   await becomes(() => texts(ada, "#documents .line"), ["You're mentioned in the text."]);
   await inspect(ben, "mention");
@@ -110,6 +112,8 @@ async function documentsMoveToFoldersAndGetStars() {
   await press(page, "Move to folder…", "dialog[open]");
   await page.waitForSelector("#known_folders :text-is('Team')");
   await inspectBoth(page, "move");
+  await page.keyboard.press("ArrowUp");
+  await page.waitForSelector("#known_folders :text-is('Team'):focus");
   await page.fill("#new_folder", " Projects / Roof/ Offers/");
   await page.keyboard.press("Enter");
   await becomes(async () => (await dataOf("Offers")).folder, "Projects/Roof/Offers");
@@ -203,7 +207,12 @@ async function slashKnowsCommonNamesAndOnlyCodeLoadsGrammars() {
   expect(!(await hasGrammars()), "the grammars were loaded without code");
   await page.keyboard.type('```js\nconst rooms = ["Hall", 60]; // seats');
   await becomes(() => texts(page, `${TEXT} code [class^=hljs]`), ["const", '"Hall"', "60", "// seats"]);
-  await inspect(page, "code");
+  await inspectBoth(page, "code");
+  const printed = async (colorScheme) => {
+    await page.emulateMedia({ media: "print", colorScheme });
+    return page.$$eval(`${TEXT} code [class^=hljs]`, (tokens) => tokens.map((each) => getComputedStyle(each).color));
+  };
+  await becomes(() => printed("dark"), await printed("light"));
   const phone = await open("Ben", "Blocks", PHONE);
   expect((await phone.locator(`${TEXT} [type=checkbox]`).boundingBox()).width >= 24, "the box is too small to tap");
   await inspect(phone, "tasks-phone");
@@ -242,13 +251,16 @@ Between\n\n${tableOf(["Room", ...months], ["Hall", ...months.map(() => "1,234,56
 
 async function findHasOptionsAndDrawsOnlyWhatIsNearTheScreen() {
   const paragraph = `${"These sentences repeat themselves. ".repeat(10)}\n\n`;
-  await create("Long", `Ada’s cat, Ada's Cat, a category.\n\n${paragraph.repeat(150)}`);
+  await create("Long", `Ada’s cat, Ada's Cat, a category, a nai\u0308f.\n\n${paragraph.repeat(150)}`);
   const page = await open("Ada", "Long");
   const count = (wanted) => becomes(() => page.textContent(".finder [role=status]"), wanted);
   const drawn = () => page.locator(`${TEXT} [class*=search-match]`).count();
   await page.keyboard.press("Control+f");
   await page.fill(".finder [aria-label=Find]", "ada's");
   await count("1 of 2");
+  await page.fill(".finder [aria-label=Find]", "naïf");
+  await count("1 of 1");
+  await select(page, "Ada");
   await page.fill(".finder [aria-label=Find]", "cat");
   await count("1 of 3");
   await press(page, "Whole word");
@@ -275,7 +287,8 @@ async function linksToDocumentsOpenInTheSameTabAndShareOffersTheAddress() {
   await page.keyboard.press("Control+k");
   await page.keyboard.type("travel");
   await page.waitForSelector("#choices [aria-selected=true]:has-text('Travel rules')");
-  await page.keyboard.press("Enter");
+  await inspectBoth(page, "link");
+  await press(page, "Apply");
   await page.click(`${TEXT} a`);
   await page.waitForSelector(".link-card :text-is('Travel rules')");
   await page.click(".link-card a");

@@ -316,7 +316,7 @@ async function load(byUser) {
 
 const reload = () => (loading = load(true));
 
-const drawFolders = () => showFolders(view.folder, view.tab === "all" ? folders : []);
+const drawFolders = () => showFolders(view.folder, view.tab === "all" && view.search === "" ? folders : []);
 
 // Updates what is around the rows: the folders, and the dot on "For me".
 async function loadAround() {
@@ -332,7 +332,8 @@ async function loadAround() {
   $("tab_me").setAttribute("aria-description", hasNews ? "Something is new" : "");
 }
 
-function reloadAll() {
+/** Loads the rows and the folders again, after the user has changed them. */
+export function reloadAll() {
   forgetStarredRows();
   loadAround();
   return reload();

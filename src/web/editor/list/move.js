@@ -48,6 +48,14 @@ export async function moveToFolder(doc) {
     element("p", { id: "folder_note", className: "small quiet" }, note),
     list,
   ];
+  const step = (/** @type {KeyboardEvent} */ event) => {
+    const stops = [field, ...list.querySelectorAll("button")];
+    const by = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    if (by === undefined || event.isComposing) return;
+    event.preventDefault();
+    stops.at((stops.findIndex((each) => each === event.target) + by) % stops.length)?.focus();
+  };
+  field.onkeydown = list.onkeydown = step;
   const answer = showQuestion("Move to folder", children, "Move");
   field.select();
   offer("");

@@ -56,6 +56,11 @@ export class Choices {
     row?.scrollIntoView({ block: "nearest" });
   }
 
+  /** The item that Enter takes, if there is one. */
+  get chosen() {
+    return this.#chosen >= 0 ? this.#items[this.#chosen] : undefined;
+  }
+
   /**
    * Returns whether it has used the key.
    * @param {KeyboardEvent} event
@@ -63,8 +68,9 @@ export class Choices {
   onKey({ key, isComposing }) {
     const count = this.#items.length;
     if (count === 0 || isComposing) return false;
+    const takes = key === "Enter" || (key === "Tab" && this.element.matches(".popup")); // a dialog needs Tab
     if (key in STEPS) this.#select((this.#chosen + STEPS[key] + count) % count);
-    else if (key === "Enter" && this.#chosen >= 0) this.choose(this.#items[this.#chosen]);
+    else if (takes && this.chosen) this.choose(this.chosen);
     else return false;
     return true;
   }

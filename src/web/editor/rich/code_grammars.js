@@ -2,14 +2,21 @@
 // Splits code into tokens, with highlight.js. It is loaded on first use.
 import bash from "highlight.js/lib/languages/bash";
 import c from "highlight.js/lib/languages/c";
+import csharp from "highlight.js/lib/languages/csharp";
 import css from "highlight.js/lib/languages/css";
+import diff from "highlight.js/lib/languages/diff";
 import go from "highlight.js/lib/languages/go";
+import ini from "highlight.js/lib/languages/ini";
 import java from "highlight.js/lib/languages/java";
 import javascript from "highlight.js/lib/languages/javascript";
 import json from "highlight.js/lib/languages/json";
+import kotlin from "highlight.js/lib/languages/kotlin";
+import php from "highlight.js/lib/languages/php";
 import python from "highlight.js/lib/languages/python";
+import ruby from "highlight.js/lib/languages/ruby";
 import rust from "highlight.js/lib/languages/rust";
 import sql from "highlight.js/lib/languages/sql";
+import swift from "highlight.js/lib/languages/swift";
 import typescript from "highlight.js/lib/languages/typescript";
 import xml from "highlight.js/lib/languages/xml";
 import yaml from "highlight.js/lib/languages/yaml";
@@ -23,20 +30,26 @@ const LENGTH_MAX = 20000; // longer code stays plain, because each edit colours 
 const GUESSED_FROM = 2000; // characters
 const RELEVANCE_MIN = 4; // below this, a guess is mostly wrong
 
-const lowlight = createLowlight({ bash, c, css, go, java, javascript, json, python, rust, sql, typescript, xml, yaml });
+// Only the most common languages are guessed, because each further one makes a wrong guess more likely.
+const COMMON = { bash, c, css, go, java, javascript, json, python, rust, sql, typescript, xml, yaml };
+const lowlight = createLowlight({ ...COMMON, csharp, diff, ini, kotlin, php, ruby, swift });
 lowlight.registerAlias({ c: ["cpp", "c++"], bash: ["shell", "console"] });
 
 /** @type {WeakMap<Node, Token[]>} */
 const known = new WeakMap();
 
 function guessLanguage(code) {
-  const { language, relevance = 0 } = lowlight.highlightAuto(code.slice(0, GUESSED_FROM)).data ?? {};
+  const { language, relevance = 0 } =
+    lowlight.highlightAuto(code.slice(0, GUESSED_FROM), { subset: Object.keys(COMMON) }).data ?? {};
   return relevance >= RELEVANCE_MIN ? language : undefined;
 }
 
 function tokenize({ attrs, textContent: code }) {
   if (code.length > LENGTH_MAX) return [];
-  const language = String(attrs.language ?? "").split(/[\s,{]/)[0] || guessLanguage(code);
+  const language =
+    String(attrs.language ?? "")
+      .toLowerCase()
+      .split(/[\s,{]/)[0] || guessLanguage(code);
   if (!language || !lowlight.registered(language)) return [];
   const tokens = [];
   let at = 0;

@@ -7,13 +7,13 @@ import { element } from "../shell/dom.js";
 const ADDRESS = /(\b(?:https?:\/\/|www\.)(?:\([^\s()]*\)|[^\s()<>"“”])*(?:\([^\s()]*\)|[^\s()<>"“”.,;:!?'’\]]))/i;
 
 /**
- * Matches a mention of one of these names, as its only group.
+ * Matches a mention of one of these names, as its only group. An email address is none.
  * @param {string[]} names
  */
 export function mentionPattern(names) {
   const longestFirst = [...names].sort((a, b) => b.length - a.length);
   const escaped = longestFirst.map((name) => name.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
-  return new RegExp(`(@(?:${escaped.join("|") || "(?!)"}))(?![\\p{L}\\p{N}])`, "u");
+  return new RegExp(`(?<![\\w.])(@(?:${escaped.join("|") || "(?!)"}))(?![\\p{L}\\p{N}])`, "u");
 }
 
 /**

@@ -48,5 +48,7 @@ export function targetsIn(doc) {
  */
 export function findTarget(doc, hash) {
   const wanted = decodeAddress(hash.slice(1)).toLowerCase();
-  return targetsIn(doc).find(({ id }) => id.toLowerCase() === wanted)?.pos;
+  const targets = targetsIn(doc);
+  const find = (text) => targets.find(({ id }) => id.toLowerCase() === text);
+  return (find(wanted) ?? find(createIds()(wanted)))?.pos; // wikis name a heading by its text
 }

@@ -13,7 +13,7 @@ import { randomName } from "../shell/titles.js";
 import { plural } from "../shell/words.js";
 import { convertHtml } from "./import_html.js";
 import { parseMarkdown } from "./markdown.js";
-import { folderFrom } from "../list/view.js";
+import { currentView, folderFrom } from "../list/view.js";
 
 /** @import { RichNode, WeftDocument } from "../../client/index.js" */
 
@@ -67,7 +67,7 @@ async function readEntry(entry) {
   return sources;
 }
 
-const lastPartOf = (path) => path.slice(path.lastIndexOf("/") + 1);
+const keyOf = (path) => path.slice(path.lastIndexOf("/") + 1).toLowerCase();
 
 /**
  * Returns a function that finds the file at an address, relative to another file. Files that were chosen one by one
@@ -81,7 +81,7 @@ function createFinder(sources) {
   const byName = new Map();
   for (const source of sources) {
     const path = ROOT + source.path.normalize();
-    byName.set(lastPartOf(path), [...(byName.get(lastPartOf(path)) ?? []), { path, source }]);
+    byName.set(keyOf(path), [...(byName.get(keyOf(path)) ?? []), { path, source }]);
   }
   return (from, address, endings = [""]) => {
     const base = `https://files${ROOT}${from.path.split("/").map(encodeURIComponent).join("/")}`;
@@ -89,10 +89,11 @@ function createFinder(sources) {
     const wanted = [...endings.map((ending) => target + ending), target.replace(/\.html$/, ".md")];
     const tests = [
       (path, each) => path === each,
+      (path, each) => path.toLowerCase() === each.toLowerCase(), // as on Windows and macOS
       (path, each) => (address.startsWith("/") ? path.endsWith(each) : isFlat || !address.includes("/")),
     ];
     return tests
-      .flatMap((test) => wanted.map((each) => byName.get(lastPartOf(each))?.filter(({ path }) => test(path, each))))
+      .flatMap((test) => wanted.map((each) => byName.get(keyOf(each))?.filter(({ path }) => test(path, each))))
       .find((found) => found?.length === 1)?.[0].source;
   };
 }
@@ -266,10 +267,11 @@ function showResult(count, problems) {
 }
 
 /**
- * Imports files, and says what was left out. If there was one document, it is opened.
+ * Imports files into the folder that the list shows, and says what was left out. If there was one document, it is opened.
  * @param {(File | FileSystemEntry)[]} chosen
  */
 export async function importFiles(chosen) {
+  const { folder } = currentView();
   const prefix = await findPrefix();
   if (prefix === null) return;
   /** @type {Source[]} */
@@ -298,9 +300,10 @@ export async function importFiles(chosen) {
   await withDocument(randomName(prefix), (converter) =>
     forEachText("Reading", async (source) => {
       const { json, title, anchors, dropped = [] } = await convert(source, converter);
-      setTitle(json, source.path, title);
+      setTitle(json, folder ? `${folder}/${source.path}` : source.path, title);
       source.document = { name: randomName(prefix), json, anchors };
-      if (dropped.length > 0) problems.push(`${quoted(source.path)} lost its ${dropped.join(", ")}.`);
+      if (dropped.length > 0)
+        problems.push(`${quoted(source.path)} lost its ${new Intl.ListFormat("en-GB").format(dropped)}.`);
     }),
   );
   const findFile = createFinder(sources);
@@ -312,5 +315,6 @@ export async function importFiles(chosen) {
   }
   const names = texts.flatMap(({ document }) => document?.name ?? []);
   if (names.length === 1 && nameOf(location) === "") go(names[0]);
+  else if (nameOf(location) === "") (await import("../list/list.js")).reloadAll();
   showResult(names.length, problems);
 }

@@ -15,7 +15,7 @@ const LEFT_OUT = {
   "video, audio": "video and sound",
   "iframe, object, embed": "embedded pages",
   "svg, canvas": "drawings",
-  math: "equations",
+  "math:not([alttext], :has([encoding$=tex]))": "layout of equations",
   "input:not([type=checkbox], [type=hidden]), select, textarea": "form fields",
 };
 

@@ -93,7 +93,8 @@ export function openLinkDialog(editor) {
         const label = field.value.trim();
         const href = addressFrom(label);
         event.preventDefault();
-        if (href !== null) finish({ href, label });
+        if (choices.chosen) choices.choose(choices.chosen);
+        else if (href !== null) finish({ href, label });
         else wrong.textContent = "Enter a web or email address, or choose a document.";
       },
     },

@@ -6,13 +6,16 @@
 /** @typedef {{ from: number, to: number }} Match */
 
 const QUOTES = ["'’‘", '"“”„']; // keyboards and word processors don't agree on these
+const SPECIAL = /[\\^$.*+?()[\]{}|]/;
 const ENDS_IN_WORD = /[\p{L}\p{N}\p{M}_]$/u;
 const STARTS_IN_WORD = /^[\p{L}\p{N}\p{M}_]/u;
 
 function patternOf(character) {
   const alike = QUOTES.find((quotes) => quotes.includes(character));
   if (alike) return `[${alike}]`;
-  return character === " " ? "[ \u00a0]" : character.replace(/[\\^$.*+?()[\]{}|]/, "\\$&");
+  const decomposed = character.normalize("NFD"); // as some PDFs and macOS write accents
+  if (decomposed.length > character.length) return `(?:${character}|${decomposed.replace(SPECIAL, "\\$&")})`;
+  return character === " " ? "[ \u00a0]" : character.replace(SPECIAL, "\\$&");
 }
 
 const splitsWord = (text, at) =>
@@ -26,7 +29,8 @@ const splitsWord = (text, at) =>
  */
 export function matcherFor(wanted, { matchCase = false, wholeWord = false } = {}) {
   if (wanted === "") return () => [];
-  const pattern = new RegExp([...wanted].map(patternOf).join(""), matchCase ? "gu" : "giu");
+  const forms = [...new Set([wanted, wanted.normalize()])].map((form) => [...form].map(patternOf).join(""));
+  const pattern = new RegExp(forms.join("|"), matchCase ? "gu" : "giu");
   /** @type {WeakMap<Node, Match[]>} relative to the block */
   const known = new WeakMap();
   const search = (block) => {

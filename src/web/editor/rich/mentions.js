@@ -14,7 +14,7 @@ import { placeBeside } from "./popup.js";
 
 const OFFERED = 8;
 const FRESH_MS = 20000; // for which the list of colleagues is not requested again
-const TYPED = /(?:^|[\s(])@((?:[^\s@][^@\n]{0,40})?)$/;
+const TYPED = /(?<![\w.])@((?:[^\s@][^@\n]{0,40})?)$/; // but not in an email address
 
 let requestedMs = -Infinity;
 /** @type {Map<string, string>} ids by name, for when two colleagues have the same */
@@ -44,8 +44,10 @@ export const Mentioning = Extension.create({
       Suggestion({
         editor: this.editor,
         pluginKey: new PluginKey("mentioning"),
-        char: "@",
-        allowSpaces: true,
+        findSuggestionMatch({ $position: { nodeBefore, pos } }) {
+          const [text, query] = TYPED.exec(nodeBefore?.text ?? "") ?? [];
+          return text ? { range: { from: pos - text.length, to: pos }, query: query ?? "", text } : null;
+        },
         render: () => renderChoices("Colleagues", ({ query }, changed) => offer(query, changed)),
         allow: ({ editor }) =>
           editor.rich?.mode === "editing" && !editor.isActive("code") && !editor.isActive("codeBlock"),
@@ -54,7 +56,12 @@ export const Mentioning = Extension.create({
             { type: "mention", attrs: { id, label } },
             { type: "text", text: " " },
           ];
-          editor.chain().focus().insertContentAt(range, content).run();
+          const hasSpace = editor.state.doc.resolve(range.to).nodeAfter?.text?.startsWith(" ");
+          editor
+            .chain()
+            .focus()
+            .insertContentAt({ from: range.from, to: range.to + (hasSpace ? 1 : 0) }, content)
+            .run();
         },
       }),
     ];

@@ -108,6 +108,44 @@ function repairGoogleDocs(body) {
     gap.remove();
 }
 
+// Returns MathML on one line, so that 10⁶ does not become 106, nor ½ 12.
+function lineOfMath(part) {
+  if (part.childElementCount === 0) return [part.textContent.trim()];
+  const parts = [...part.children].filter(({ localName }) => !localName.startsWith("annotation")).map(lineOfMath);
+  const [first = [], second = [], third = []] = parts;
+  const grouped = (nodes) => (nodes.length > 1 ? ["(", ...nodes, ")"] : nodes);
+  const script = (tag, nodes) => element(tag, {}, ...nodes);
+  const kind = part.localName;
+  if (/^m(sup|over)$/.test(kind)) return [...first, script("sup", second)];
+  if (/^m(sub|under)$/.test(kind)) return [...first, script("sub", second)];
+  if (/^m(subsup|underover)$/.test(kind)) return [...first, script("sub", second), script("sup", third)];
+  if (kind === "mfrac") return [...grouped(first), "/", ...grouped(second)];
+  if (kind === "msqrt") return ["√", ...grouped(parts.flat())];
+  if (kind === "mroot") return [script("sup", second), "√", ...grouped(first)];
+  const between = { mtable: "; ", mtr: ", " }[kind];
+  return parts.flatMap((nodes, index) => (between && index > 0 ? [between, ...nodes] : nodes));
+}
+
+// An equation becomes its TeX source if it has one. KaTeX, MathJax and Wikipedia put a drawing of it beside it.
+function repairMath(body) {
+  for (const math of body.querySelectorAll("math")) {
+    const source = math.querySelector("[encoding$='/x-tex']")?.textContent ?? math.getAttribute("alttext");
+    const tex = source?.trim().replace(/\s+/g, " ");
+    const nodes = tex ? [element("span", { "data-type": "verbatim" }, `$${tex}$`)] : lineOfMath(math);
+    (math.closest(".katex, mjx-container, .mwe-math-element") ?? math).replaceWith(...nodes);
+  }
+}
+
+// Some programs raise or lower text with a style that the schema doesn't know.
+function repairScripts(body) {
+  const sign = /(?:font-variant-position|mso-text-raise|vertical-align):\s*(su[bp]|-?[\d.]+(?=%|pt))/;
+  for (const part of body.querySelectorAll("span[style]:not(:is(sup, sub) *, :has(img))")) {
+    const [, shift] = sign.exec(part.getAttribute("style")) ?? [];
+    if (!shift || Number(shift) === 0 || part.textContent.trim() === "") continue;
+    part.replaceChildren(element(shift === "sup" || Number(shift) > 0 ? "sup" : "sub", {}, ...part.childNodes));
+  }
+}
+
 // Browsers draw these with signs or line ends that are not in the text.
 function repairInline(body) {
   const touches = (node) => /\S/.test(node?.textContent ?? "");
@@ -123,6 +161,9 @@ function repairInline(body) {
 
 // ProseMirror would join the lines of coloured code, and the text of blocks that it doesn't know.
 function repairBlocks(body) {
+  for (const part of body.querySelectorAll("div[style*=white-space]:not(pre *)"))
+    if (part.style.whiteSpace === "pre" && /mono|consolas|courier|menlo/i.test(part.style.fontFamily))
+      part.replaceWith(element("pre", {}, ...part.childNodes)); // from a code editor
   for (const code of body.querySelectorAll("pre")) {
     const [, language] =
       /\blang(?:uage)?-([\w+#-]+)/.exec(`${code.className} ${code.querySelector("code")?.className}`) ?? [];
@@ -140,6 +181,17 @@ function repairBlocks(body) {
   }
 }
 
+const REPAIRS = [
+  repairMath,
+  repairWord,
+  repairWordOnline,
+  repairGoogleDocs,
+  repairSpreadsheet,
+  repairScripts,
+  repairInline,
+  repairBlocks,
+];
+
 /**
  * Rewrites HTML from other programs so that the schema understands it.
  * @param {string} html
@@ -147,8 +199,7 @@ function repairBlocks(body) {
 export function repairHtml(html) {
   if (html.includes("data-pm-slice")) return html; // from an editor like this one
   const { head, body } = new DOMParser().parseFromString(html, "text/html");
-  for (const repair of [repairWord, repairWordOnline, repairGoogleDocs, repairSpreadsheet, repairInline, repairBlocks])
-    repair(body);
+  for (const repair of REPAIRS) repair(body);
   // Pages that were made from Markdown begin each task with a checkbox.
   const boxOf = (item) => item.querySelector(":scope > [type=checkbox], :scope > p > [type=checkbox]");
   for (const {

@@ -4,7 +4,7 @@ import { query, queryAll } from "../shell/dom.js";
 
 const LINES = "p, h1, h2, h3, h4, h5, h6";
 const PAGE_PX = 620; // A4 within its margins, less some room for borders, which don't shrink; Letter is wider
-const SCALE_MIN = 0.6; // smaller text could not be read, so words have to break
+const SCALE_MIN = 0.5; // smaller text could not be read, so words have to break
 
 /**
  * Scales each table so that it fits on the page without breaking words.

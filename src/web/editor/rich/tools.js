@@ -69,7 +69,7 @@ const toggle = (name, attributes) => ({
 
 const heading = (level, icon) => ({
   label: `Heading ${level}`,
-  aliases: [`h${level}`, `heading${level}`],
+  aliases: [`h${level}`, `heading${level}`, "title"],
   icon,
   key: `Mod-Alt-${level}`,
   ...toggle("toggleHeading", { level }),
