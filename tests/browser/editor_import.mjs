@@ -141,9 +141,11 @@ async function equationsAndRaisedTextKeepTheirMeaning() {
     "<math><mfrac><mrow><mi>a</mi><mo>+</mo><mn>1</mn></mrow><mn>2</mn></mfrac></math> " +
     '<span class="katex"><math><semantics><mi>x</mi><annotation encoding="application/x-tex">x^2</annotation>' +
     '</semantics></math><span aria-hidden="true">x2</span></span> m<span style="mso-text-raise: 3pt">2</span></p>' +
+    '<p><input type="checkbox" checked> yes <input type="checkbox"> no</p>' +
     '<div style="font-family: Consolas; white-space: pre"><div>if a:</div><div>  b</div></div>'));
   assert.equal(said, "Imported 1 document. “page.html” lost its layout of equations.");
-  await becomes(() => get(nameOf(page)), "10<sup>6</sup> (a+1)/2 $x^2$ m<sup>2</sup>\n\n```\nif a:\n  b\n```\n");
+  await becomes(() => get(nameOf(page)),
+    "10<sup>6</sup> (a+1)/2 $x^2$ m<sup>2</sup>\n\n☒ yes ☐ no\n\n```\nif a:\n  b\n```\n");
   await leave(page);
 }
 
@@ -190,10 +192,11 @@ async function aWikiKeepsItsLinksAndImages() {
   await leave(page);
 }
 
+const part = (root, xml) =>
+  `<w:${root} xmlns:w="http://schemas.openxmlformats.org/wordprocessingml/2006/main">${xml}</w:${root}>`;
+const run = (text, style = "") => `<w:r><w:rPr>${style}</w:rPr><w:t xml:space="preserve">${text}</w:t></w:r>`;
+
 async function wordFilesAreImported() {
-  const part = (root, xml) =>
-    `<w:${root} xmlns:w="http://schemas.openxmlformats.org/wordprocessingml/2006/main">${xml}</w:${root}>`;
-  const run = (text, style = "") => `<w:r><w:rPr>${style}</w:rPr><w:t xml:space="preserve">${text}</w:t></w:r>`;
   const [page, said] = await importFiles(zip("Report.docx", {
     "word/document.xml": part("document", '<w:body><w:p><w:pPr><w:pStyle w:val="Heading2"/></w:pPr>' +
       `${run("Fares")}</w:p><w:p>${run("Take", '<w:u w:val="single"/>')}${run(" 10")}` +
@@ -202,6 +205,25 @@ async function wordFilesAreImported() {
   }));
   assert.equal(said, "Imported 1 document. “Report.docx” lost its headers and footers.");
   await becomes(() => get(nameOf(page)), "## Fares\n\n<u>Take</u> 10<sup>6</sup>\n");
+  await leave(page);
+}
+
+async function wordFilesKeepTheirFieldsAndNumbers() {
+  const item = (text, list, style = "Normal") => `<w:p><w:pPr><w:pStyle w:val="${style}"/><w:numPr><w:ilvl w:val="0"/>` +
+    `<w:numId w:val="${list}"/></w:numPr></w:pPr>${run(text)}</w:p>`;
+  const [page, said] = await importFiles(zip("Lease.docx", {
+    "word/numbering.xml": part("numbering", '<w:abstractNum w:abstractNumId="0"><w:lvl w:ilvl="0"><w:start w:val="4"/>' +
+      '<w:numFmt w:val="decimal"/></w:lvl></w:abstractNum><w:num w:numId="1"><w:abstractNumId w:val="0"/></w:num>' +
+      '<w:num w:numId="2"><w:abstractNumId w:val="0"/><w:lvlOverride w:ilvl="0"><w:startOverride w:val="1"/>' +
+      "</w:lvlOverride></w:num>"),
+    "word/document.xml": part("document", `<w:body>${item("Rent", 1)}<w:p>${run("Due ")}<w:fldSimple w:instr="DATE">` +
+      `${run("1 May")}</w:fldSimple><w:r><w:br w:type="page"/></w:r>${run("not", "<w:dstrike/>")}${run(" in ")}` +
+      `<w:r><w:ruby><w:rt>${run("とう")}</w:rt><w:rubyBase>${run("東")}</w:rubyBase></w:ruby></w:r></w:p>` +
+      `${item("Keys", 1)}${item("Pets", 2)}${item("Noise", 2)}${item("End", 2, "Heading2")}</w:body>`),
+  }));
+  assert.equal(said, "Imported 1 document. “Lease.docx” lost its numbers of headings.");
+  await becomes(() => get(nameOf(page)),
+    "4. Rent\n\nDue 1 May ~~not~~ in 東(とう)\n\n5. Keys\n\n1) Pets\n2) Noise\n\n## End\n");
   await leave(page);
 }
 
@@ -249,5 +271,6 @@ await runWithTeam([
   filesArriveInTheOpenFolderAtOnce,
   aWikiKeepsItsLinksAndImages,
   wordFilesAreImported,
+  wordFilesKeepTheirFieldsAndNumbers,
   theDocsImportWithTheirLinksAndImages,
 ]);

@@ -233,8 +233,8 @@ Between\n\n${tableOf(["Room", ...months], ["Hall", ...months.map(() => "1,234,56
     const isBroken = part.matches("p") && !/\s/.test(part.textContent) && range.getClientRects().length > 1;
     return left < 0 || right > innerWidth || isBroken ? [part.textContent] : [];
   }));
-  const [number, words] = await page.$$eval(`${TEXT} th`, (cells) => cells.map((cell) => cell.offsetWidth));
-  expect(words > 4 * number, `the columns have ${number} and ${words} px`);
+  const [number, words, cost] = await page.$$eval(`${TEXT} th`, (cells) => cells.map((cell) => cell.offsetWidth));
+  expect(words > 4 * number && words > 3 * cost, `the columns have ${number}, ${words} and ${cost} px`);
   await becomes(faults, []);
   await inspectBoth(page, "tables");
   await create("Rooms", tableOf(["Room", "Seats", "Good for", "Price a day"],

@@ -27,7 +27,7 @@ export function showFolders(folder, paths) {
       : linkTo(names.slice(0, index + 1).join("/"), element("bdi", {}, name)),
   );
   const items = inner.map((name) =>
-    element("li", {}, linkTo([...names, name].join("/"), icon(folderIcon), element("bdi", {}, name))),
+    element("li", { title: name }, linkTo([...names, name].join("/"), icon(folderIcon), element("bdi", {}, name))),
   );
   $("folders").hidden = way.length + items.length === 0;
   $("folders").replaceChildren(

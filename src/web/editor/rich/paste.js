@@ -181,6 +181,30 @@ function repairBlocks(body) {
   }
 }
 
+// An item with a number of its own begins a new list.
+function repairNumbers(body) {
+  for (const list of body.querySelectorAll("ol:has(> li[value])")) {
+    let last = list;
+    let next = list.start;
+    for (const item of list.querySelectorAll(":scope > li")) {
+      if (item.hasAttribute("value") && item.value !== next)
+        last = last.insertAdjacentElement("afterend", element("ol", { start: (next = item.value) }));
+      last.append(item);
+      next++;
+    }
+    if (list.childElementCount === 0) list.remove();
+  }
+}
+
+// Pages that were made from Markdown begin each task with a checkbox. Others in the text become signs.
+function repairCheckboxes(body) {
+  const boxOf = (item) => item.querySelector(":scope > [type=checkbox], :scope > p > [type=checkbox]");
+  for (const list of body.querySelectorAll("ul"))
+    if ([...list.children].every(boxOf)) for (const item of list.children) makeTask(item, boxOf(item).checked);
+  for (const box of body.querySelectorAll(":is(p, li, td, th) [type=checkbox]:not([data-type=taskItem] *, nav *)"))
+    box.replaceWith(box.checked ? "☒" : "☐");
+}
+
 const REPAIRS = [
   repairMath,
   repairWord,
@@ -189,6 +213,8 @@ const REPAIRS = [
   repairSpreadsheet,
   repairScripts,
   repairInline,
+  repairNumbers,
+  repairCheckboxes,
   repairBlocks,
 ];
 
@@ -200,12 +226,6 @@ export function repairHtml(html) {
   if (html.includes("data-pm-slice")) return html; // from an editor like this one
   const { head, body } = new DOMParser().parseFromString(html, "text/html");
   for (const repair of REPAIRS) repair(body);
-  // Pages that were made from Markdown begin each task with a checkbox.
-  const boxOf = (item) => item.querySelector(":scope > [type=checkbox], :scope > p > [type=checkbox]");
-  for (const {
-    children: [...items],
-  } of body.querySelectorAll("ul"))
-    if (items.every(boxOf)) for (const item of items) makeTask(item, boxOf(item).checked);
   return [...head.querySelectorAll("style")].map((style) => style.outerHTML).join("") + body.innerHTML;
 }
 
