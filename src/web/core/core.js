@@ -451,24 +451,26 @@ export class Document {
     this.core.release(at);
     check(status, name);
   }
+}
 
-  /**
-   * @template T
-   * @param {number} size of a record, without the bytes that follow it
-   * @param {(data: DataView, at: number, bytes: Uint8Array) => [record: T, following: number]} read
-   * @returns {T[]}
-   */
-  records(size, read) {
-    const bytes = this.core.part(0);
-    const data = new DataView(bytes.buffer);
-    const records = [];
-    for (let at = 0; at < bytes.length;) {
-      const [record, more] = read(data, at, bytes);
-      records.push(record);
-      at += size + more;
-    }
-    return records;
+/**
+ * Reads the last answer as a list of records.
+ * @template T
+ * @param {Core} core
+ * @param {number} size of a record, without the bytes that follow it
+ * @param {(data: DataView, at: number, bytes: Uint8Array) => [record: T, following: number]} read
+ * @returns {T[]}
+ */
+export function readRecords(core, size, read) {
+  const bytes = core.part(0);
+  const data = new DataView(bytes.buffer);
+  const records = [];
+  for (let at = 0; at < bytes.length;) {
+    const [record, more] = read(data, at, bytes);
+    records.push(record);
+    at += size + more;
   }
+  return records;
 }
 
 export class Undo {

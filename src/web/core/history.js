@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The history of a Document of weft_core_full.wasm. It is apart from core.js, so that pages can load it on first use.
 import { formatAuthor, STATUSES } from "./author.js";
-import { check } from "./core.js";
+import { check, readRecords } from "./core.js";
 
 /** @import { Author } from "./author.js" */
 /** @import { Document } from "./core.js" */
@@ -29,7 +29,7 @@ export function diff(doc, before, after) {
     doc.core.with([before, after], (at, lengths) => doc.exports.doc_diff(doc.handle, at[0], lengths[0], lengths[1])),
     "diff",
   );
-  return doc.records(40, (data, at, bytes) => {
+  return readRecords(doc.core, 40, (data, at, bytes) => {
     const size = data.getUint32(at + 36, true);
     return [
       {
@@ -61,7 +61,7 @@ export function blameAt(doc, version) {
  * @param {Document} doc
  */
 function readAuthors(doc) {
-  return doc.records(36, (data, at, bytes) => {
+  return readRecords(doc.core, 36, (data, at, bytes) => {
     const [status, nameSize, viaSize] = [24, 28, 32].map((offset) => data.getUint32(at + offset, true));
     const id = [...bytes.subarray(at + 8, at + 24)].map((byte) => byte.toString(16).padStart(2, "0")).join("");
     const names = bytes.subarray(at + 36, at + 36 + nameSize + viaSize);
@@ -111,7 +111,7 @@ export function restore(doc, version) {
  * @param {Document} doc
  */
 export function authors(doc) {
-  return doc.records(28, (data, at) => [
+  return readRecords(doc.core, 28, (data, at) => [
     {
       agent: data.getBigUint64(at, true),
       seq: data.getBigUint64(at + 8, true),

@@ -4,7 +4,7 @@
 // An id is a string, "AGENT.SEQ" with the agent in hex, or ROOT. Values are objects that inherit no keys. The keys in
 // REFERENCES hold ids, all others hold JSON values, and `undefined` removes a key. Indexes are UTF-16 units.
 import { formatAuthor, parseAuthor } from "./author.js";
-import { check, position } from "./core.js";
+import { check, position, readRecords } from "./core.js";
 import { authorOf, authors } from "./history.js";
 import { canonicalJson } from "./json.js";
 
@@ -340,7 +340,7 @@ export class RichDocument {
    */
   runs(from, to) {
     this.#call("doc_blame", position(from), position(to - from));
-    return this.doc.records(BLAME_BYTES, (data, at) => {
+    return readRecords(this.core, BLAME_BYTES, (data, at) => {
       const first = formatId(data.getBigUint64(at, true), data.getBigUint64(at + 8, true));
       return [{ first, length: data.getUint32(at + 16, true) }, 0];
     });
@@ -545,13 +545,11 @@ export class RichDocument {
   /** The runs of notes that are not comments: [{ agent, seq, end }], as BigInts. It reads the whole log. */
   noteRuns() {
     this.#call("doc_runs");
-    return this.doc
-      .records(RUN_BYTES, (data, at) => {
-        const [agent, seq] = [at, at + 8].map((field) => data.getBigUint64(field, true));
-        const [kind, length, textBytes] = [at + 32, at + 40, at + 44].map((field) => data.getUint32(field, true));
-        return [kind === RUN_NOTES && { agent, seq, end: seq + BigInt(length) }, textBytes];
-      })
-      .filter((run) => run !== false);
+    return readRecords(this.core, RUN_BYTES, (data, at) => {
+      const [agent, seq] = [at, at + 8].map((field) => data.getBigUint64(field, true));
+      const [kind, length, textBytes] = [at + 32, at + 40, at + 44].map((field) => data.getUint32(field, true));
+      return [kind === RUN_NOTES && { agent, seq, end: seq + BigInt(length) }, textBytes];
+    }).filter((run) => run !== false);
   }
 
   /** ProseMirror's JSON, as text. */
