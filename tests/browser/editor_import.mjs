@@ -209,10 +209,12 @@ async function wordFilesAreImported() {
 }
 
 async function wordFilesKeepTheirFieldsAndNumbers() {
-  const item = (text, list, style = "Normal") => `<w:p><w:pPr><w:pStyle w:val="${style}"/><w:numPr><w:ilvl w:val="0"/>` +
+  const item = (text, list, style = "Normal") =>
+    `<w:p><w:pPr><w:pStyle w:val="${style}"/><w:numPr><w:ilvl w:val="0"/>` +
     `<w:numId w:val="${list}"/></w:numPr></w:pPr>${run(text)}</w:p>`;
   const [page, said] = await importFiles(zip("Lease.docx", {
-    "word/numbering.xml": part("numbering", '<w:abstractNum w:abstractNumId="0"><w:lvl w:ilvl="0"><w:start w:val="4"/>' +
+    "word/numbering.xml": part("numbering",
+      '<w:abstractNum w:abstractNumId="0"><w:lvl w:ilvl="0"><w:start w:val="4"/>' +
       '<w:numFmt w:val="decimal"/></w:lvl></w:abstractNum><w:num w:numId="1"><w:abstractNumId w:val="0"/></w:num>' +
       '<w:num w:numId="2"><w:abstractNumId w:val="0"/><w:lvlOverride w:ilvl="0"><w:startOverride w:val="1"/>' +
       "</w:lvlOverride></w:num>"),

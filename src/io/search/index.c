@@ -618,8 +618,8 @@ static int list_matches(struct page *page, uint64_t after)
     return code;
 }
 
-/// Finds out whether a pattern matches a document with a tag. It skips from one pattern to the next,
-/// so the documents that somebody may not see cost nothing.
+/// Finds out whether a pattern matches a document with a tag. It skips from one pattern to the
+/// next, so the documents that somebody may not see cost nothing.
 static int find_tag_in_patterns(bool *found_out, const struct page *page, struct span tag)
 {
     sqlite3_stmt *next = page->index->statements[NEXT_NAME];

@@ -347,8 +347,8 @@ static const char *find_moved(struct sync *sync, const char *name, json_t *candi
     return best;
 }
 
-/// Follows files that have taken each other's places, beginning with the one that is at `start` now.
-/// Either that path is new and the last of them has left its own empty, or they form a circle.
+/// Follows files that have taken each other's places, beginning with the one that is at `start`
+/// now. Either that path is new and the last of them has left its own empty, or they form a circle.
 /// @param names Of the documents whose files have changed, by the hashes of their former texts.
 /// @param hashes Of those files and of the new ones, by their paths.
 static void follow_chain(struct sync *sync, json_t *names, const json_t *hashes, const char *start)

@@ -267,7 +267,8 @@ function showResult(count, problems) {
 }
 
 /**
- * Imports files into the folder that the list shows, and says what was left out. If there was one document, it is opened.
+ * Imports files into the folder that the list shows, and says what was left out. If there was one document, it is
+ * opened.
  * @param {(File | FileSystemEntry)[]} chosen
  */
 export async function importFiles(chosen) {
