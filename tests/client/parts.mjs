@@ -467,6 +467,21 @@ async function sendingIsPacedByDurableAcks() {
   assert(last > 700000);
 }
 
+function aWriterReturnsOtherPeoplesEditsThatTheNodeLacksAfterAResync() {
+  const { room, sent, join } = roomOf(""), author = core.create(), atNode = core.create();
+  const point = () => room.receive({ type: "SYNC_POINT", room: 7, version: atNode.version(), digest: atNode.digest(),
+    token: TOKEN });
+  join(atNode.version());
+  point();
+  author.setAgent(5n);
+  author.insert(0, "shown, but not saved");
+  room.receive({ type: "DELTA", room: 7, deltas: [author.deltaOwn(5n, 0n)] });
+  room.receive({ type: "RESYNC", room: 7 });
+  point();
+  for (const { type, delta } of sent) if (type === "DELTA") atNode.apply(delta);
+  assert.deepEqual(atNode.digest(), author.digest());
+}
+
 async function aForkedClientSubmitsItsBranchAndStartsOverALimitedNumberOfTimes() {
   const { room, here, notified, join, take } = roomOf("mine"), digest = new Uint8Array(16);
   for (let times = 1; times <= 3; times++) {
@@ -724,6 +739,7 @@ await run([
   aSyncPointWithoutAVersionIsCheckedBeforeItCountsAsAFork,
   anEpochLearnedFromAnotherTabIsAnnouncedBeforeSending,
   aRefusedDeltaIsResentOnceTheNodeSaysWhatItLacks,
+  aWriterReturnsOtherPeoplesEditsThatTheNodeLacksAfterAResync,
   aPermanentlyClosedSocketIsNotOpenedAgain,
   nodesAreTriedInTurnWithIncreasingDelays,
   clientsSpreadAcrossNodesAndPagesTryTheirOwnNodeFirst,

@@ -74,6 +74,23 @@ static void shown_to_a_writer(struct cluster *cluster)
     expect_length(cluster, sim_room_length(room_of(cluster, READER)));
 }
 
+/// The commit fails instead, so the other writer stays connected and gets a RESYNC.
+static void shown_before_a_failed_commit(struct cluster *cluster)
+{
+    struct sim_disk *disk = cluster->nodes[0]->disk;
+    start_all(cluster, 0);
+    set_stalled(cluster, 0, true);
+    type_and_wait(cluster, WRITER);
+    expect_same_text(cluster, READER, WRITER);
+    uint64_t shown_length = sim_room_length(room_of(cluster, READER));
+    sim_client_end(cluster->clients[WRITER]);
+    sim_disk_set_full(disk, true);
+    set_stalled(cluster, 0, false);
+    run(cluster, SECOND_US / 10);
+    sim_disk_set_full(disk, false);
+    expect_length(cluster, shown_length);
+}
+
 static void shown_to_a_reader(struct cluster *cluster)
 {
     start_all(cluster, 0);
@@ -201,6 +218,8 @@ static void requested_before_saving(struct cluster *cluster)
 const struct scenario unsaved_scenarios[] = {
     {"shown-to-a-writer", "an edit that a node has lost returns from any writer who saw it", 3, 3,
      shown_to_a_writer, expect_bound},
+    {"shown-before-a-failed-commit", "it also returns from a writer who stays connected", 1, 3,
+     shown_before_a_failed_commit, expect_bound},
     {"shown-to-a-reader", "it disappears if only a reader has it", 3, 3, shown_to_a_reader,
      expect_bound},
     {"reader-at-a-lagging-node", "a reader never gives up edits that were saved", 3, 3,

@@ -389,6 +389,7 @@ void sim_room_disconnect(struct sim_room *room)
     room->sent_end = 0;
     room->refused = false;
     room->asked = false;
+    room->resyncing = false;
     room->overdue_us = 0;
     room->synced = false;
     room->node_version.size = 0;

@@ -61,6 +61,7 @@ struct sim_room {
     uint64_t sent_end; // own seqs below this were sent on this connection
     bool refused;      // a DELTA was refused: SYNC, then push what SYNC_POINT's version lacks
     bool asked;        // that SYNC is under way
+    bool resyncing;    // a SYNC in response to RESYNC is under way
     uint64_t acked_end[LEDGER_LEVELS_MAX]; // by level, on this connection
     uint32_t acked_number[LEDGER_LEVELS_MAX];
     struct room_op *ops;
