@@ -9,7 +9,8 @@
 // A member that compares documents adopts feeds, and so reports entries that it has never seen. It
 // has their edits, unless their epoch has ended there. Nothing is acked as replicated once its
 // epoch has ended here. So after each adoption, a member counts again only when this node has had
-// all feeds that the member has. They include the epochs that made it skip edits (sync/fetch.c).
+// all feeds that the member has. They include the later epoch, because every node that skips edits
+// of an ended epoch calls edit_stage_known(), and its feeds are only ever adopted together.
 //
 // May include: node/state.h.
 #ifndef WEFT_NODE_REPLICAS_H

@@ -103,14 +103,18 @@ static enum edit_admission admit_to_room(struct node *node, struct room *room, s
     }
     if (order >= 0 && entry->kind == RECORD_DELTA) {
         enum edit_admission admission = apply_logged(node, room, entry);
-        if (admission != EDIT_ADMITTED)
+        if (admission != EDIT_ADMITTED) {
+            room->is_in_feeds &= order == 0; // the epoch has begun without its entry
             return admission;
+        }
     }
     if (stage_foreign(node, room, feed, value)) {
         journal_fail(node);
         stage_room(node, room);
         return EDIT_REFUSED;
     }
+    if (order < 0)
+        edit_stage_known(node, room); // this node has skipped the entry; see members/replicas.h
     // The feed needs the entry, even if its text was erased before it arrived.
     if (entry->kind == RECORD_DELTA && entry->epoch.counter < epoch_erased_before(room))
         journal_erase(node);

@@ -365,11 +365,9 @@ static bool take_pieces(struct node *node, struct fetch *fetch, struct room *roo
     struct span delta;
     int order = weft_epoch_compare(&message->epoch, &room->head.epoch);
     if (order < 0 && fetch->reason == FETCH_COMPARE) {
-        // The peer must learn that its epoch has ended before it counts this node as having its
-        // edits (members/replicas.h). The epoch may have been fetched, and be in no feed here.
         if (!journal_writable(node, NULL) || node->storage.pending->failed)
             return false;
-        edit_stage_state(node, room);
+        edit_stage_known(node, room); // this node skips edits; see members/replicas.h
     }
     if (order < 0)
         return true; // the peer is behind, and its epoch has ended

@@ -333,6 +333,108 @@ Test(replicated, a_member_that_has_fetched_a_later_text_does_not_count_for_earli
     compare_after_fetching_an_epoch(true);
 }
 
+static struct room *fetch_epoch(struct rig *rig)
+{
+    struct room *room;
+    cr_assert_eq(room_open(rig->node, rig_text(document), &room), WEFT_OK);
+    cr_assert(epoch_adopt(rig->node, room, &(struct weft_epoch){.counter = 1}));
+    rig_settle(rig);
+    return room;
+}
+
+static void fetch_epoch_and_keep_it(struct rig *rig)
+{
+    fetch_epoch(rig);
+}
+
+static void fetch_epoch_and_unload_it(struct rig *rig)
+{
+    room_unload(rig->node, fetch_epoch(rig));
+}
+
+/// Gives a node an entry of a later epoch that depends on edits which it lacks.
+static void stall_in_epoch(struct rig *rig)
+{
+    struct author author;
+    struct weft_buffer version;
+    struct weft_buffer value;
+    author_init(&author, document, 8);
+    weft_buffer_init(&version, NULL);
+    weft_buffer_init(&value, NULL);
+    cr_assert_eq(weft_doc_insert(author.doc, WEFT_SCALARS, 0, (const uint8_t *)"a", 1), WEFT_OK);
+    cr_assert_eq(weft_doc_version(&version, author.doc), WEFT_OK);
+    cr_assert_eq(weft_doc_insert(author.doc, WEFT_SCALARS, 1, (const uint8_t *)"b", 1), WEFT_OK);
+    cr_assert_eq(weft_doc_delta_since(&author.delta, author.doc, version.data, version.size),
+                 WEFT_OK);
+    struct record_entry entry = {.kind = RECORD_DELTA,
+                                 .incarnation = 9,
+                                 .sequence = 1,
+                                 .epoch.counter = 1,
+                                 .document = rig_text(document),
+                                 .delta = span_of_buffer(&author.delta)};
+    cr_assert_eq(record_entry_encode(&value, &entry), WEFT_OK);
+    cr_assert_eq(
+        edit_admit(rig->node, &(struct peer_feed){.incarnation = 9}, span_of_buffer(&value)),
+        EDIT_STALLED);
+    rig_settle(rig);
+    weft_buffer_finish(&value);
+    weft_buffer_finish(&version);
+    author_finish(&author);
+}
+
+static void lose_broadcasts(struct rig *rig)
+{
+    for (uint32_t i = 0; i < rig->bus.count; i++)
+        rig->bus.items[i].size = 0;
+}
+
+/// Two members have an epoch that is in none of their feeds. One of them gets a late edit, and the
+/// other one compares with it.
+static void adopt_through_a_third_node(void (*learn_epoch)(struct rig *rig))
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    struct rig *c = rig_start("c", NULL, "a");
+    struct author author;
+    author_init(&author, document, 7);
+    rig_mesh(3000);
+    rig_greet(a, 0, 3);
+    uint32_t room = rig_join(a, 0, document);
+    fetch_epoch(b);
+    learn_epoch(c);
+    author_type(&author, a, 0, room, "text");
+    rig_settle(a);
+    rig_hear(c, a);
+    rig_settle(c);
+    cr_assert(rig_keeps(c, "text"));
+    lose_broadcasts(a);
+    lose_broadcasts(c);
+    cr_assert(compare_begin(b->node, members_find(b->node, c->node->storage.incarnation)));
+    for (uint32_t i = 0; i < 200; i++) {
+        rig_mesh(50);
+        rig_settle(b);
+        rig_settle(a);
+        cr_assert(told_level(a, 1) < 3 || rig_keeps(b, "text"));
+    }
+    cr_assert(rig_keeps(a, "text"), "its epoch has not ended");
+    author_finish(&author);
+}
+
+Test(replicated, a_member_does_not_count_for_edits_that_a_third_node_has_skipped)
+{
+    adopt_through_a_third_node(fetch_epoch_and_keep_it);
+}
+
+Test(replicated, the_same_holds_if_the_third_node_loads_the_epoch_from_its_disk)
+{
+    adopt_through_a_third_node(fetch_epoch_and_unload_it);
+}
+
+Test(replicated, the_same_holds_if_the_third_node_has_the_epoch_from_a_stalled_entry)
+{
+    adopt_through_a_third_node(stall_in_epoch);
+}
+
 /// A heartbeat as a copy of the node that is five entries ahead would say it.
 static void say_ahead(struct weft_buffer *bytes_out, const struct rig *rig)
 {
