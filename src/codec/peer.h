@@ -185,7 +185,7 @@ struct peer_message {
     struct span shard;         // ENTRIES, HEARTBEAT, SHARD, PULL_OFFER; empty: none was given
     uint64_t stamp;            // HEARTBEAT, SHARD, PULL_OFFER: of the sender's map; 0: it has none
     struct slot_set slots;     // the same three: that the sender holds
-    struct slot_set foreign;   // HEARTBEAT, SHARD: of other shards, of which it may have something
+    struct slot_set foreign;   // HEARTBEAT, SHARD: that it may have, but does not answer for
     struct slot_set passed;    // PULL_OFFER: of which the sender has now offered everything
     uint64_t recipient;        // PULL_OFFER: the incarnation that it is meant for
     uint64_t roster;           // OFFERED: the sum of the incarnations of the sender and its members

@@ -167,7 +167,7 @@ void gossip_beat(struct node *node, bool now)
         message.shard = span_of_text(node->shard);
         message.stamp = node->cluster.handover.stamp;
         message.slots = node->cluster.handover.complete;
-        message.foreign = held_foreign(node);
+        message.foreign = held_report(node);
     }
     struct pack_writer writer = node_begin_message(node, &message);
     put_members(node, &writer);

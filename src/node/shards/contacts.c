@@ -11,6 +11,7 @@
 #include "node/members/members.h"
 #include "node/members/members_dial.h"
 #include "node/shards/handover.h"
+#include "node/shards/held.h"
 #include "node/shards/offers.h"
 #include "node/sync/catch_up.h"
 #include "node/sync/pull.h"
@@ -256,19 +257,18 @@ void contacts_put_status(struct pack_writer *writer, struct node *node)
 {
     const struct handover *handover = &node->cluster.handover;
     bool is_sure = catch_up_is_whole(node) && !node->draining;
-    struct peer_message status = {
-        .type = PEER_SHARD,
-        .response = is_sure ? PEER_STATUS_OK : PEER_STATUS_LATER,
-        .cluster = node->cluster.identity.ids,
-        .shard = span_of_text(node->shard),
-        .flags = node->guard ? PEER_GUARDED : 0U,
-        .stamp = handover->stamp,
-        .slots = handover->complete,
-        .foreign = slot_set_difference(handover->held.slots, handover->complete)};
+    struct peer_message status = {.type = PEER_SHARD,
+                                  .response = is_sure ? PEER_STATUS_OK : PEER_STATUS_LATER,
+                                  .cluster = node->cluster.identity.ids,
+                                  .shard = span_of_text(node->shard),
+                                  .flags = node->guard ? PEER_GUARDED : 0U,
+                                  .stamp = handover->stamp,
+                                  .slots = handover->complete,
+                                  .foreign = held_report(node)};
     for (uint32_t i = 0; i < node->cluster.member_count; i++)
         if (members_is_running(node->cluster.members[i]))
             status.foreign =
-                slot_set_union(status.foreign, node->cluster.members[i]->slots.foreign);
+                slot_set_union(status.foreign, held_reported_by(node, node->cluster.members[i]));
     peer_begin(writer, &status);
     pack_array(writer, 1 + members_count(node));
     peer_put_member(writer,

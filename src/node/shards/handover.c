@@ -207,15 +207,6 @@ static void switch_slots(struct node *node, const struct contact *contact)
                  contact->shard);
 }
 
-/// Returns the foreign slots of a member; all, unless it has reported since the map last changed.
-static struct slot_set foreign_of(const struct node *node, const struct member *member)
-{
-    if (member->state != MEMBER_HERE)
-        return (struct slot_set){0};
-    return member->slots.reported_ms > node->cluster.handover.changed_ms ? member->slots.foreign
-                                                                         : slot_set_all();
-}
-
 /// Makes this shard's `from` lines name the foreign slots of its nodes.
 static void update_draining(struct node *node)
 {
@@ -228,7 +219,9 @@ static void update_draining(struct node *node)
     struct slot_set foreign = held_foreign(node);
     for (uint32_t i = 0; i < node->cluster.member_count; i++)
         foreign = slot_set_union(
-            foreign, slot_set_intersection(draining, foreign_of(node, node->cluster.members[i])));
+            foreign,
+            slot_set_intersection(draining, held_reported_by(node, node->cluster.members[i])));
+    foreign = slot_set_difference(foreign, node->access.map->wanted);
     uint32_t drained = slot_set_count(slot_set_difference(draining, foreign));
     if (!slot_set_equal(draining, foreign) &&
         publish(node, shard_map_drain(node, name, foreign, list_agent(node))) && drained > 0)
@@ -335,7 +328,7 @@ static bool describe_member(char *out, const struct node *node, struct slot_set 
         const struct member *member = node->cluster.members[i];
         if (member->state != MEMBER_HERE || members_is_running(member) ||
             (slot_set_is_empty(missing) &&
-             slot_set_is_empty(slot_set_intersection(draining, foreign_of(node, member)))))
+             slot_set_is_empty(slot_set_intersection(draining, held_reported_by(node, member)))))
             continue;
         snprintf(out, HANDOVER_STATUS_BYTES,
                  "node %s is down and may have edits; start it, or run weft cluster forget",

@@ -41,6 +41,11 @@ bool held_is_sharded(const struct node *node);
 /// Returns the foreign slots: those of which this node may have something, although its shard
 /// neither serves them nor is getting them.
 struct slot_set held_foreign(const struct node *node);
+/// Returns what this node reports as foreign. That includes the slots that it holds without
+/// answering for them, because their shard may need them back.
+struct slot_set held_report(const struct node *node);
+/// Returns a member's held_report(); all slots, unless it has reported since the map last changed.
+struct slot_set held_reported_by(const struct node *node, const struct member *member);
 /// Returns whether this node may answer for a document's slot.
 bool held_includes(const struct node *node, struct span name);
 /// Returns whether another shard may have a document that this node lacks: it is draining the slot,

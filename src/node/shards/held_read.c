@@ -25,6 +25,21 @@ struct slot_set held_foreign(const struct node *node)
                                node->access.map->wanted);
 }
 
+struct slot_set held_report(const struct node *node)
+{
+    const struct handover *handover = &node->cluster.handover;
+    return slot_set_union(held_foreign(node),
+                          slot_set_difference(handover->held.slots, handover->complete));
+}
+
+struct slot_set held_reported_by(const struct node *node, const struct member *member)
+{
+    if (member->state != MEMBER_HERE)
+        return (struct slot_set){0};
+    return member->slots.reported_ms > node->cluster.handover.changed_ms ? member->slots.foreign
+                                                                         : slot_set_all();
+}
+
 bool held_includes(const struct node *node, struct span name)
 {
     const struct shard_map *map = node->access.map;

@@ -55,7 +55,5 @@ void offers_serve(struct node *node, struct pull_id id, const struct peer_messag
 /// Sends the responses that have waited for the batch in flight, or refuses all if it has failed.
 /// @param may_send false: the node is being destroyed.
 void offers_respond(struct node *node, enum weft_status status, bool may_send);
-/// Returns a number that stands for the processes of this shard: this one, and its members.
-uint64_t offers_roster(const struct node *node);
 
 #endif

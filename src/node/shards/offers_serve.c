@@ -35,7 +35,8 @@ struct offer_response {
     uint8_t bytes[];
 };
 
-uint64_t offers_roster(const struct node *node)
+/// Returns a number that stands for the processes of this shard: this one, and its members.
+static uint64_t make_roster(const struct node *node)
 {
     uint64_t sum = node->storage.incarnation;
     for (uint32_t i = 0; i < node->cluster.member_count; i++)
@@ -233,8 +234,7 @@ void offers_serve(struct node *node, struct pull_id id, const struct peer_messag
     }
     weft_buffer_init(&response, &node->allocator);
     struct pack_writer writer = pack_writer_begin(&response);
-    peer_begin(&writer,
-               &(struct peer_message){.type = PEER_OFFERED, .roster = offers_roster(node)});
+    peer_begin(&writer, &(struct peer_message){.type = PEER_OFFERED, .roster = make_roster(node)});
     if (put_wanted(&writer, node, offer) + offer->entries.count > 0) {
         handover->holder = offer->self.incarnation;
         handover->holder_ms = node->now_ms;

@@ -9,6 +9,8 @@
 #include "node/access/shard_map.h"
 #include "node/rooms/edit.h"
 #include "node/rooms/room.h"
+#include "node/shards/contacts.h"
+#include "node/shards/held.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/journal.h"
 #include "rig.h"
@@ -312,6 +314,46 @@ Test(redirects, a_node_answers_only_for_slots_that_it_has_had_since_they_last_ar
     cr_assert_eq(node_metrics(rig->node)->slots_lost, 512);
     cr_assert(reports(rig, "--accept-lost-slots"), "%s", rig->response.body);
     cr_assert_eq(node_unready(rig->node), 0);
+}
+
+/// Returns whether a node tells other shards that its own may have the slot of `document`.
+static bool may_have_slot(struct rig *rig)
+{
+    struct weft_buffer bytes;
+    struct peer_message status;
+    weft_buffer_init(&bytes, NULL);
+    struct pack_writer writer = pack_writer_begin(&bytes);
+    contacts_put_status(&writer, rig->node);
+    cr_assert_eq(peer_decode(&status, span_of_buffer(&bytes)), WEFT_OK);
+    weft_buffer_finish(&bytes);
+    return slot_set_has(&status.foreign, slot_of(rig_text(document)));
+}
+
+/// Starts a shard with two nodes, of which only the second one holds any slots.
+static struct rig *start_beside_holder(const char *line)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    rig_start("b", NULL, "a");
+    rig_mesh(2000);
+    assign(rig, "0-1023", "a");
+    rig_mesh(2000);
+    cr_assert_not(may_have_slot(rig));
+    rig->node->cluster.handover.held.slots = (struct slot_set){0};
+    held_update(rig->node);
+    add_line(rig, line);
+    return rig;
+}
+
+Test(redirects, a_shard_does_not_deny_having_slots_before_its_members_have_reported)
+{
+    cr_assert(may_have_slot(start_beside_holder("slots 512-1023 at b 1000")));
+}
+
+Test(redirects, a_shard_does_not_deny_having_slots_that_a_member_holds_and_that_are_returning)
+{
+    struct rig *rig = start_beside_holder("slots 512-1023 at b to a 1000");
+    rig_mesh(3000);
+    cr_assert(may_have_slot(rig));
 }
 
 Test(redirects, a_missing_document_is_not_denied_while_another_shard_may_have_it)
