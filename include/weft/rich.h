@@ -264,6 +264,21 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_rich_axis(struct weft_buffer *out,
 
 // ----------------------------------------------------------------------------------------- merging
 
+/// Like weft_doc_insert(), but keeps the blocks of a rich document apart. Lines that are added at
+/// the end of a line stay behind all of its text, including deleted text that comes back and text
+/// that others type there at the same time. weft_rich_replace() inserts in this way.
+/// @return As weft_doc_insert(). Cost: the same, plus the size of that line if the text has a "\n".
+WEFT_API WEFT_MUST_USE enum weft_status weft_rich_insert(struct weft_doc *doc, enum weft_unit unit,
+                                                         uint64_t index, const uint8_t *text,
+                                                         size_t text_size);
+
+/// Like weft_doc_delete(), but whole lines of a rich document are removed as blocks, so that what
+/// others type in them does not join another line. They may be given as "\none" or as "one\n"; the
+/// next line keeps its type either way. That takes a note for each line.
+/// @return As weft_doc_delete(). The text is unchanged after an error, but notes may be written.
+WEFT_API WEFT_MUST_USE enum weft_status weft_rich_delete(struct weft_doc *doc, enum weft_unit unit,
+                                                         uint64_t index, uint64_t length);
+
 /// Gives each line whose "\n" is gone that "\n" back, as an edit of the document's agent.
 ///
 /// If a block is removed, or adding it is undone, while somebody else has text in it, that text is

@@ -174,6 +174,10 @@ enum weft_status rga_insert_new(struct rga *rga, enum weft_unit unit, uint64_t i
 enum weft_status rga_delete_new(struct rga *rga, enum weft_unit unit, uint64_t index,
                                 uint64_t length);
 
+/// rga_insert() for rich text; see weft_rich_insert(). In a batch, this counts as two edits.
+enum weft_status rga_insert_rich(struct rga *rga, enum weft_unit unit, uint64_t index,
+                                 struct span text);
+
 /// A series of local edits that are applied completely or not at all.
 struct rga_batch {
     uint64_t edits;    // each is a delete followed by an insert

@@ -42,6 +42,14 @@ struct rga_place rga_place_child(struct rga *rga, uint32_t row, uint32_t seq, ui
 /// unless these say the same.
 struct rga_place rga_place_after(struct rga *rga, struct tree_at at, bool behind);
 
+/// Like rga_place_after(), but always makes an inner right child. This is for text at the end of a
+/// line, which must not be attached to the line that follows.
+struct rga_place rga_place_right_child(struct rga *rga, struct tree_at at);
+
+/// Like rga_place_after(), for a "\n" that is added at the end of a line. The place is behind the
+/// deleted text of that line, and behind whatever others add to that line at the same time.
+struct rga_place rga_place_line(struct rga *rga, struct tree_at at);
+
 /// A run of elements that is being inserted.
 struct rga_insertion {
     uint32_t agent;

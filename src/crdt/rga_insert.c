@@ -244,8 +244,8 @@ static enum weft_status check_local(const struct rga *rga, uint64_t atoms, uint6
     return WEFT_OK;
 }
 
-static void insert_new_run(struct rga *rga, uint32_t index, struct tree_at at, struct span text,
-                           uint32_t length, bool behind)
+static void insert_new_run(struct rga *rga, uint32_t index, struct rga_place place,
+                           struct span text, uint32_t length)
 {
     struct rga_insertion insertion = {
         .agent = rga->local,
@@ -253,7 +253,7 @@ static void insert_new_run(struct rga *rga, uint32_t index, struct tree_at at, s
         .lamport = rga->lamport + 1,
         .length = length,
         .text = text,
-        .place = rga_place_after(rga, at, behind),
+        .place = place,
     };
     struct tree_at slot = rga_insert_run(rga, &insertion);
     uint32_t last = leaf_length(tree_leaf(&rga->tree, slot.leaf), slot.slot);
@@ -268,7 +268,8 @@ void rga_settle_typing(struct rga *rga)
     uint32_t count = strokes->count;
     if (RGA_BUILDS && strokes->begin) {
         struct span text = {strokes->text, count};
-        insert_new_run(rga, strokes->first, strokes->at, text, count, strokes->behind);
+        insert_new_run(rga, strokes->first, rga_place_after(rga, strokes->at, strokes->behind),
+                       text, count);
         return;
     }
     text_take(&rga->text, count, count);
@@ -320,10 +321,57 @@ enum weft_status rga_insert_new(struct rga *rga, enum weft_unit unit, uint64_t i
     if (behind || !extend_run(rga, (uint32_t)index, text, length)) {
         if (goes_on && note_run(rga, (uint32_t)index, at, text, behind))
             return WEFT_OK; // there is no observer
-        insert_new_run(rga, (uint32_t)index, at, text, length, behind);
+        insert_new_run(rga, (uint32_t)index, rga_place_after(rga, at, behind), text, length);
     }
     if (goes_on)
         expect_typing(rga);
     rga_observe(rga, index, 0, text);
+    return WEFT_OK;
+}
+
+// Adds text without a "\n", or text that begins with one, at the end of a line.
+static void append_to_line(struct rga *rga, uint32_t index, struct span text, uint32_t length)
+{
+    struct tree_at at = {.leaf = TREE_NONE};
+    if (length == 0)
+        return;
+    if (index > 0)
+        seek_after(rga, WEFT_SCALARS, index, &at);
+    if (text.data[0] == '\n')
+        insert_new_run(rga, index, rga_place_line(rga, at), text, length);
+    else if (!extend_run(rga, index, text, length))
+        insert_new_run(rga, index, rga_place_right_child(rga, at), text, length);
+    rga_observe(rga, index, 0, text);
+}
+
+enum weft_status rga_insert_rich(struct rga *rga, enum weft_unit unit, uint64_t index,
+                                 struct span text)
+{
+    struct span head = {text.data, 0};
+    while (head.size < text.size && text.data[head.size] != '\n')
+        head.size++;
+    rga_settle(rga);
+    struct tree_at at = {.leaf = TREE_NONE};
+    enum weft_unit stored = text_unit(&rga->text, unit);
+    uint64_t length;
+    uint64_t head_length;
+    if (text.size == 0 || index > rga->tree.total.units[stored] || !count_scalars(&length, text) ||
+        !count_scalars(&head_length, head) ||
+        (index > 0 && !seek_after(rga, stored, (uint32_t)index, &at)))
+        return rga_insert(rga, unit, index, text); // which says what is wrong
+    uint32_t position = index > 0 ? (uint32_t)tree_index(&rga->tree, WEFT_SCALARS, at) : 0;
+    if (!line_ends(rga, position, at))
+        return rga_insert(rga, unit, index, text);
+    struct rga_batch batch = {.edits = 2, .elements = length, .bytes = text.size};
+    bool is_batch = rga->batch;
+    enum weft_status status = is_batch ? WEFT_OK : rga_batch_begin(rga, &batch);
+    if (status != WEFT_OK)
+        return status;
+    append_to_line(rga, position, head, (uint32_t)head_length);
+    append_to_line(rga, position + (uint32_t)head_length,
+                   (struct span){text.data + head.size, text.size - head.size},
+                   (uint32_t)(length - head_length));
+    if (!is_batch)
+        rga_batch_end(rga);
     return WEFT_OK;
 }

@@ -195,3 +195,104 @@ struct rga_place rga_place_after(struct rga *rga, struct tree_at at, bool behind
     place.at = at;
     return place;
 }
+
+// ------------------------------------------------------------------ the end of a line in rich text
+
+static bool is_newline(const struct rga *rga, struct tree_at at)
+{
+    uint32_t iv = tree_leaf(&rga->tree, at.leaf)->iv[at.slot] + (uint32_t)at.offset;
+    return text_view(&rga->text, iv, 1).data[0] == '\n';
+}
+
+static struct rga_place place_below(struct rga *rga, struct tree_at parent, uint32_t side)
+{
+    uint32_t offset;
+    uint32_t seq = row_at(rga, parent, &offset)->seq;
+    return rga_place_child(rga, tree_leaf(&rga->tree, parent.leaf)->op[parent.slot], seq + offset,
+                           side, op_key(rga->lamport + 1, rga->local));
+}
+
+struct rga_place rga_place_right_child(struct rga *rga, struct tree_at at)
+{
+    if (at.leaf == TREE_NONE)
+        return rga_place_after(rga, at, false);
+    return place_below(rga, (struct tree_at){at.leaf, at.slot, at.offset - 1}, 0);
+}
+
+// Moves a place backwards until it is before a "\n", which may be deleted. Returns false if there
+// is none.
+static bool seek_line_start(const struct rga *rga, struct tree_at *at)
+{
+    while (at->leaf != TREE_NONE) {
+        const struct tree_leaf *leaf = tree_leaf(&rga->tree, at->leaf);
+        if (at->offset > 0) {
+            struct span text = text_view(&rga->text, leaf->iv[at->slot], (uint32_t)at->offset);
+            while (text.size > 0) {
+                uint8_t byte = text.data[--text.size];
+                at->offset -= (byte & 0xc0) != 0x80;
+                if (byte == '\n')
+                    return true;
+            }
+        }
+        if (at->slot == 0 && (at->leaf = leaf->prev) != TREE_NONE)
+            at->slot = (leaf = tree_leaf(&rga->tree, at->leaf))->count;
+        if (at->slot > 0)
+            at->offset = leaf_length(leaf, --at->slot);
+    }
+    return false;
+}
+
+// Returns a place at the end of the text that depends on as little of it as possible: as an outer
+// child of the topmost ancestor of the last element that has none yet.
+static struct rga_place place_last(struct rga *rga, struct tree_at end)
+{
+    uint32_t offset;
+    const struct op *op =
+        row_at(rga, (struct tree_at){end.leaf, end.slot, end.offset - 1}, &offset);
+    uint32_t row = tree_leaf(&rga->tree, end.leaf)->op[end.slot];
+    uint32_t seq = op->seq + offset;
+    uint32_t top_row = row;
+    uint32_t top_seq = seq;
+    while (row != OP_NONE) {
+        op = oplog_at(&rga->log, row);
+        if (seq > op->seq)
+            top_row = row, top_seq = op->seq;
+        seq = op->target_seq;
+        row =
+            op->target_agent == AGENT_NONE ? OP_NONE : oplog_find(&rga->log, op->target_agent, seq);
+        if (!op_behind(op))
+            top_row = row, top_seq = seq;
+    }
+    return rga_place_child(rga, top_row, top_seq, OP_BEHIND, op_key(rga->lamport + 1, rga->local));
+}
+
+// A line must not be attached to the text before it: what others type at the end of that text could
+// then follow the line. It becomes a child of one of the two "\n" around that text instead. The
+// first is better, because then the lines that one person adds in a row form one subtree, and do
+// not interleave with other people's. But it leads here only if its subtree ends with the line.
+struct rga_place rga_place_line(struct rga *rga, struct tree_at at)
+{
+    struct tree_at start = at;
+    struct tree_at next;
+    bool has_next;
+    while ((has_next = successor(rga, at, &next)) && !is_newline(rga, next) &&
+           leaf_visible_length(tree_leaf(&rga->tree, next.leaf), next.slot) == 0)
+        at = (struct tree_at){next.leaf, next.slot, next.offset + 1};
+    if (seek_line_start(rga, &start)) {
+        uint32_t offset;
+        const struct op *op = row_at(rga, start, &offset);
+        struct op_key line = op_key(op->lamport + offset, op->agent);
+        struct rga_place place = place_below(rga, start, OP_BEHIND);
+        if (!has_next && place.at.slot == tree_leaf(&rga->tree, place.at.leaf)->count)
+            return place;
+        if (has_next && place.at.leaf == next.leaf && place.at.slot == next.slot &&
+            place.at.offset == next.offset) {
+            op = row_at(rga, next, &offset);
+            if (!op_key_greater(&rga->agents, op_right_key(op, offset), line))
+                return place;
+        }
+    }
+    if (has_next)
+        return place_below(rga, next, OP_FLAG | OP_BEHIND);
+    return at.leaf == TREE_NONE ? rga_place_after(rga, at, true) : place_last(rga, at);
+}

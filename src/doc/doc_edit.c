@@ -32,12 +32,12 @@ static struct span inserted_by(const struct diff_words_edit *edit)
 }
 
 enum weft_status doc_edit_text(struct weft_doc *doc, const uint8_t *text,
-                               const struct weft_buffer *list)
+                               const struct weft_buffer *list, bool is_rich)
 {
     struct rga *rga = doc_rga(doc);
     const struct diff_words_edit *edits = (const void *)list->data;
     size_t count = list->size / sizeof(*edits);
-    struct rga_batch batch = {.edits = count};
+    struct rga_batch batch = {.edits = is_rich ? 2 * count : count};
     for (size_t i = 0; i < count; i++) {
         struct utf8_counts gone;
         struct utf8_counts come;
@@ -52,7 +52,8 @@ enum weft_status doc_edit_text(struct weft_doc *doc, const uint8_t *text,
         uint64_t index = (uint64_t)(edits[i].old_start - text);
         status = rga_delete(rga, WEFT_UTF8, index, deleted_by(&edits[i]).size);
         if (status == WEFT_OK)
-            status = rga_insert(rga, WEFT_UTF8, index, inserted_by(&edits[i]));
+            status = (is_rich ? rga_insert_rich : rga_insert)(rga, WEFT_UTF8, index,
+                                                              inserted_by(&edits[i]));
     }
     rga_batch_end(rga);
     return status;
@@ -72,7 +73,7 @@ enum weft_status weft_doc_replace_text(struct weft_doc *doc, const uint8_t *text
     if (status == WEFT_OK)
         status = diff_words(&edits, span_of_buffer(&old), wanted);
     if (status == WEFT_OK)
-        status = doc_edit_text(doc, old.data, &edits);
+        status = doc_edit_text(doc, old.data, &edits, false);
     weft_buffer_finish(&edits);
     weft_buffer_finish(&old);
     return status;

@@ -55,9 +55,10 @@ enum weft_status doc_create_like(struct weft_doc **doc_out, const struct weft_do
 /// Makes edits that diff_words() has found, all or none.
 /// @param text The document's text, as diff_words() got it.
 /// @param list An array of struct diff_words_edit.
+/// @param is_rich Whether to insert like weft_rich_insert().
 /// @return As weft_doc_insert().
 enum weft_status doc_edit_text(struct weft_doc *doc, const uint8_t *text,
-                               const struct weft_buffer *list);
+                               const struct weft_buffer *list, bool is_rich);
 
 struct filter; // crdt/filter.h
 /// Initializes a filter with the atoms of a version. After WEFT_OK the caller calls

@@ -6,6 +6,8 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
+#include <weft/rich.h>
+
 #include "tests/support/documents.h"
 
 enum { WRITERS_MAX = 5 };
@@ -156,4 +158,110 @@ Test(interleaving, the_check_detects_interleaving_under_the_classic_policy)
     weft_buffer_finish(&text);
     replica_finish(&a);
     replica_finish(&b);
+}
+
+// --------------------------------------------------------------------------------------- rich text
+
+static void insert_rich(struct property *property, struct weft_doc *doc, uint64_t index,
+                        const char *text)
+{
+    CHECK_OK(property,
+             weft_rich_insert(doc, WEFT_UTF8, index, (const uint8_t *)text, strlen(text)));
+}
+
+/// Returns the end of the line that has a random position from `first` to `last`.
+static uint64_t pick_line_end(struct property *property, const struct weft_doc *doc, uint64_t first,
+                              uint64_t last)
+{
+    struct weft_buffer text = document_text(property, doc);
+    uint64_t index = random_between(&property->random, first, last);
+    while (index < text.size && text.data[index] != '\n')
+        index++;
+    weft_buffer_finish(&text);
+    return index;
+}
+
+/// Writes lines of dots that were typed, pasted, split and deleted. Returns the end of one.
+static uint64_t write_common_lines(struct property *property, struct weft_doc *doc)
+{
+    static const char *const texts[] = {".", "..", "\n", "\n.", ".\n.\n."};
+    struct weft_rich_value bold = {(const uint8_t *)"bold", 4, WEFT_RICH_JSON,
+                                   .json = (const uint8_t *)"{}", .json_size = 2};
+    struct weft_rich_writer *writer;
+    insert_rich(property, doc, 0, "\n");
+    CHECK_OK(property, weft_rich_writer_create(&writer, doc, WEFT_RUN_NOTES));
+    CHECK_OK(property, weft_rich_mark(writer, WEFT_CURSOR_START, WEFT_CURSOR_END,
+                                      (struct weft_rich_values){&bold, 1}));
+    CHECK_OK(property, weft_rich_commit(writer));
+    weft_rich_writer_destroy(writer);
+    for (uint64_t left = random_below(&property->random, 10); left > 0; left--) {
+        uint64_t length = weft_doc_length(doc, WEFT_UTF8);
+        uint64_t index = random_between(&property->random, 1, length);
+        if (index < length && random_permille(&property->random, 300))
+            CHECK_OK(property, weft_doc_delete(doc, WEFT_UTF8, index, 1));
+        else
+            insert_rich(property, doc, index, texts[random_below(&property->random, 5)]);
+    }
+    return pick_line_end(property, doc, 1, weft_doc_length(doc, WEFT_UTF8));
+}
+
+/// Continues the line that ends at `start` with capitals, and adds lines of small letters behind
+/// it, in any order.
+/// @param added_out What the writer has added, as a string.
+static void write_lines(char *added_out, struct property *property, struct weft_doc *doc,
+                        uint64_t start, int writer)
+{
+    uint64_t size = 0;
+    uint64_t capitals = 0;
+    for (uint64_t left = random_between(&property->random, 1, 8); left > 0; left--) {
+        uint64_t index = pick_line_end(property, doc, start, start + size);
+        bool is_shared = index == start + capitals;
+        char all[] = {(char)((is_shared ? 'A' : 'a') + writer), '\n', (char)('a' + writer), 0};
+        uint64_t first = random_below(&property->random, 2);
+        all[random_between(&property->random, first + 1, 3)] = 0;
+        insert_rich(property, doc, index, all + first);
+        capitals += is_shared && first == 0;
+        size += strlen(all + first);
+    }
+    struct weft_buffer text = document_text(property, doc);
+    memcpy(added_out, text.data + start, size);
+    added_out[size] = 0;
+    weft_buffer_finish(&text);
+}
+
+static void run_rich_round(struct property *property)
+{
+    struct replica writers[WRITERS_MAX];
+    char added[WRITERS_MAX][32];
+    int count = (int)random_between(&property->random, 2, WRITERS_MAX);
+    for (int i = 0; i < count; i++)
+        replica_init(property, &writers[i], random_next(&property->random) >> 1 | 1, NULL);
+    uint64_t start = write_common_lines(property, writers[0].doc);
+    for (int i = 1; i < count; i++)
+        replica_pull(property, writers[i].doc, writers[0].doc);
+    for (int i = 0; i < count; i++)
+        write_lines(added[i], property, writers[i].doc, start, i);
+    for (int i = 1; i < count; i++)
+        replica_pull(property, writers[0].doc, writers[i].doc);
+    struct weft_buffer text = document_text(property, writers[0].doc);
+    CHECK_OK(property, weft_buffer_append(&text, "", 1));
+    const char *merged = (const char *)text.data + start;
+    for (int i = 0; i < count; i++) {
+        char *lines = added[i] + strcspn(added[i], "\n");
+        CHECK(property, strstr(merged, lines), "the lines of %c are mixed: %s", 'a' + i, merged);
+        *lines = 0;
+        const char *found = strstr(merged, added[i]);
+        CHECK(property, found && found <= merged + strcspn(merged, "\n"),
+              "the text of %c has left its line: %s", 'A' + i, merged);
+    }
+    document_check_sound(property, writers[0].doc);
+    weft_buffer_finish(&text);
+    for (int i = 0; i < count; i++)
+        replica_finish(&writers[i]);
+}
+
+Test(interleaving, in_rich_text_a_line_keeps_its_end_and_new_lines_do_not_interleave)
+{
+    for (struct property p = property_start("lines of rich text", 3000); property_next(&p);)
+        run_rich_round(&p);
 }

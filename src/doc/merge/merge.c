@@ -157,7 +157,9 @@ static int32_t locate(const struct merger *merger, struct part local)
 static int rank_of(const struct merger *merger, struct part part)
 {
     struct span text = merger->input->texts[part.side];
-    if (tokens_starts_line(text, part.start))
+    // In rich text a "\n" begins its line, so nothing is inserted in front of an empty one.
+    if (tokens_starts_line(text, part.start) &&
+        !(merger->input->is_rich && tokens_ends_line(text, part.end)))
         return -tokens_starts_line(text, part.end);
     return tokens_ends_line(text, part.start);
 }

@@ -12,6 +12,7 @@
 #include "doc/merge/merge_rich.h"
 #include "doc/merge/tokens.h"
 #include "doc/rich/rich_tree.h"
+#include "doc/rich/rich_values.h"
 
 enum {
     /// More equal bytes than this at one end of a word stay. It is data, and may be very long.
@@ -60,7 +61,7 @@ static enum weft_status apply(struct weft_doc *doc, struct span old_text, struct
         status = weft_buffer_append(&list, &edit, sizeof(edit));
     }
     if (status == WEFT_OK && list.size > 0)
-        status = doc_edit_text(doc, old, &list);
+        status = doc_edit_text(doc, old, &list, false);
     weft_buffer_finish(&list);
     return status;
 }
@@ -78,6 +79,23 @@ static enum weft_status find_edits(struct weft_buffer *edits, const struct token
 }
 
 // ------------------------------------------------------------------------------------------ step 1
+
+/// Like apply(), for rich text. The edits before a failure are not taken back.
+static enum weft_status apply_rich(struct weft_doc *doc, struct span new_text,
+                                   const struct weft_buffer *edits)
+{
+    enum weft_status status = WEFT_OK;
+    for (size_t i = tokens_count(edits); i-- > 0 && status == WEFT_OK;) {
+        const struct diff_box *box = tokens_box(edits, i);
+        struct span text = tokens_part(new_text, box->new_start, box->new_end);
+        uint64_t index = (uint64_t)box->old_start;
+        uint64_t size = (uint64_t)(box->old_end - box->old_start);
+        status = (text.size == 0 ? weft_rich_delete : weft_doc_delete)(doc, WEFT_UTF8, index, size);
+        if (status == WEFT_OK && text.size > 0)
+            status = weft_rich_insert(doc, WEFT_UTF8, index, text.data, text.size);
+    }
+    return status;
+}
 
 enum weft_status merge_doc_replace_text(struct weft_doc *doc, struct span text)
 {
@@ -100,7 +118,8 @@ enum weft_status merge_doc_replace_text(struct weft_doc *doc, struct span text)
     for (size_t i = 0; i < tokens_count(&edits); i++)
         *tokens_box(&edits, i) = trim(*tokens_box(&edits, i), texts.old_text, text, WORD_BYTES_MAX);
     if (status == WEFT_OK)
-        status = apply(doc, texts.old_text, text, &edits);
+        status = texts.breaks_lead ? apply_rich(doc, text, &edits)
+                                   : apply(doc, texts.old_text, text, &edits);
     weft_buffer_finish(&old);
     weft_buffer_finish(&edits);
     return status;
@@ -426,7 +445,7 @@ static bool find_suggestion(void *context, const struct weft_rich_stretch *stret
     struct suggestion_search *search = context;
     int32_t at;
     search->found =
-        weft_rich_values_find(stretch->marks, "insertion") &&
+        rich_values_find_mark(stretch->marks, "insertion") &&
         !convert(&at, search->base, (int32_t)(stretch->index + stretch->length - 1), true);
     return !search->found;
 }

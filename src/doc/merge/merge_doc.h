@@ -15,7 +15,7 @@
 #include "base/bytes.h"
 
 /// Step 1 for plain text: like weft_doc_replace_text(), but a word is kept or replaced as a whole.
-/// @return As weft_doc_insert().
+/// @return As weft_doc_insert(). After an error, a rich document may have some of the edits.
 WEFT_MUST_USE enum weft_status merge_doc_replace_text(struct weft_doc *doc, struct span text);
 
 /// Version vectors, borrowed. The document consists of the operations of `local` and `remote`.

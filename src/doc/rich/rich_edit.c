@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Implements rich_edit.h and weft_rich_mend().
+// Implements rich_edit.h, weft_rich_insert(), weft_rich_delete() and weft_rich_mend().
 #include "doc/rich/rich_edit.h"
 
 #include <stdlib.h>
@@ -101,6 +101,84 @@ enum weft_status rich_edit_restored(struct weft_doc *doc, const struct filter *v
         status = weft_rich_commit(writer);
     weft_rich_writer_destroy(writer);
     return status;
+}
+
+// ------------------------------------------------------------------------- edits of the plain text
+
+enum weft_status weft_rich_insert(struct weft_doc *doc, enum weft_unit unit, uint64_t index,
+                                  const uint8_t *text, size_t text_size)
+{
+    bool rich;
+    if (weft_rich_is_rich(&rich, doc) != WEFT_OK)
+        return WEFT_NO_MEMORY;
+    // Even if all notes are undone, the blocks in which others have typed are still there.
+    rich |= doc->rich->index && doc->rich->index->has_gone;
+    return rich ? rga_insert_rich(doc_rga(doc), unit, index, (struct span){text, text_size})
+                : weft_doc_insert(doc, unit, index, text, text_size);
+}
+
+static void note_newline(void *context, const uint8_t *text, size_t size)
+{
+    *(bool *)context = size > 0 && text[0] == '\n';
+}
+
+// Returns whether the "\n" of a typed line is at an index. The index of the notes must be open.
+static bool begins_block(const struct weft_doc *doc, enum weft_unit unit, uint64_t index)
+{
+    struct weft_id id;
+    bool is_newline = false;
+    return weft_doc_read(doc, unit, index, 1, note_newline, &is_newline) == WEFT_OK && is_newline &&
+           weft_doc_id_at(&id, doc, unit, index) == WEFT_OK &&
+           rich_lines_is_typed(doc->rich->index, rich_index_atom(doc_rga(doc), id));
+}
+
+struct removal {
+    struct weft_rich_writer *writer;
+    enum weft_status status;
+};
+
+static bool remove_line(void *context, const struct weft_rich_line *line)
+{
+    struct removal *removal = context;
+    struct weft_rich_value gone = rich_values_make(NOTES_GONE, notes_word(NOTES_TRUE));
+    if (line->start != WEFT_LINE_HEADLESS)
+        removal->status =
+            weft_rich_set(removal->writer, line->id, (struct weft_rich_values){&gone, 1});
+    return removal->status == WEFT_OK;
+}
+
+// Records that the blocks in a range are removed. That has no effect until their "\n" is deleted.
+static enum weft_status note_removed(struct weft_doc *doc, enum weft_unit unit, uint64_t index,
+                                     uint64_t length)
+{
+    struct removal removal = {0};
+    enum weft_status status = weft_rich_writer_create(&removal.writer, doc, WEFT_RUN_NOTES);
+    if (status != WEFT_OK)
+        return status;
+    status = weft_rich_lines(doc, unit, index + 1, length - 1, remove_line, &removal);
+    if (status == WEFT_OK)
+        status = removal.status == WEFT_OK ? weft_rich_commit(removal.writer) : removal.status;
+    weft_rich_writer_destroy(removal.writer);
+    return status;
+}
+
+enum weft_status weft_rich_delete(struct weft_doc *doc, enum weft_unit unit, uint64_t index,
+                                  uint64_t length)
+{
+    bool rich;
+    uint64_t total = weft_doc_length(doc, unit);
+    enum weft_status status = weft_rich_is_rich(&rich, doc);
+    if (status == WEFT_OK && rich && length > 0 && index < total && length <= total - index) {
+        uint64_t end = index + length;
+        bool is_whole =
+            begins_block(doc, unit, index) && (end == total || begins_block(doc, unit, end));
+        bool slides = !is_whole && index > 0 && begins_block(doc, unit, index - 1) &&
+                      begins_block(doc, unit, end - 1);
+        index -= slides;
+        if (is_whole || slides)
+            status = note_removed(doc, unit, index, length);
+    }
+    return status == WEFT_OK ? weft_doc_delete(doc, unit, index, length) : status;
 }
 
 // ------------------------------------------------------------------------------------- moved lines
@@ -331,7 +409,8 @@ static enum weft_status run(struct edit *edit, struct weft_rich_writer *writer)
     find_edits(edit);
     if (!edit->failed)
         note_deleted_lines(edit);
-    status = edit->failed ? WEFT_NO_MEMORY : doc_edit_text(edit->doc, edit->old.data, &edit->edits);
+    status = edit->failed ? WEFT_NO_MEMORY
+                          : doc_edit_text(edit->doc, edit->old.data, &edit->edits, true);
     const struct later *later = (const void *)edit->later.data;
     for (size_t i = 0; i < edit->later.size / sizeof(*later) && status == WEFT_OK; i++)
         status = write_later(edit, writer, &later[i]);

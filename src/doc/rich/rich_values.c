@@ -61,6 +61,16 @@ struct span rich_values_get(struct weft_rich_values values, enum notes_word key)
     return rich_values_json(value);
 }
 
+const struct weft_rich_value *rich_values_find_mark(struct weft_rich_values marks, const char *type)
+{
+    for (size_t i = 0; i < marks.count; i++) {
+        struct span key = rich_values_key(&marks.all[i]);
+        if (span_is(span_split(&key, '/'), type))
+            return &marks.all[i];
+    }
+    return NULL;
+}
+
 void rich_values_sort(struct weft_buffer *buffer, size_t start)
 {
     size_t count = (buffer->size - start) / sizeof(struct weft_rich_value);

@@ -50,6 +50,10 @@ const struct weft_rich_value *rich_values_search(struct weft_rich_values values,
 /// none.
 struct span rich_values_get(struct weft_rich_values values, enum notes_word key);
 
+/// Returns the first mark of a type, whatever follows a "/" in its key, or NULL.
+const struct weft_rich_value *rich_values_find_mark(struct weft_rich_values marks,
+                                                    const char *type);
+
 /// Sorts the values of a buffer by key, from the one at byte `start` on.
 void rich_values_sort(struct weft_buffer *buffer, size_t start);
 

@@ -308,13 +308,7 @@ static bool add_exact(void *context, const struct weft_blame_run *run)
 
 static bool has_suggestion(struct weft_rich_values marks)
 {
-    for (size_t i = 0; i < marks.count; i++) {
-        struct span key = rich_values_key(&marks.all[i]);
-        struct span name = span_split(&key, '/');
-        if (span_is(name, "insertion") || span_is(name, "deletion"))
-            return true;
-    }
-    return false;
+    return rich_values_find_mark(marks, "insertion") || rich_values_find_mark(marks, "deletion");
 }
 
 enum weft_status weft_rich_mark(struct weft_rich_writer *writer, struct weft_cursor from,

@@ -38,12 +38,18 @@ enum weft_status doc_set_agent(struct weft_doc *doc, uint64_t agent)
     return weft_doc_set_agent(doc, agent);
 }
 
+__attribute__((weak)) enum weft_status core_insert(struct weft_doc *doc, uint32_t index,
+                                                   const uint8_t *text, size_t size)
+{
+    return weft_doc_insert(doc, WEFT_UTF16, index, text, size);
+}
+
 enum weft_status CORE_EXPORT(doc_insert)(struct weft_doc *doc, uint32_t index, const uint8_t *text,
                                          size_t text_size);
 enum weft_status doc_insert(struct weft_doc *doc, uint32_t index, const uint8_t *text,
                             size_t text_size)
 {
-    return weft_doc_insert(doc, WEFT_UTF16, index, text, text_size);
+    return core_insert(doc, index, text, text_size);
 }
 
 /// Inserts one key: a scalar of the basic plane. This avoids copying bytes into memory.
@@ -62,7 +68,7 @@ enum weft_status doc_insert_key(struct weft_doc *doc, uint32_t index, uint32_t s
         text[1] = (uint8_t)(0x80 | (scalar & 0x3f));
         size = 2;
     }
-    return weft_doc_insert(doc, WEFT_UTF16, index, text, size);
+    return core_insert(doc, index, text, size);
 }
 
 enum weft_status CORE_EXPORT(doc_delete)(struct weft_doc *doc, uint32_t index, uint32_t length);

@@ -290,6 +290,11 @@ static enum weft_status give_id(enum weft_status status, const struct weft_id *i
     return status;
 }
 
+enum weft_status core_insert(struct weft_doc *doc, uint32_t index, const uint8_t *text, size_t size)
+{
+    return weft_rich_insert(doc, WEFT_UTF16, index, text, size);
+}
+
 /// Answer: patches.
 enum weft_status CORE_EXPORT(rich_mend)(struct weft_doc *doc);
 enum weft_status rich_mend(struct weft_doc *doc)

@@ -3,6 +3,8 @@
 // and are first resolved to positions, without touching the document.
 #include <string.h>
 
+#include <weft/rich.h>
+
 #include "base/utf8.h"
 #include "doc/diff/diff_words.h"
 #include "node/requests/request.h"
@@ -232,9 +234,13 @@ enum weft_status request_apply_patch(struct node *node, const struct request_par
     weft_buffer_init(&patch.text, &node->allocator);
     enum weft_status status = resolve(&patch, params->body);
     const struct splice *splices = (const void *)patch.splices.data;
+    // Without a base, the sender of an X-Weft-Id counts its seqs, and notes would upset that.
+    bool may_write_notes = !params->agent || params->base.size > 0;
     for (size_t i = 0; i < count_splices(&patch) && status == WEFT_OK; i++) {
         const struct splice *each = &splices[i];
-        status = weft_doc_delete(doc, WEFT_SCALARS, each->index, each->deleted);
+        status = may_write_notes && each->text.size == 0
+                     ? weft_rich_delete(doc, WEFT_SCALARS, each->index, each->deleted)
+                     : weft_doc_delete(doc, WEFT_SCALARS, each->index, each->deleted);
         if (status == WEFT_OK)
             status =
                 weft_doc_insert(doc, WEFT_SCALARS, each->index, each->text.data, each->text.size);

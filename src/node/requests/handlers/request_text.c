@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Edits the text, and ends epochs.
 
+#include <weft/rich.h>
+
 #include "codec/format_level.h"
 #include "doc/merge/merge_doc.h"
 #include "node/access/list.h"
@@ -33,11 +35,12 @@ enum weft_status request_change_text(struct node *node, const struct request_par
     if (request_has_rich_body(params, doc))
         return request_put_rich(node, params, doc, agent);
     enum weft_status status = weft_doc_set_agent(doc, agent);
-    if (status)
+    bool rich = false;
+    if (status || (status = weft_rich_is_rich(&rich, doc)))
         return status;
     if (params->json)
         status = request_apply_patch(node, params, doc);
-    else if (params->base.size > 0)
+    else if (params->base.size > 0 || rich)
         status = merge_doc_replace_text(doc, params->body);
     else
         status = weft_doc_replace_text(doc, params->body.data, params->body.size);
