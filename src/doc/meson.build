@@ -30,6 +30,7 @@ doc_sources = files(
   'rich/rich_align.c',
   'rich/rich_comments.c',
   'rich/rich_copy.c',
+  'rich/rich_decisions.c',
   'rich/rich_edit.c',
   'rich/rich_index.c',
   'rich/rich_json.c',

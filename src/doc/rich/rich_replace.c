@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "base/json_scan.h"
+#include "doc/rich/rich_decisions.h"
 #include "doc/rich/rich_edit.h"
 #include "doc/rich/rich_index.h"
 #include "doc/rich/rich_paint.h"
@@ -56,8 +57,9 @@ struct replace {
     struct weft_buffer have;  // values
     struct weft_buffer wanted;
     struct weft_buffer changes;
-    struct weft_buffer lanes;   // struct lane each
-    struct weft_buffer scratch; // uint32_t each, or JSON
+    struct weft_buffer lanes;     // struct lane each
+    struct weft_buffer scratch;   // uint32_t each, or JSON
+    struct weft_buffer suggested; // from rich_decisions_find()
 };
 
 static struct plan *plan_at(const struct replace *replace, uint32_t node)
@@ -772,11 +774,18 @@ static enum weft_status write_all(struct replace *replace, const struct weft_ric
         return status;
     if (keep_order(replace, current) != WEFT_OK || join_text(replace) != WEFT_OK)
         return WEFT_NO_MEMORY;
+    bool decides = !SIZE_FIRST && current; // the WebAssembly module has no room for that
+    if (decides && rich_decisions_find(&replace->suggested, replace->doc) != WEFT_OK)
+        return WEFT_NO_MEMORY;
     status = initial ? weft_doc_insert_initial(replace->doc, replace->text.data, replace->text.size)
                      : edit_text(replace);
-    if (status != WEFT_OK)
-        return status;
-    return write_notes(replace);
+    if (status == WEFT_OK)
+        status = write_notes(replace);
+    if (status == WEFT_OK && decides)
+        status = weft_rich_commit(replace->writer);
+    if (status == WEFT_OK && decides)
+        status = rich_decisions_write(replace->writer, replace->doc, &replace->suggested);
+    return status;
 }
 
 // @param current The tree of the document if it is rich and can be read, otherwise NULL.
@@ -787,7 +796,7 @@ static enum weft_status run(struct weft_doc *doc, const struct weft_rich_tree *t
     struct replace replace = {.doc = doc, .tree = tree};
     struct weft_buffer *buffers[] = {
         &replace.plans,  &replace.sequence, &replace.text,  &replace.taken,   &replace.have,
-        &replace.wanted, &replace.changes,  &replace.lanes, &replace.scratch,
+        &replace.wanted, &replace.changes,  &replace.lanes, &replace.scratch, &replace.suggested,
     };
     enum weft_status status = initial
                                   ? rich_writer_create_initial(&replace.writer, doc, WEFT_RUN_NOTES)
