@@ -172,6 +172,22 @@ async function notesThatCameTooLateForARenewalAreWrittenAgain() {
     [late, "List", [["Buy", "Where?", "Ada", true, "Ada: Anywhere"], ["milk", "Oat?", "Ada", false]]]);
 }
 
+async function aBlockThatWasMovedTooLateForARenewalKeepsItsComment() {
+  const ada = await open("moved", "Ada");
+  const [milk, tea, rest] = ["Buy milk", "Buy tea", "That is all for today"].map((line) =>
+    block("paragraph", text(line)));
+  ada.rich.replace(block("doc", milk, tea, rest));
+  ada.comments.add({ from: 5, to: 9, body: "Oat?" });
+  await synced(ada);
+  ada.disconnect();
+  ada.rich.replace(block("doc", tea, rest, milk));
+  await renew("moved");
+  const ended = next(ada, "epoch");
+  ada.connect();
+  assert.equal((await ended).recovery, null);
+  assert.deepEqual([contentOf(ada), threadsOf(ada)], [[tea, rest, milk], [["milk", "Oat?", "Ada", false]]]);
+}
+
 async function formattingThatCannotBeWrittenAgainIsInTheRecoveryCopy() {
   const [ada, ben] = [await open("overtaken", "Ada"), await open("overtaken", "Ben")];
   ada.rich.replace(block("doc", ...PLAIN));
@@ -194,6 +210,7 @@ await run([
   renewingADocumentWithoutTextDoesNotDeleteIt,
   theHistoryShowsAndRestoresFormatting, notesWrittenOfflineSurviveAReload,
   notesThatCameTooLateForARenewalAreWrittenAgain, formattingThatCannotBeWrittenAgainIsInTheRecoveryCopy,
+  aBlockThatWasMovedTooLateForARenewalKeepsItsComment,
 ], { eachMs: 60000 });
 for (const each of devices) await each.stop();
 await cluster.stop();

@@ -53,7 +53,7 @@ export function makeChanges(changes, begun, doc, agent, late) {
   if (signature.length > 0) begun.apply(signature, { patches: false });
   begun.setAgent(agent);
   const from = begun.nextSeq(agent);
-  for (const { index, deleted, text } of changes) {
+  for (const { index, deleted, text } of late?.replaces ? [] : changes) {
     if (deleted > 0) begun.delete(index, deleted);
     if (text !== "") begun.insert(index, text);
   }

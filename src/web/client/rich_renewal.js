@@ -31,12 +31,14 @@ const withoutAuthors = (rich) => rich.json().replace(/"author":"(\\.|[^"\\])*"/g
 const isAlike = (one, other) => withoutAuthors(one) === withoutAuthors(other);
 
 export class LateNotes {
+  // Whether reapply() edits the text too. Unlike plain edits, that records which blocks are moved or removed.
+  replaces = false;
   #old;
   #begun;
   #isLate;
   #formatted; // whether any late notes are not comments
   #comparisons = 0;
-  /** @type {{ json: string | null, isRich: boolean, data: Values, comments: ReturnType<RichDocument["comments"]> }} */
+  /** @type {{ json: string | null, data: Values, comments: ReturnType<RichDocument["comments"]> }} */
   #wanted; // set by prepare()
 
   /**
@@ -65,7 +67,8 @@ export class LateNotes {
     const comments = old.comments();
     const renewed = byKey(this.#begun.comments());
     const json = this.#formatted && !isAlike(old, this.#begun) ? old.json() : null;
-    this.#wanted = { json, isRich: old.isRich(), data: old.values(ROOT), comments };
+    this.replaces = json !== null && (old.isRich() || this.#begun.isRich());
+    this.#wanted = { json, data: old.values(ROOT), comments };
     return (
       json !== null ||
       [...byKey(comments)].some(
@@ -76,11 +79,11 @@ export class LateNotes {
     );
   }
 
-  /** Writes the late notes into the renewed document, whose text is already that of the old one. */
+  /** Writes the late notes into the renewed document. Unless `replaces` is set, it must have the old one's text. */
   reapply() {
-    const { json, isRich } = this.#wanted;
+    const { json } = this.#wanted;
     if (json !== null) {
-      if (isRich || this.#begun.isRich()) this.#begun.replace(json);
+      if (this.replaces) this.#begun.replace(json);
       this.#reapplyData();
     }
     this.#reapplyComments();
