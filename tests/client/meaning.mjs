@@ -27,7 +27,11 @@ const secondLooks = [], { setTimeout: realTimeout } = globalThis;
 globalThis.setTimeout = (call, ms, ...rest) =>
   (ms === SECOND_LOOK_MS ? void secondLooks.push(call) : realTimeout(call, ms, ...rest));
 
-const cellOf = ($pos) => tables.cellAround($pos)?.nodeAfter.attrs.key ?? null;
+// The key of a cell; null outside of tables. New rows and columns, and holes that somebody has filled, have "".
+function cellOf($pos) {
+  const $cell = tables.cellAround($pos);
+  return $cell && ($cell.nodeAfter.attrs.key ?? "");
+}
 
 function itemOf($pos) {
   let { depth } = $pos;
@@ -53,15 +57,15 @@ function wordsOf(doc) {
 
 // What people have done, and so what the document may look like.
 class Record {
-  words = new Map(); // name -> { block, item, cell, deleted, unsure, insertion, deletion }
+  words = new Map(); // name -> { block, item, cell, moves, deleted, unsure, insertion, deletion, ... }
   formatted = []; // the blocks in which somebody has made text bold
   comments = new Map(); // body -> the names of its words
   beside = new Map(); // body -> the other words that its author saw, if it is about a single word
   replacements = new Map(); // the id of a suggestion -> { old, made, accepted, rejected }
   reshaped = new Set(); // the items that somebody has indented or lifted, or whose blocks have left them
+  keys = [];
+  mistakable = new Set(); // the blocks that were empty or hidden when a program sent an empty block without a key
   trace = [];
-  typists = new Map(); // block -> who has typed at its end
-  adders = new Map(); // block -> who has added another one behind it
   joined = new Set(); // the blocks that somebody has joined to the one before
   #groups = new Map(); // blocks that were split or joined count as one
   #count = 0;
@@ -79,12 +83,21 @@ class Record {
 
   below = (count) => Math.floor(this.random() * count);
   pick = (choices) => choices[this.below(choices.length)];
-  key = () => `k${this.#count++}`;
+  key = () => this.keys[this.keys.push(`k${this.#count++}`) - 1];
   groupOf = (key) => (this.#groups.has(key) ? this.groupOf(this.#groups.get(key)) : key);
 
   word() {
     const letters = Array.from({ length: 4 }, () => String.fromCharCode(97 + this.below(26)));
     return `${letters.join("")}${this.#count++}`;
+  }
+
+  /** Notes that a program sends a document. */
+  send(doc) {
+    const written = new Set(wordsOf(doc).map(({ block }) => block));
+    doc.descendants(({ isTextblock, attrs, childCount }) => {
+      if (!isTextblock || attrs.key || childCount > 0) return;
+      for (const key of this.keys) if (!written.has(key)) this.mistakable.add(key);
+    });
   }
 
   unite(a, b) {
@@ -97,17 +110,10 @@ class Record {
     for (const { name, block, item, cell, marks: own } of wordsOf(after)) {
       if (old.delete(name)) continue;
       if (this.words.has(name)) this.words.get(name).unsure = true; // undo has brought it back
-      else this.words.set(name, { block, item, cell, insertion: Boolean(marks.insertion.isInSet(own)) });
+      else this.words.set(name, { block, item, cell, moves: 0, insertion: Boolean(marks.insertion.isInSet(own)) });
     }
     for (const name of old) if (this.words.has(name)) this.words.get(name).deleted = true;
     return [...old];
-  }
-
-  /** Whether a word is at the end of a block where two people have added something. It may be in a new block. */
-  isContested(name) {
-    const { isAtEnd, block, follows = [] } = this.words.get(name) ?? {}, adders = this.adders.get(block)?.size ?? 0;
-    if (isAtEnd && (adders > 1 || (adders > 0 && this.typists.get(block).size > 1))) return true;
-    return follows.some((other) => this.isContested(other));
   }
 }
 
@@ -132,10 +138,11 @@ function command(call, state) {
   return result;
 }
 
-// The innermost block around the caret that has siblings and is no cell: [from, to, its depth].
+// The innermost block around the caret that its parent can do without, and that is no cell: [from, to, its depth].
 function blockAround({ selection: { $from } }, record) {
   let depth = record.below(4) === 0 ? 1 : $from.depth;
-  while (depth > 0 && ($from.node(depth - 1).childCount === 1 || $from.node(depth).type.spec.tableRole)) depth--;
+  const isNeeded = () => !$from.node(depth - 1).canReplace($from.index(depth - 1), $from.indexAfter(depth - 1));
+  while (depth > 0 && (isNeeded() || $from.node(depth).type.spec.tableRole)) depth--;
   return depth > 0 ? [$from.before(depth), $from.after(depth), depth] : [];
 }
 
@@ -245,7 +252,7 @@ function dragRow(state, record) {
 
 // ------------------------------------------------------------------------------------------------------------ playing
 
-// Puts the caret between two words. A cell that nobody has written in yet gets its names first.
+// Puts the caret between two words, in a block that has a key or is empty.
 function placeCaret(view, record) {
   const places = [];
   view.state.doc.descendants((block, pos) => {
@@ -264,27 +271,12 @@ function placeCaret(view, record) {
 const isRectangular = (doc) =>
   doc.children.every((block) => block.type !== nodes.table || !tables.TableMap.get(block).problems);
 
-// The keys of the blocks behind which a transaction has put other ones.
-function blocksBeforeNew({ before, doc, mapping }) {
-  const kept = new Set(), found = [];
-  let last = null;
-  before.descendants(({ isTextblock }, pos) => {
-    const { deletedAfter, pos: now } = mapping.mapResult(pos);
-    if (isTextblock && !deletedAfter) kept.add(now);
-  });
-  doc.descendants(({ isTextblock, attrs }, pos) => {
-    if (isTextblock && !kept.has(pos)) found.push(last);
-    if (isTextblock) last = attrs.key;
-  });
-  return found;
-}
-
 // Makes one edit in a view. Returns the names of the words that it has deleted.
 function edit(view, action, record) {
   if (!placeCaret(view, record)) return [];
   const { state } = view, { $from } = state.selection, { key } = $from.parent.attrs;
   if (!key && action !== type && action !== changeTable) return [];
-  const all = [action(state, record)].flat(), tr = all.at(-1), around = wordsAround(state);
+  const all = [action(state, record)].flat(), tr = all.at(-1);
   if (!tr || !isRectangular(tr.doc)) return [];
   try {
     tr.doc.check();
@@ -293,15 +285,8 @@ function edit(view, action, record) {
   }
   for (const each of all) view.dispatch(each);
   const deleted = record.compare(state.doc, tr.doc);
-  for (const block of blocksBeforeNew(tr)) record.adders.set(block, new Set(record.adders.get(block)).add(view));
   for (const { slice } of action === dragBlock || action === cutAndPaste ? tr.steps : [])
-    for (const { name } of wordsOf(nodes.doc.create(null, slice.content))) record.words.get(name).moved = true;
-  if (action === type) {
-    const word = record.words.get(wordsOf(tr.doc).find(({ from }) => from > $from.pos).name);
-    word.follows = around.map(({ name }) => name).filter((name) => record.words.get(name)?.block !== key);
-    word.isAtEnd = around.every(({ name, to }) => to <= $from.pos || record.words.get(name)?.isAtEnd);
-    if (word.isAtEnd) record.typists.set(key, new Set(record.typists.get(key)).add(view));
-  }
+    for (const { name } of wordsOf(nodes.doc.create(null, slice.content))) record.words.get(name).moves++;
   if (tr.getMeta("decision"))
     for (const name of deleted) record.words.get(name).deleted = record.words.get(name).erased;
   else for (const name of deleted) if (record.words.has(name)) record.words.get(name).erased = true;
@@ -351,7 +336,10 @@ async function editOverHttp(program, action, record) {
   const isStale = program.read && record.below(2) === 0;
   const { doc, base } = isStale ? program.read : await readJson(program.name);
   const view = new View(EditorState.create({ doc }));
-  edit(view, action, record);
+  const known = new Set(record.words.keys());
+  for (const name of edit(view, action, record)) record.words.get(name).deletedByProgram = true;
+  for (const [name, word] of record.words) word.byProgram ||= !known.has(name);
+  record.send(view.state.doc);
   await request(program.name, isStale ? `?base=${base}` : "", "PUT", JSON_TYPE, JSON.stringify(view.state.doc));
   program.read = await readJson(program.name);
 }
@@ -363,10 +351,22 @@ async function editMarkdown({ name }, record) {
   const word = record.pick(wordsOf(doc).filter(isInside)), made = record.word();
   if (!word) return;
   await request(name, "", "PUT", "text/markdown", text.replace(RegExp(`${word.name}\\b`), `$& ${made}`));
-  record.words.set(made, { block: word.block, item: word.item, cell: word.cell, follows: [word.name] });
+  record.words.set(made, { block: word.block, item: word.item, cell: word.cell, moves: 0, byProgram: true });
 }
 
 // -------------------------------------------------------------------------------------------------------------- rules
+
+// Each exception to these rules has its row in docs/reference/guarantees.md.
+
+// A program does not say between which two spaces it has put a word. A deleted word may come back right beside it.
+function separate(word, record) {
+  const [, ...names] = /^([a-z]{4}\d+)([a-z]{4}\d+)$/.exec(word.name) ?? [];
+  const hasReturned = (name) => record.words.get(name)?.unsure ||
+    [...record.replacements.values()].some(({ made, accepted, rejected }) => made === name && accepted && rejected);
+  if (!names.some((name, i) => record.words.get(name)?.byProgram && hasReturned(names[1 - i]))) return [word];
+  const at = word.from + names[0].length;
+  return [{ ...word, name: names[0], to: at, marks: [] }, { ...word, name: names[1], from: at, marks: [] }];
+}
 
 function checkWords(words, record) {
   const names = words.map(({ name }) => name), decided = new Map();
@@ -374,11 +374,12 @@ function checkWords(words, record) {
   for (const { old, made, accepted, rejected, unsure } of record.replacements.values()) {
     if (accepted || rejected) decided.set(old, unsure ? null : !accepted).set(made, unsure ? null : Boolean(accepted));
   }
-  for (const [name, { deleted, unsure, erased, moved }] of record.words) {
+  for (const [name, { deleted, deletedByProgram, unsure, erased, moves }] of record.words) {
     const count = names.filter((other) => other === name).length;
     // Undoing a move and undoing the deletion of its copy each bring back a word.
-    assert(count <= 1 || (unsure && erased && moved), `each word once: ${name} is there ${count} times`);
+    assert(count <= 1 || (unsure && erased && moves > 0), `each word once: ${name} is there ${count} times`);
     if (unsure || decided.get(name) === null) continue;
+    if (deletedByProgram && moves > 1) continue; // it may have deleted one of two copies
     if (deleted) assert(count === 0, `deleted words stay deleted: ${name}`);
     else if (decided.has(name)) assert.equal(count === 1, decided.get(name),
       `one text of a replacement stays: ${name}`);
@@ -387,12 +388,14 @@ function checkWords(words, record) {
 }
 
 function checkPlaces(words, record) {
-  for (const { name, block, item, cell } of words.filter((word) => !record.isContested(word.name))) {
+  for (const { name, block, item, cell } of words) {
     const meant = record.words.get(name);
     if (record.joined.has(meant.block)) continue; // it may be joined to a block that somebody has put in between
+    if (block === null && record.mistakable.has(meant.block)) continue;
     assert(!meant.block || record.groupOf(block) === record.groupOf(meant.block), `words keep their block: ${name}`);
     assert(!meant.item || record.reshaped.has(meant.item) || item === meant.item, `words keep their item: ${name}`);
-    assert(!meant.cell || !cell || cell === meant.cell, `words keep their cell: ${name}`);
+    assert(cell === meant.cell || (cell !== null && meant.cell !== null && !(cell && meant.cell)),
+      `words keep their cell: ${name}`);
   }
 }
 
@@ -444,7 +447,7 @@ async function playStep(record, writers, program, { actions, overHttp }) {
 }
 
 async function check(name, record, writers) {
-  const { view } = writers[0], { doc } = view.state, words = wordsOf(doc);
+  const { view } = writers[0], { doc } = view.state, words = wordsOf(doc).flatMap((word) => separate(word, record));
   record.trace.push(`end: ${doc}`);
   for (const { view: other, errors } of writers)
     assert(other.state.doc.eq(doc) && errors.length === 0, `equal editors: ${errors}`);
@@ -495,14 +498,14 @@ async function printReduced(seed, steps, options, result) {
   diagnostic([`seed ${seed}`, ...result.trace, result.failure].join("\n"));
 }
 
-async function rounds(options) {
+async function rounds(options, first = SEED, count = ROUNDS) {
   const failures = [], steps = Array.from({ length: STEPS }, (_, i) => i + 1);
-  for (let seed = SEED; seed < SEED + ROUNDS; seed++) {
+  for (let seed = first; seed < first + count; seed++) {
     const result = await play(seed, steps, options);
     if (result) failures.push(`seed ${seed}: ${result.failure}`);
     if (result && process.env.WEFT_TRACE) await printReduced(seed, steps, options, result);
   }
-  assert(failures.length === 0, `${failures.length} of ${ROUNDS} rounds failed\n${failures.join("\n")}`);
+  assert(failures.length === 0, `${failures.length} of ${count} rounds failed\n${failures.join("\n")}`);
 }
 
 const TYPING = [type, type, type, type, erase, add, remove, remove, enter, changeTable, changeTable, comment];
@@ -515,8 +518,10 @@ const textKeepsItsBlock = () =>
 const marksAndSuggestionsStayWithTheirText = () =>
   rounds({ actions: [...TYPING, ...MARKING, join], overHttp: [type, add, embolden, editMarkdown] });
 
-const editsAndCommentsFollowWhatIsMoved = () =>
-  rounds({ actions: [...TYPING, ...MOVING], overHttp: [type, erase, dragBlock] });
+const WITH_MOVES = { actions: [...TYPING, ...MOVING], overHttp: [type, erase, dragBlock] };
+const editsAndCommentsFollowWhatIsMoved = () => rounds(WITH_MOVES);
+const threeMoversLeaveOneCopy = () => rounds(WITH_MOVES, 20190, 1);
+const aLineBreakThatComesBackIsMergedOnlyOnce = () => rounds(WITH_MOVES, 30370, 1);
 
 const allOfThatTogether = () => rounds({
   actions: [...TYPING, ...TYPING, ...SHAPING, ...MARKING, ...MOVING],
@@ -525,5 +530,6 @@ const allOfThatTogether = () => rounds({
 
 await run([
   textKeepsItsBlock, marksAndSuggestionsStayWithTheirText, editsAndCommentsFollowWhatIsMoved, allOfThatTogether,
+  threeMoversLeaveOneCopy, aLineBreakThatComesBackIsMergedOnlyOnce,
 ], { eachMs: ROUNDS * 60000 });
 await cluster.stop();

@@ -8,7 +8,8 @@ import { binding, load } from "./editors.mjs";
 import { schema, Writer } from "./plain_editors.mjs";
 
 const { Schema } = await load("prosemirror-model"), { TextSelection } = await load("prosemirror-state");
-const { addRowAfter, moveTableColumn, moveTableRow } = await load("prosemirror-tables");
+const { addColumnAfter, addRowAfter, deleteColumn, deleteRow, moveTableColumn, moveTableRow } =
+  await load("prosemirror-tables");
 
 const cluster = await Cluster.start(1), [node] = cluster.nodes, { marks } = schema;
 const make = (type) => (...content) =>
@@ -46,8 +47,8 @@ class Scene {
     for (const { view } of this.writers) assert.equal(String(view.state.doc), `doc(${blocks.join(", ")})`);
   }
 
-  async put(type, body) {
-    assert((await fetch(`${this.url}?rich=1`, { method: "PUT", headers: { "Content-Type": type }, body })).ok);
+  async put(type, body, query = "") {
+    assert((await fetch(`${this.url}?rich=1${query}`, { method: "PUT", headers: { "Content-Type": type }, body })).ok);
   }
 
   read = async (type) => (await fetch(this.url, { headers: { Accept: type } })).text();
@@ -101,6 +102,14 @@ const acceptingWinsOverRejectingEvenWithoutAnEditor = () => Scene.play([REPLACEM
   await scene.sync();
   assert.equal(await scene.read("text/markdown"), "a dog\n");
 });
+
+const decisionAgainstAProgram = (decide, sent) => Scene.play([REPLACEMENT], async (scene, ada) => {
+  decide(ada);
+  await scene.put(JSON_TYPE, JSON.stringify(make("doc")(p(sent))));
+  await scene.shows(p("a small dog"));
+});
+const acceptingWinsOverAProgramThatRejects = () => decisionAgainstAProgram(accept, "a big dog");
+const aProgramThatAcceptsWinsOverRejecting = () => decisionAgainstAProgram(reject, "a small dog");
 
 const aDecisionThatWasUndoneDoesNotCount = () => Scene.play([REPLACEMENT], async (scene, ada, ben) => {
   accept(ada);
@@ -156,6 +165,14 @@ const twoDragsLeaveOneBlockAndEitherMayUndo = () => Scene.play([p("one"), p("two
   }
 });
 
+const deletingOneOfTwoCopiesDeletesBoth = () => Scene.play([p("one"), p("two")], async (scene, ada, ben) => {
+  dragToEnd(ada.at("one|")).change((tr) => tr.delete(5, 10));
+  dragToEnd(ben.at("one|"));
+  await scene.shows(p("two"));
+  undo(ada);
+  await scene.shows(p("two"), p("one"));
+});
+
 const aSentenceThatIsCutAndPastedKeepsItsCommentAndLateText = () =>
   Scene.play([p("We sail at nine. Bring food."), p("Plan: ")], async (scene, ada, ben) => {
     comment(ben, "|nine|");
@@ -208,6 +225,53 @@ const theEndOfALineThatIsCutFollowsItButNotTheNextLine = () => Scene.play(ERRAND
   await scene.shows(p("PlanCall the bank now"), p("end!"));
   assert.deepEqual(quotesOf(ada), ["bank now"]);
 });
+
+const addBlock = (writer, text) => writer.change((tr) => tr.insert(tr.selection.$from.after(), p(text)));
+
+const textAtTheEndOfABlockStaysOutOfNewBlocks = () => Scene.play(ERRANDS, async (scene, ...writers) => {
+  for (const [writer, name] of [[writers[0], "a"], [writers[1], "b"]]) addBlock(writer.at("Plan|"), name).type(name);
+  await scene.sync();
+  assert.match(writers[0].view.state.doc.children.map(({ textContent }) => textContent).join(),
+    /^Plan(ab|ba),(a,b|b,a),Call/);
+});
+
+const theDeletedEndOfABlockComesBackInThatBlock = () => Scene.play(ERRANDS, async (scene, ada, ben) => {
+  ada.at("Call| the bank|").change((tr) => tr.deleteSelection());
+  await scene.sync();
+  addBlock(ben.at("Call|"), "Shop");
+  await scene.sync();
+  undo(ada);
+  await scene.shows(p("Plan"), p("Call the bank"), p("Shop"), p("end"));
+});
+
+const aProgramTypesIntoAnEmptyCellBesideANewOne = () => Scene.play([table("a|"), p("end")], async (scene, ada) => {
+  const base = (await fetch(scene.url)).headers.get("X-Weft-Version");
+  addColumnAfter(ada.change((tr) => tr.setSelection(TextSelection.create(tr.doc, 9))).view.state, ada.view.dispatch);
+  await scene.sync();
+  await scene.put(JSON_TYPE, JSON.stringify(make("doc")(table("a|b"), p("end"))), `&base=${base}`);
+  await scene.shows(table("a|b|"), p("end"));
+});
+
+const aDeletedEmptyCellIsNotMovedIntoAHole = () => Scene.play([table("|a", "b|c")], async (scene, ada, ben) => {
+  deleteRow(ben.at("b|").view.state, ben.view.dispatch);
+  ada.at("b|").type("!");
+  await scene.sync();
+  ben.change((tr) => tr.insertText("late", 4));
+  deleteColumn(ada.at("!|").view.state, ada.view.dispatch);
+  await scene.shows(table("late|a", "|"));
+});
+
+async function aLineThatAProgramDeletesFromThePlainTextKeepsLateText() {
+  const heading = make("heading"), patchOf = (find) => JSON.stringify({ find, replace: "" });
+  for (const [method, body] of [["PUT", "\nPlan\nend"], ["PATCH", patchOf("Call\n")], ["PATCH", patchOf("\nCall")]]) {
+    await Scene.play([p("Plan"), heading("Call"), p("end")], async (scene, ada) => {
+      ada.at("Call|").type(" Ben");
+      const headers = { "Content-Type": method === "PUT" ? "text/plain" : "application/json" };
+      assert((await fetch(scene.url, { method, headers, body })).ok);
+      await scene.shows(p("Plan"), heading(" Ben"), p("end"));
+    });
+  }
+}
 
 const CITATION = p("See", footnote("Smith, page"), ".");
 
@@ -299,5 +363,9 @@ await run([
   theMoverCarriesTheTextOfSomebodyWhoHasLeft, twoPeopleTypeInOneFootnote,
   aFootnoteOfVersion010StaysAsItIsUntilItIsEdited, imagesInMarkdownAreShownByASchemaThatHasThemAsBlocks,
   aSchemaWithOneTopBoxShowsWhatIsBesideIt, aPluginThatNamesBlocksWritesNothingIntoAnEmptyDocument,
+  acceptingWinsOverAProgramThatRejects, aProgramThatAcceptsWinsOverRejecting, deletingOneOfTwoCopiesDeletesBoth,
+  textAtTheEndOfABlockStaysOutOfNewBlocks, theDeletedEndOfABlockComesBackInThatBlock,
+  aProgramTypesIntoAnEmptyCellBesideANewOne, aLineThatAProgramDeletesFromThePlainTextKeepsLateText,
+  aDeletedEmptyCellIsNotMovedIntoAHole,
 ], { eachMs: 60000 });
 await cluster.stop();

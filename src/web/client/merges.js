@@ -2,7 +2,7 @@
 // Completes the merges that take an edit, because the text can only be where it was inserted.
 //
 //     two people moved the same text               the older copy is moved onto the newer one
-//     text was deleted while it was moved          its copy is deleted
+//     text was deleted while it was moved          its copy is deleted; so is the second copy of two movers
 //     text was typed into text that was moved      it is moved into the copy
 //     text was formatted while it was moved        its copy is formatted, by the mover
 //     a move was undone                            the copy counts as moved back
@@ -273,10 +273,10 @@ export class Merges {
     const { core } = this.#notes;
     if (!move.every((run) => this.#isMoved(run))) return;
     const rivals = others.filter((other) => other !== move && other.every((run) => this.#isMoved(run)));
-    for (const rival of rivals) {
-      const isOurs = this.isOwn(move[0].note) || this.isOwn(rival[0].note);
-      if (isOurs && isNewer(rival[0], move[0])) this.#mergeCopies(move, rival);
-    }
+    // Each element goes to its newest copy only. Otherwise two clients could each keep the copy that the other deletes.
+    const settled = new Set();
+    for (const rival of rivals.sort(([a], [b]) => (isNewer(a, b) ? -1 : 1)))
+      if (isNewer(rival[0], move[0])) this.#mergeCopies(move, rival, settled);
     if (forAll || !this.isOwn(move[0].note)) {
       const moved = (forAll ? rivals : rivals.filter(([{ note }]) => this.isOwn(note))).flat();
       const deletes = core.deletes(move).filter(({ atom }) => this.isOwn(atom) !== forAll);
@@ -313,11 +313,21 @@ export class Merges {
     for (const { from, to } of ranges) this.#document.text.delete(from, to - from);
   }
 
+  // Whether two copies of an element are one by now. follow() does not see that if mending has given a "\n" back.
+  #isMerged(first, copy) {
+    if (first === copy || !this.#isNewline(first)) return first === copy;
+    const index = this.#notes.indexOf(first);
+    const leadsToCopy = (run) =>
+      sharedOffsets(run, { first, length: 1 }).some((offset) => idAfter(run.copy, offset) === copy);
+    return this.#notes.core.moves(index, index).some(leadsToCopy);
+  }
+
   /**
    * @param {RecordedMove[]} loser
    * @param {RecordedMove[]} winner
+   * @param {Set<string>} settled the moved elements to skip; it adds those of the winner
    */
-  #mergeCopies(loser, winner) {
+  #mergeCopies(loser, winner, settled) {
     const { core } = this.#notes;
     const pairs = loser.flatMap((run) => {
       const found = winner.flatMap((other) =>
@@ -330,8 +340,18 @@ export class Merges {
       const untilOf = (offset) => (offset + 1 < run.length ? "next" : run.until);
       return found.sort((a, b) => a.offset - b.offset).map((pair) => ({ ...pair, until: untilOf(pair.offset) }));
     });
-    const open = pairs.filter(({ first, copy }) => first !== copy);
-    if (!open.some(({ first }) => core.isVisible(first)) || !open.some(({ copy }) => core.isVisible(copy))) return;
+    let open = pairs.filter(({ source, first, copy }) => !settled.has(source) && !this.#isMerged(first, copy));
+    for (const { source } of pairs) settled.add(source);
+    const deleted = ["first", "copy"].filter((side) => !open.some((pair) => core.isVisible(pair[side])));
+    if (deleted.length === 2) return;
+    for (const side of deleted) {
+      // Only the user's own deletes count. A node may have dropped this copy because there is another one.
+      const deletes = core.deletes(open.map((pair) => ({ first: pair[side], length: 1 })));
+      const own = deletes.filter(({ atom }) => this.isOwn(atom));
+      open = open.filter((pair) => contains(own, pair[side]));
+    }
+    const isOurs = deleted.length > 0 || this.isOwn(loser[0].note) || this.isOwn(winner[0].note);
+    if (!isOurs || open.length === 0) return;
     const moves = open.map(({ own, first, copy, until }, i) => {
       const isCut = until === "next" && open[i + 1]?.first !== idAfter(first, 1);
       return { first, length: 1, copy, until: first !== own || isCut ? null : until };

@@ -260,10 +260,11 @@ export class Notes {
   /**
    * @param {number} index
    * @param {string} text
+   * @param {boolean} mayBeMoved whether it can be the copy of text that was deleted
    */
-  insert(index, text) {
+  insert(index, text, mayBeMoved = true) {
     this.#document.text.insert(index, text);
-    if (this.#pending === null) return;
+    if (this.#pending === null || !mayBeMoved) return;
     const { cuts, insertions } = this.#pending;
     if (cuts.length > 0 || (text.length > 1 && !this.#clipboard.isEmpty))
       insertions.push({ text, id: this.idAt(index) });

@@ -370,12 +370,13 @@ class Writer {
   // Inserts the new tokens at #at, and sets the values of embeds.
   #writeTokens(tokens) {
     const { notes } = this;
+    const areFillers = tokens.every(({ text, item }) => text === LINE && item.partner); // the user saw them before
     tokens.forEach((token, i) => {
       if (!token.partner && (i === 0 || tokens[i - 1].partner)) {
         let text = "";
         for (let end = i; end < tokens.length && !tokens[end].partner; end++)
           text += CHARACTERS.get(tokens[end].text) ?? wellFormed(tokens[end].text);
-        notes.insert(this.#at, text);
+        notes.insert(this.#at, text, !areFillers);
         this.inserted += text.length > 2 ? text.length : [...text].length;
       }
       token.index = this.#at;
