@@ -119,6 +119,7 @@ bool notes_read_pair(struct notes_pair *pair_out, struct notes_reader *reader);
 /// What a run of notes amounts to.
 struct notes_extent {
     uint64_t value_bytes; // of its header and its pairs; shared strings count each time
+    uint64_t mentions;    // in its values for `data`
     bool creates;         // it has a NEW
     bool sets_shown;      // it has a value for $shown
 };
@@ -129,6 +130,10 @@ struct notes_extent {
 /// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY. Cost: O(payload).
 enum weft_status notes_measure(struct notes_extent *extent_out, const struct weft_run *run,
                                const struct weft_allocator *allocator);
+
+/// Returns the people whom a comment mentions: a JSON object with their names by their ids.
+/// @param data The comment's value for `data`: trimmed, valid JSON, or empty. Borrowed.
+struct span notes_find_mentions(struct span data);
 
 // ----------------------------------------------------------------------------------------- writing
 

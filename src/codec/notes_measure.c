@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Checks a whole run of notes, and measures it.
 #include "base/json_scan.h"
+#include "base/spans.h"
 #include "base/utf8.h"
 #include "codec/notes.h"
 
@@ -8,7 +9,26 @@
 struct string {
     struct span text;
     bool is_json;
+    uint64_t mentions; // if it is used as a comment's data
 };
+
+struct span notes_find_mentions(struct span data)
+{
+    if (span_begins(data, span_of_text("{")))
+        for (struct span key, value; json_scan_next(&data, &key, &value);)
+            if (span_is(json_scan_trim(key), "\"mentions\"") &&
+                json_scan_trim(value).data[0] == '{')
+                return json_scan_trim(value);
+    return span_of_text("{}");
+}
+
+static uint64_t count_mentions(struct span data)
+{
+    uint64_t count = 0;
+    for (struct span rest = notes_find_mentions(data), id, name; json_scan_next(&rest, &id, &name);)
+        count++;
+    return count;
+}
 
 static bool is_json(struct span text)
 {
@@ -21,7 +41,7 @@ static enum weft_status find_string(struct string *string_out, struct weft_buffe
 {
     if (string.index < NOTES_TABLE_COUNT) {
         struct span word = notes_word(string.index);
-        *string_out = (struct string){word, is_json(word)};
+        *string_out = (struct string){word, is_json(word), 0};
         return WEFT_OK;
     }
     if (!string.fresh.data) {
@@ -30,7 +50,9 @@ static enum weft_status find_string(struct string *string_out, struct weft_buffe
     }
     if (!utf8_is_valid(string.fresh))
         return WEFT_MALFORMED;
-    *string_out = (struct string){string.fresh, is_json(string.fresh)};
+    *string_out = (struct string){string.fresh, is_json(string.fresh), 0};
+    if (string_out->is_json)
+        string_out->mentions = count_mentions(string.fresh);
     return weft_buffer_append(strings, string_out, sizeof(*string_out));
 }
 
@@ -48,6 +70,7 @@ static enum weft_status measure_pair(struct notes_extent *extent, struct weft_bu
     if (status != WEFT_OK)
         return status;
     extent->value_bytes += NOTES_PAIR_BYTES + key.text.size + value.text.size;
+    extent->mentions += span_is(key.text, "data") ? value.mentions : 0;
     extent->sets_shown |= span_equal(key.text, notes_word(NOTES_SHOWN));
     return value.is_json ? WEFT_OK : WEFT_MALFORMED;
 }

@@ -36,6 +36,7 @@ doc_sources = files(
   'rich/rich_json.c',
   'rich/rich_lines.c',
   'rich/rich_marks.c',
+  'rich/rich_mentions.c',
   'rich/rich_merge.c',
   'rich/rich_moves.c',
   'rich/rich_paint.c',

@@ -71,6 +71,40 @@ async function aMentionAndItsReplyAppearUnderForMe() {
   await leave(ada, ben);
 }
 
+async function editingACommentChangesWhomItMentions() {
+  await create("Door", "The door sticks.\n");
+  const eli = await open("Eli", "Door");
+  await select(eli, "sticks.", true);
+  await eli.keyboard.type(" Again.");
+  await eli.waitForSelector("#state:text-is('Saved')");
+  await eli.click(".bar > a");
+  await eli.click("#tab_me");
+  await becomes(() => isColleague("Eli"), true);
+  const fay = await open("Fay", "Door");
+  await select(fay, "door");
+  await fay.keyboard.press("Control+Alt+m");
+  await fay.waitForSelector("#cards textarea:focus");
+  await fay.keyboard.type("Oil it");
+  await fay.keyboard.press("Control+Enter");
+  async function edit() {
+    await press(fay, "More", "#cards");
+    await press(fay, "Edit", "dialog[open]");
+    await fay.waitForSelector("#cards .editing textarea:focus");
+    await fay.keyboard.press("Control+a");
+  }
+  await edit();
+  await fay.keyboard.type("@el");
+  await fay.click("#choices :text('Eli')");
+  await fay.keyboard.type("oil it");
+  await fay.keyboard.press("Control+Enter");
+  await becomes(() => texts(eli, "#documents .line"), ["Fay: @Eli oil it"]);
+  await edit();
+  await fay.keyboard.type("I'll oil it");
+  await fay.keyboard.press("Control+Enter");
+  await eli.waitForSelector("#none_title:text-is('Nothing for you right now')");
+  await leave(eli, fay);
+}
+
 async function aMentionRevealsNothing() {
   await create("open/Menu", "Soup today.\n");
   await create("Salaries", "Nobody else may know.\n");
@@ -303,7 +337,8 @@ async function linksToDocumentsOpenInTheSameTabAndShareOffersTheAddress() {
   await leave(page, viewer);
 }
 
-await runWithTeam([aMentionAndItsReplyAppearUnderForMe, aMentionRevealsNothing, documentsMoveToFoldersAndGetStars,
+await runWithTeam([aMentionAndItsReplyAppearUnderForMe, editingACommentChangesWhomItMentions,
+  aMentionRevealsNothing, documentsMoveToFoldersAndGetStars,
   aReloadKeepsTheModeTheDraftsAndThePlace, anInputMethodReplacesASelectionWhileSuggesting,
   slashKnowsCommonNamesAndOnlyCodeLoadsGrammars, tablesFitTheirContentAlsoInPrint,
   findHasOptionsAndDrawsOnlyWhatIsNearTheScreen, linksToDocumentsOpenInTheSameTabAndShareOffersTheAddress],

@@ -217,6 +217,51 @@ async function webhooksHaveKindsAndAuthorsAndNoDocumentHoldsUpAnother() {
   assert(["kinds/refused", "kinds/silent"].every((bad) => bad in readState("kinds.json").pending));
 }
 
+async function mentionsAreReportedOnceAndCannotFloodTheTarget() {
+  const target = await startTarget(), name = "mentions/plan", device = new Device(node);
+  const mentioned = () => target.of(name).flatMap(({ data }) => data.person?.id ?? []);
+  const changes = () => target.of(name).filter(({ type }) => type === "document.changed").length;
+  put("mentions.token", token());
+  const hook = startHook("--to", target.url, "--token", "mentions.token", "--state", "mentions.json",
+    "--prefix", "mentions/");
+  await until("it has a position", () => readState("mentions.json").since);
+  const doc = await device.open(name, { rich: true, token: token() });
+  const content = Array.from({ length: 300 }, (_, id) => ({ type: "mention", attrs: { id: `${id}` } }));
+  doc.rich.replace({ type: "doc", content: [{ type: "paragraph", content }] });
+  await until("the change follows its mentions", () => mentioned().length > 0 && changes() > 0 &&
+    target.of(name).at(-1).type === "document.changed");
+  assert.equal(mentioned().length, 200);
+  const id = doc.comments.add({ from: 1, to: 2, body: "@Bo", data: { mentions: { bo: "Bo" } } });
+  await until("Bo is mentioned", () => mentioned().includes("bo"));
+  doc.comments.edit(id, "@Bo @Cem", { mentions: { bo: "Bo", cem: "Cem" } });
+  await until("Cem is mentioned", () => mentioned().includes("cem"));
+  assert.deepEqual(mentioned().slice(200), ["bo", "cem"]);
+  await device.stop();
+  hook.kill("SIGTERM");
+  await hook.exited;
+}
+
+async function aCommentCannotNameItsOwnAuthor() {
+  const target = await startTarget(), name = "forged/plan";
+  put("forged.token", token());
+  const hook = startHook("--to", target.url, "--token", "forged.token", "--state", "forged.json",
+    "--prefix", "forged/");
+  await until("it has a position", () => readState("forged.json").since);
+  // Bo makes a document in which Ada's comment was renewed, and so names its author. Then he imports that.
+  await request("PUT", "draft", "Monday");
+  await request("POST", "draft", '{"from":0,"to":6,"body":"I agree"}', { query: "/comments" });
+  await request("POST", "draft", undefined, { query: "/renew" });
+  put("bo.token", token(3600, "bo"));
+  const copy = start(process.env.WEFT_BINARY, "copy", node.origin, "draft", node.origin, name, "--token", "bo.token");
+  assert.equal((await copy.exited)[0], 0, copy.output);
+  const { comments: [{ id }] } = JSON.parse(await request("GET", name, undefined, { query: "/comments" }));
+  await request("POST", name, JSON.stringify({ thread: id, body: "Really?" }), { query: "/comments" });
+  const { data } = await until("the reply arrives", () => target.of(name).find((hook) => hook.data.comment));
+  assert.deepEqual(data.participants.map(({ status, via }) => [status, via]), [["passed_on", "bo"]]);
+  hook.kill("SIGTERM");
+  await hook.exited;
+}
+
 async function aNodeThatLacksADocumentNeitherDeletesNorHidesIt() {
   const target = await startTarget();
   let reads = 0;
@@ -382,6 +427,7 @@ await run([
   aModelListsSearchesReadsAndEditsThroughMcp, everyBodyCanBeSentAsJsonOrAsBytes,
   webhooksHaveKindsAndAuthorsAndNoDocumentHoldsUpAnother, theMailExampleWritesAboutMentionsAndReplies,
   aLongHistoryIsReadOnce, aNodeThatLacksADocumentNeitherDeletesNorHidesIt,
+  mentionsAreReportedOnceAndCannotFloodTheTarget, aCommentCannotNameItsOwnAuthor,
 ]);
 for (const child of children) child.kill();
 await Promise.all(children.map(({ exited }) => exited));

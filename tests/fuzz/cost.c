@@ -40,7 +40,7 @@ static const struct {
     uint64_t steps_per_byte_max;
 } tasks[] = {{"apply", 1000},   {"load", 1000},     {"summarize", 1000},
              {"authors", 1000}, {"comments", 1000}, {"render", 30000},
-             {"index", 10000},  {"renew", 10000},   {"restore", 1000}};
+             {"index", 1000},   {"renew", 10000},   {"restore", 1000}};
 
 // ----------------------------------------------------------------------------------------- grammar
 
@@ -506,6 +506,10 @@ static const char *const seeds[] = {
     "00112003030000000 6402200000057m000 00011000000000000 00011000000000000 00011000000000000",
     // comments on text that was moved very often
     "00011001000300000 10011000000300000 540112000553gj000 6402100005035h16i 00011000000000000",
+    // the same with long moves, in which each end of a comment must be searched for
+    "000111010013000ic 1001104000530m3g0 510122000453gj400 6403100005035h16i 00012000000000000",
+    // embeds, whose positions in bytes take long to find
+    "500004002424a31bm 0310125121558j3a5 2112244553302446k 301214010103i20h2 040301400422mk4a4",
     // exact marks with many pairs, on elements that others are between
     "00011001000300000 01021002000000000 540112000502i03a0 00011000000000000 00011000000000000",
     // removed lines that refer to each other

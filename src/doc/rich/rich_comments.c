@@ -6,6 +6,7 @@
 
 #include "base/hex.h"
 #include "base/json_scan.h"
+#include "doc/history/authors.h"
 #include "doc/rich/rich_index.h"
 #include "doc/rich/rich_values.h"
 
@@ -284,5 +285,18 @@ enum weft_status rich_comments_find_author(struct weft_author *author_out,
         weft_author_parse(author_out, scratch->data, scratch->size);
     if (author_out->name_size > WEFT_NAME_BYTES_MAX || author_out->via_size > WEFT_NAME_BYTES_MAX)
         author_out->name_size = author_out->via_size = 0;
+    return WEFT_OK;
+}
+
+enum weft_status rich_comments_find_sender(uint8_t person_out[WEFT_PERSON_BYTES],
+                                           const struct weft_doc *doc, struct weft_id note)
+{
+    struct authors_index *index;
+    if (authors_open(&index, doc) != WEFT_OK)
+        return WEFT_NO_MEMORY;
+    struct span sender = authors_identify(index, note).sender;
+    if (sender.size == 0)
+        return WEFT_NOT_FOUND;
+    memcpy(person_out, sender.data, WEFT_PERSON_BYTES);
     return WEFT_OK;
 }

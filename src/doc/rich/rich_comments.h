@@ -15,4 +15,17 @@ WEFT_MUST_USE enum weft_status rich_comments_find_author(struct weft_author *aut
                                                          const struct weft_doc *doc,
                                                          const struct weft_rich_comment *comment);
 
+/// Returns whether a node got a comment from a guest, whoever wrote it.
+static inline bool rich_comments_is_from_guest(const struct weft_author *author)
+{
+    return author->status == WEFT_AUTHOR_GUEST ||
+           (author->status >= WEFT_AUTHOR_ON_BEHALF && author->via_size == 0);
+}
+
+/// Finds the person from whom a node got a comment or a change of one.
+/// @return WEFT_OK, WEFT_NOT_FOUND if it has no receipt, or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status rich_comments_find_sender(uint8_t person_out[WEFT_PERSON_BYTES],
+                                                         const struct weft_doc *doc,
+                                                         struct weft_id note);
+
 #endif

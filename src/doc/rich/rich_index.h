@@ -133,6 +133,12 @@ static inline uint64_t rich_index_budget(const struct rich_index *index, uint64_
     return (32 << 20) + 32 * (text_size + index->rga->log.payload_bytes.size);
 }
 
+/// Reduces a budget, but not below 0.
+static inline void rich_index_spend(uint64_t *budget, uint64_t cost)
+{
+    *budget -= *budget < cost ? *budget : cost;
+}
+
 static inline struct rich_note *rich_note_at(const struct rich_index *index, uint32_t note)
 {
     return POOL_AT(&index->notes, struct rich_note, RICH_PAGE_SHIFT, note);

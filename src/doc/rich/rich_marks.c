@@ -327,7 +327,7 @@ static bool take_mark(struct query *query, uint32_t at)
 static bool take_move(struct query *query, uint32_t at)
 {
     uint32_t note = mark_at(query->index, at)->note;
-    query->budget -= query->budget < RICH_MOVE_COST ? query->budget : RICH_MOVE_COST;
+    rich_index_spend(&query->budget, RICH_MOVE_COST);
     return weft_buffer_append(&query->pieces, &note, sizeof(note)) == WEFT_OK;
 }
 

@@ -9,6 +9,7 @@
 // The notes that are looked at to follow one range. A paragraph that was much edited has hundreds
 // of runs when it is first moved, and only one after that.
 enum { FOLLOW_NOTES_MAX = 16384 };
+enum { RANK_COST = 4 }; // in the unit of RICH_MOVE_COST
 
 // Returns the number of elements that a note has moved; 0 if healing a fork has torn its run.
 static uint64_t length_of(const struct rich_note *note)
@@ -32,12 +33,18 @@ static enum weft_rich_until until_of(const struct rich_index *index, uint32_t no
                                 : WEFT_UNTIL_LAST;
 }
 
-// Returns how many of the elements that a note has moved lie before a rank.
-static uint64_t count_before(struct rga *rga, const struct rich_note *note, uint64_t rank)
+// Returns how many of the elements that a note has moved lie before an element.
+// @param inclusive Whether that element counts too.
+static uint64_t count_before(struct rga *rga, const struct rich_note *note, uint64_t element,
+                             bool inclusive, uint64_t *budget)
 {
     uint64_t low = 0;
-    for (uint64_t high = length_of(note); low < high;) {
+    uint64_t high = length_of(note);
+    if (element - note->refs[0] < high)
+        return element - note->refs[0] + inclusive;
+    for (uint64_t rank = rich_marks_rank(rga, element); low < high;) {
         uint64_t middle = low + (high - low) / 2;
+        rich_index_spend(budget, RANK_COST);
         if (rich_marks_rank(rga, note->refs[0] + middle) < rank)
             low = middle + 1;
         else
@@ -52,20 +59,20 @@ struct range {
     uint64_t count; // of a copy: how many elements were copied
 };
 
-// Finds the copy of the ranks [first, last]. If several moves took a part, it is the one that took
+// Finds the copy of a range. If several moves took a part, it is the one that took
 // the first part. If several took that, it is the newest.
 // @param notes From rich_marks_find_moves().
 static struct range find_copy(const struct rich_index *index, const struct weft_buffer *notes,
-                              uint64_t first, uint64_t last)
+                              const struct range *range, uint64_t *budget)
 {
     const uint32_t *all = (const void *)notes->data;
     struct range copy = {.count = 0};
     uint64_t start = UINT64_MAX;
     uint32_t chosen = RICH_NONE;
-    for (size_t i = 0; i < notes->size / sizeof(*all); i++) {
+    for (size_t i = 0; i < notes->size / sizeof(*all) && *budget > 0; i++) {
         const struct rich_note *note = rich_note_at(index, all[i]);
-        uint64_t from = count_before(index->rga, note, first);
-        uint64_t end = count_before(index->rga, note, last + 1);
+        uint64_t from = count_before(index->rga, note, range->atoms[0], false, budget);
+        uint64_t end = count_before(index->rga, note, range->atoms[1], true, budget);
         if (from >= end)
             continue;
         uint64_t rank = rich_marks_rank(index->rga, note->refs[0] + from);
@@ -118,7 +125,7 @@ enum weft_status rich_moves_follow(struct weft_id *first, struct weft_id *last, 
         *last = rich_index_id(index, range.atoms[1]);
         if (!rich_marks_find_moves(&notes, budget, index, from, to))
             status = WEFT_NO_MEMORY;
-        range = find_copy(index, &notes, from, to);
+        range = find_copy(index, &notes, &range, budget);
         if (status != WEFT_OK || range.count <= count_visible(doc, *first, *last) ||
             range.atoms[0] == came_from)
             break;

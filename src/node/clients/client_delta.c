@@ -158,7 +158,7 @@ static struct refusal survey_run(struct news *news, struct node *node,
     if (status || run->kind != WEFT_RUN_COMMENTS)
         return client_delta_refusal(status, &(struct weft_apply_result){0});
     news->creates_comments |= extent.creates;
-    news->comments.notes += run->length;
+    news->comments.notes += run->length + extent.mentions;
     news->comments.value_bytes += extent.value_bytes;
     return extent.sets_shown && item->right < RIGHT_MANAGE ? forbidden : (struct refusal){0};
 }

@@ -13,7 +13,9 @@
 #include "base/json_scan.h"
 #include "base/spans.h"
 #include "base/utf8.h"
+#include "codec/notes.h"
 #include "doc/rich/rich_comments.h"
+#include "doc/rich/rich_mentions.h"
 #include "node/limits.h"
 
 #define THREAD_PEOPLE_MAX 64U
@@ -26,8 +28,9 @@ struct person {
 struct tagging {
     struct weft_buffer *out;
     const struct weft_doc *doc;
-    uint32_t count; // of the current kind
-    bool failed;    // memory ran out
+    uint32_t count;       // of the current kind
+    uint32_t guest_count; // people whom the comments of guests have brought into threads
+    bool failed;          // memory ran out
     // The thread that is being read.
     bool resolved;
     struct weft_id thread;
@@ -86,13 +89,11 @@ static bool tag_author(void *context, const struct weft_author *author)
                    (struct span){author->name, author->name_size});
 }
 
-static enum weft_status tag_mention(void *context, const struct weft_rich_node *node)
+static bool tag_mention(void *context, struct weft_rich_values values)
 {
     struct person person;
-    if (node->kind == WEFT_NODE_EMBED && span_is(find_json(node->values, "$type"), "\"mention\"") &&
-        read_person(&person, find_json(node->values, "id")))
-        add_tag(context, TAG_CONCERN, span_of_person(&person), (struct span){0});
-    return WEFT_OK;
+    return !read_person(&person, find_json(values, "id")) ||
+           add_tag(context, TAG_CONCERN, span_of_person(&person), (struct span){0});
 }
 
 // ---------------------------------------------------------------------------------------- comments
@@ -102,13 +103,17 @@ static bool is_same(const struct person *a, const struct person *b)
     return memcmp(a, b, sizeof(*a)) == 0;
 }
 
-static void join_thread(struct tagging *tagging, struct person person)
+/// Guests can make up any number of people, so they get only half of each limit.
+static void join_thread(struct tagging *tagging, struct person person, bool by_guest)
 {
+    if (tagging->people_count >= THREAD_PEOPLE_MAX / (by_guest ? 2 : 1) ||
+        (by_guest && tagging->guest_count == SEARCH_TAGS_MAX / 2))
+        return;
     for (uint32_t i = 0; i < tagging->people_count; i++)
         if (is_same(&tagging->people[i], &person))
             return;
-    if (tagging->people_count < THREAD_PEOPLE_MAX)
-        tagging->people[tagging->people_count++] = person;
+    tagging->people[tagging->people_count++] = person;
+    tagging->guest_count += by_guest;
 }
 
 /// An open thread concerns all of its people, except for the one who had the last word.
@@ -121,24 +126,12 @@ static void end_thread(struct tagging *tagging)
     tagging->people_count = 0;
 }
 
-/// Adds the people in `mentions` of a comment's data, which has their names by their ids.
-static void join_mentioned(struct tagging *tagging, struct span data)
+static void join_mentioned(struct tagging *tagging, struct span data, bool by_guest)
 {
-    struct span key;
-    struct span list = {0};
-    struct span name;
     struct person person;
-    bool found = false;
-    if (data.size == 0 || data.data[0] != '{')
-        return;
-    while (!found && json_scan_next(&data, &key, &list))
-        found = span_is(json_scan_trim(key), "\"mentions\"");
-    list = json_scan_trim(list);
-    if (!found || list.data[0] != '{')
-        return;
-    while (json_scan_next(&list, &key, &name))
-        if (read_person(&person, key))
-            join_thread(tagging, person);
+    for (struct span rest = notes_find_mentions(data), id, name; json_scan_next(&rest, &id, &name);)
+        if (read_person(&person, id))
+            join_thread(tagging, person, by_guest);
 }
 
 /// Appends the beginning of a JSON string, on one line. Other values add nothing.
@@ -189,12 +182,13 @@ static bool tag_comment(void *context, const struct weft_rich_comment *comment)
         tagging->failed = true;
         return false;
     }
+    bool by_guest = rich_comments_is_from_guest(&author);
     tagging->last = (struct person){0};
     if (author.status == WEFT_AUTHOR_VERIFIED || author.status == WEFT_AUTHOR_GUEST) {
         hex_encode(tagging->last.digits, author.person, WEFT_PERSON_BYTES);
-        join_thread(tagging, tagging->last);
+        join_thread(tagging, tagging->last, by_guest);
     }
-    join_mentioned(tagging, find_json(comment->values, "data"));
+    join_mentioned(tagging, find_json(comment->values, "data"), by_guest);
     describe_comment(tagging, comment, &author);
     return !tagging->failed;
 }
@@ -203,7 +197,6 @@ enum weft_status search_tags_of(struct weft_buffer *out, const struct weft_doc *
                                 struct span folder, struct span text)
 {
     struct tagging tagging = {.out = out, .doc = doc};
-    struct weft_rich_visitor visitor = {.enter = tag_mention, .context = &tagging};
     for (size_t size = 1; size <= folder.size; size++)
         if (size == folder.size || folder.data[size] == '/')
             add_tag(&tagging, TAG_FOLDER, (struct span){folder.data, size}, (struct span){0});
@@ -212,8 +205,7 @@ enum weft_status search_tags_of(struct weft_buffer *out, const struct weft_doc *
         return tagging.failed ? WEFT_NO_MEMORY : WEFT_OK;
     tagging.count = 0;
     if (text.size > 0 && memmem(text.data, text.size, WEFT_RICH_EMBED, strlen(WEFT_RICH_EMBED)))
-        tagging.failed |=
-            weft_rich_visit(doc, WEFT_SCALARS, 0, UINT64_MAX, &visitor) == WEFT_NO_MEMORY;
+        tagging.failed |= rich_mentions_visit(doc, tag_mention, &tagging) != WEFT_OK;
     tagging.count = 0;
     weft_buffer_init(&tagging.detail, NULL);
     weft_buffer_init(&tagging.scratch, NULL);

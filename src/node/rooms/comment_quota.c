@@ -5,15 +5,17 @@
 #include "base/endian.h"
 #include "base/ordmap.h"
 #include "codec/notes.h"
+#include "doc/rich/rich_comments.h"
 #include "node/basics/basics.h"
 
 /// What a document has used. It is counted from the log when somebody first comments.
 struct comment_quota {
     struct weft_mark counted;
     struct comment_usage all;
-    struct comment_usage guests; // together, because a link gives anybody many ids
-    struct ordmap by_person;     // the start of a person's id -> index in `people`
-    struct weft_buffer people;   // struct comment_usage each
+    struct comment_usage inherited; // has no receipt, because a renewal has copied it
+    struct comment_usage guests;    // together, because a link gives anybody many ids
+    struct ordmap by_person;        // the start of a person's id -> index in `people`
+    struct weft_buffer people;      // struct comment_usage each
 };
 
 static void add(struct comment_usage *usage, struct comment_usage more)
@@ -41,8 +43,38 @@ static struct comment_usage *usage_of(struct comment_quota *quota, const uint8_t
 struct counting {
     struct comment_quota *quota;
     const struct weft_doc *doc;
+    bool has_shares; // the node has access control
     bool failed;
 };
+
+/// Charges whoever sent a run. Its agent does not decide, because a writer can use anybody's.
+static enum weft_status charge(struct counting *counting, struct weft_id id,
+                               struct comment_usage more)
+{
+    struct comment_quota *quota = counting->quota;
+    struct weft_author author;
+    uint8_t person[WEFT_PERSON_BYTES];
+    enum weft_status status = rich_comments_find_sender(person, counting->doc, id);
+    if (status == WEFT_NOT_FOUND) {
+        add(&quota->inherited, more);
+        return WEFT_OK;
+    }
+    struct comment_usage *own = status == WEFT_OK ? usage_of(quota, person) : NULL;
+    if (!own || weft_doc_find_author(&author, counting->doc, id))
+        return WEFT_NO_MEMORY;
+    add(own, more);
+    if (rich_comments_is_from_guest(&author))
+        add(&quota->guests, more);
+    return WEFT_OK;
+}
+
+/// Returns whether an agent has typed right after giving its name, which no commenter can do.
+static bool has_typed(const struct weft_doc *doc, uint64_t agent)
+{
+    uint64_t index;
+    return weft_doc_index_of(&index, NULL, doc, WEFT_SCALARS, (struct weft_id){agent, 1}) ==
+           WEFT_OK;
+}
 
 static bool count_run(void *context, const struct weft_run *run)
 {
@@ -50,22 +82,17 @@ static bool count_run(void *context, const struct weft_run *run)
     struct comment_quota *quota = counting->quota;
     struct comment_usage more = {.agents = run->seq == 0};
     struct notes_extent extent = {.value_bytes = run->text_size};
-    struct weft_author owner;
     if (run->kind == WEFT_RUN_COMMENTS) {
         counting->failed = notes_measure(&extent, run, &quota->people.allocator) == WEFT_NO_MEMORY;
-        more.notes = run->length;
+        more.notes = run->length + extent.mentions;
         more.value_bytes = extent.value_bytes;
-    } else if (run->kind != WEFT_RUN_AUTHOR) {
+    } else if (run->kind != WEFT_RUN_AUTHOR || run->seq > 0 ||
+               has_typed(counting->doc, run->agent)) {
         return true;
     }
     add(&quota->all, more);
-    enum weft_status status = weft_doc_find_owner(&owner, counting->doc, run->agent);
-    struct comment_usage *own = status == WEFT_OK ? usage_of(quota, owner.person) : NULL;
-    if (own)
-        add(own, more);
-    if (own && owner.status == WEFT_AUTHOR_GUEST)
-        add(&quota->guests, more);
-    counting->failed |= !own && status != WEFT_NOT_FOUND;
+    if (counting->has_shares && charge(counting, (struct weft_id){run->agent, run->seq}, more))
+        counting->failed = true;
     return !counting->failed;
 }
 
@@ -79,7 +106,7 @@ static enum weft_status count(struct node *node, struct room *room)
         ordmap_init(&room->comment_quota->by_person, &node->allocator);
         weft_buffer_init(&room->comment_quota->people, &node->allocator);
     }
-    struct counting counting = {room->comment_quota, room->doc, false};
+    struct counting counting = {room->comment_quota, room->doc, node->guard != NULL, false};
     weft_doc_visit_runs_since(room->doc, counting.quota->counted, count_run, &counting);
     counting.quota->counted = weft_doc_mark(room->doc);
     if (counting.failed)
@@ -87,15 +114,23 @@ static enum weft_status count(struct node *node, struct room *room)
     return counting.failed ? WEFT_NO_MEMORY : WEFT_OK;
 }
 
-/// Returns whether more fits into one part of a document's limits.
-static bool fits(const struct node *node, struct comment_usage usage, struct comment_usage more,
-                 uint32_t parts)
+/// Returns whether `used` is within one part of what the inherited comments leave of a limit.
+static bool is_within(uint64_t used, uint64_t limit, uint64_t inherited, uint32_t parts)
 {
+    return used * parts + inherited < limit + parts;
+}
+
+/// Returns whether more fits into one part of a document's limits.
+static bool fits(const struct node *node, const struct comment_quota *quota,
+                 struct comment_usage usage, struct comment_usage more, uint32_t parts)
+{
+    struct comment_usage inherited = parts > 1 ? quota->inherited : (struct comment_usage){0};
     uint64_t bytes_max = node->limits.document_bytes_max / COMMENT_BYTES_SHARE;
     bytes_max = bytes_max < COMMENT_BYTES_MAX ? bytes_max : COMMENT_BYTES_MAX;
     add(&usage, more);
     return (more.notes == 0 ||
-            (usage.notes <= COMMENT_NOTES_MAX / parts && usage.value_bytes <= bytes_max / parts)) &&
+            (is_within(usage.notes, COMMENT_NOTES_MAX, inherited.notes, parts) &&
+             is_within(usage.value_bytes, bytes_max, inherited.value_bytes, parts))) &&
            (more.agents == 0 || parts == 1 || usage.agents <= COMMENT_AGENTS_MAX / parts);
 }
 
@@ -109,11 +144,11 @@ enum weft_status comment_quota_check(const char **problem_out, struct node *node
     const struct comment_usage *own = person ? usage_of(quota, person) : NULL;
     if (person && !own)
         return WEFT_NO_MEMORY;
-    if (!fits(node, quota->all, more, 1))
+    if (!fits(node, quota, quota->all, more, 1))
         *problem_out = "this document has too many comments; remove some, and then renew it";
-    else if (own && !fits(node, *own, more, COMMENT_PERSON_SHARE))
+    else if (own && !fits(node, quota, *own, more, COMMENT_PERSON_SHARE))
         *problem_out = "you have written too many comments in this document";
-    else if (own && is_guest && !fits(node, quota->guests, more, COMMENT_GUESTS_SHARE))
+    else if (own && is_guest && !fits(node, quota, quota->guests, more, COMMENT_GUESTS_SHARE))
         *problem_out = "guests have written too many comments in this document";
     else
         return WEFT_OK;

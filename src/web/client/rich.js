@@ -196,12 +196,13 @@ export class Comments extends Unwrapped {
   }
 
   /**
-   * Only a comment's author can edit it.
+   * Only a comment's author can edit it. Without `data`, it keeps the data that it has.
    * @param {string} id
    * @param {string} body
+   * @param {unknown} [data]
    */
-  edit(id, body) {
-    this.#set(id, { body: checked(body) }, (comment) => comment?.body === body);
+  edit(id, body, data) {
+    this.#set(id, contentOf(body, data), (comment) => comment?.body === body);
   }
 
   /** @param {string} id */

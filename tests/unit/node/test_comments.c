@@ -6,7 +6,11 @@
 
 #include <weft/weft.h>
 
+#include "base/endian.h"
 #include "base/varint.h"
+#include "doc/doc_impl.h"
+#include "node/requests/search_tags.h"
+#include "node/rooms/comment_quota.h"
 #include "node/rooms/room.h"
 #include "node/state.h"
 #include "rig_access.h"
@@ -161,6 +165,138 @@ Test(comments, neither_one_person_nor_all_guests_can_use_up_the_room_for_comment
     cr_expect_eq(call(rig, MANAGER, &endpoint_remove_comment, "5.0", ""), 200);
     cr_expect_eq(call(rig, MANAGER, &endpoint_renew_document, "", ""), 200);
     cr_expect_eq(send_run(rig, CLEO, 6, WEFT_RUN_COMMENTS, 1, COMMENT), 0);
+}
+
+Test(comments, a_writer_uses_their_own_share_under_the_agent_of_another)
+{
+    struct rig *rig = start();
+    cr_assert_eq(send_run(rig, CLEO, 5, WEFT_RUN_COMMENTS, 1, COMMENT), 0);
+    cr_expect_eq(send_run(rig, ADA, 5, WEFT_RUN_COMMENTS, 4999, sharing(4999, 1)), 0);
+    cr_expect_eq(send_run(rig, ADA, 5, WEFT_RUN_COMMENTS, 2, sharing(2, 1)), WIRE_TOO_LARGE);
+    cr_expect_eq(send_run(rig, CLEO, 6, WEFT_RUN_COMMENTS, 2, sharing(2, 1)), 0);
+}
+
+/// Returns a delta with comments as a renewal writes them: under reserved agents.
+static struct weft_buffer renewed_comments(uint32_t count, size_t body_size)
+{
+    struct span name = rig_text(document);
+    struct weft_doc_options options = {.name = name.data, .name_size = name.size};
+    struct weft_apply_result result;
+    struct weft_buffer delta;
+    struct weft_doc *from;
+    struct weft_doc *copy;
+    cr_assert(!weft_doc_create(&from, NULL) && !weft_doc_create(&copy, &options));
+    encode(&delta, from, (struct weft_run){.kind = WEFT_RUN_COMMENTS, .length = count, .agent = 5},
+           sharing(count, body_size));
+    cr_assert_eq(weft_doc_apply(&result, from, WEFT_APPLY_STRICT, delta.data, delta.size), WEFT_OK);
+    delta.size = 0;
+    cr_assert(!weft_rich_copy_initial(copy, from) && !weft_doc_delta_since(&delta, copy, NULL, 0));
+    weft_doc_destroy(copy);
+    weft_doc_destroy(from);
+    return delta;
+}
+
+Test(comments, a_writer_uses_their_own_share_under_reserved_agents)
+{
+    struct rig *rig = start();
+    cr_expect_eq(send_delta(rig, ADA, renewed_comments(3000, 1)), 0);
+    cr_expect_eq(send_delta(rig, ADA, renewed_comments(3000, 2)), WIRE_TOO_LARGE);
+}
+
+Test(comments, a_renewal_does_not_let_one_person_take_all_the_room_that_is_left)
+{
+    struct rig *rig = start();
+    for (int i = 0; i < 4; i++)
+        cr_assert_eq(send_run(rig, MANAGER, 8, WEFT_RUN_COMMENTS, 4000, sharing(4000, 1)), 0);
+    cr_assert_eq(call(rig, MANAGER, &endpoint_renew_document, "", ""), 200);
+    cr_expect_eq(send_run(rig, CLEO, 5, WEFT_RUN_COMMENTS, 1001, sharing(1001, 1)), WIRE_TOO_LARGE);
+    cr_expect_eq(send_run(rig, CLEO, 5, WEFT_RUN_COMMENTS, 1000, sharing(1000, 1)), 0);
+}
+
+/// Returns a run of comments that share their data. It mentions people whose ids are numbers.
+/// Valid until the next call.
+static struct span mentioning(uint32_t count, uint32_t people)
+{
+    static uint8_t bytes[16 << 10];
+    char json[4096] = "{\"mentions\":{";
+    for (uint32_t i = 0; i < people; i++)
+        sprintf(json + strlen(json), "\"%032u\":0%s", i, i + 1 < people ? "," : "}}");
+    size_t size = 9;
+    memcpy(bytes, "\0\0\1\10data\2", size);
+    size += varint_put(bytes + size, strlen(json) << 1);
+    size += (size_t)sprintf((char *)bytes + size, "%s", json);
+    for (uint32_t i = 1; i < count; i++, size += 7)
+        memcpy(bytes + size, "\0\1\x81\1\2\x83\1", 7);
+    return (struct span){bytes, size};
+}
+
+Test(comments, each_mention_counts_like_a_comment)
+{
+    struct rig *rig = start();
+    cr_expect_eq(send_run(rig, CLEO, 5, WEFT_RUN_COMMENTS, 101, mentioning(101, 49)),
+                 WIRE_TOO_LARGE);
+    cr_expect_eq(send_run(rig, CLEO, 5, WEFT_RUN_COMMENTS, 100, mentioning(100, 49)), 0);
+    cr_expect_eq(send_run(rig, CLEO, 5, WEFT_RUN_COMMENTS, 1, COMMENT), WIRE_TOO_LARGE);
+}
+
+Test(comments, the_mentions_of_guests_do_not_crowd_out_those_of_others)
+{
+    struct rig *rig = start();
+    struct weft_buffer tags;
+    char tag[64];
+    cr_assert_eq(send_run(rig, "-1 comment:notes", 5, WEFT_RUN_COMMENTS, 150, mentioning(150, 30)),
+                 0);
+    cr_assert_eq(send_run(rig, CLEO, 6, WEFT_RUN_COMMENTS, 1, mentioning(1, 50)), 0);
+    weft_buffer_init(&tags, NULL);
+    cr_assert_eq(search_tags_of(&tags, doc_at(rig), BYTES(""), BYTES("Offer")), WEFT_OK);
+    snprintf(tag, sizeof(tag), TAG_CONCERN "%032u", 49U);
+    cr_expect_not_null(memmem(tags.data, tags.size, tag, strlen(tag)));
+    weft_buffer_finish(&tags);
+}
+
+Test(comments, without_access_control_counting_comments_reads_no_receipts)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    struct weft_buffer delta = renewed_comments(1, 1);
+    struct weft_apply_result result;
+    struct comment_usage more = {.notes = 1};
+    const char *problem;
+    struct room *room;
+    cr_assert_eq(room_open(rig->node, rig_text(document), &room), WEFT_OK);
+    cr_assert_eq(weft_doc_apply(&result, room->doc, WEFT_APPLY_STRICT, delta.data, delta.size),
+                 WEFT_OK);
+    cr_assert_eq(result.atoms_applied, 1);
+    cr_expect_eq(comment_quota_check(&problem, rig->node, room, NULL, false, more), WEFT_OK);
+    cr_expect_null(room->doc->authors->index, "forged receipts can make each reading a full pass");
+    weft_buffer_finish(&delta);
+}
+
+Test(comments, the_sessions_of_guests_who_type_leave_room_for_guests_who_comment)
+{
+    struct rig *rig = start();
+    struct weft_run runs[50];
+    uint8_t names[50][9];
+    for (uint64_t agent = 100; agent < 100 + COMMENT_AGENTS_MAX / COMMENT_GUESTS_SHARE;) {
+        struct weft_buffer delta;
+        for (uint32_t i = 0; i < 50; i++) {
+            bool types = i % 2 == 1;
+            endian_put_u64(names[i], agent);
+            names[i][8] = 'G';
+            runs[i] = (struct weft_run){.kind = types ? WEFT_RUN_INSERT : WEFT_RUN_AUTHOR,
+                                        .length = 1,
+                                        .agent = agent,
+                                        .seq = types,
+                                        .lamport = 1 + types,
+                                        .target = WEFT_ID_ROOT,
+                                        .text = types ? &names[i][8] : names[i],
+                                        .text_size = types ? 1 : sizeof(names[i])};
+            agent += types;
+        }
+        weft_buffer_init(&delta, NULL);
+        delta_of_runs(&delta, runs, 50);
+        cr_assert_eq(send_delta(rig, "-1 write:notes", delta), 0);
+    }
+    cr_expect_eq(send_run(rig, "-2 comment:notes", 5, WEFT_RUN_COMMENTS, 1, COMMENT), 0);
 }
 
 static bool find_clock(void *context, const struct weft_run *run)

@@ -12,14 +12,17 @@
 #include <weft/rich.h>
 
 #include "base/spans.h"
+#include "codec/notes.h"
 #include "codec/times.h"
 #include "doc/rich/rich_comments.h"
+#include "doc/rich/rich_mentions.h"
 #include "node/basics/epoch_hex.h"
 #include "node/basics/erasure.h"
 
-#define LISTED_MAX 50U // authors in one list of a webhook
-#define AGENT_BYTES 17 // in hex, with a NUL
-#define ID_BYTES 40    // of AGENT.SEQ
+#define LISTED_MAX 50U     // authors in one list of a webhook
+#define MENTIONED_MAX 200U // people whom one change mentions in the text
+#define AGENT_BYTES 17     // in hex, with a NUL
+#define ID_BYTES 40        // of AGENT.SEQ
 
 /// Compares a document with its record.
 struct comparison {
@@ -33,6 +36,7 @@ struct comparison {
     json_t *authors;           // of what is new, except for comments
     json_t *participants;      // of the current thread so far
     json_t *mentioned;     // an object with the ids of people who have a new mention in the text
+    json_t *reported;      // an object with the subjects of the mentions that comments had before
     bool edited;           // something other than comments is new
     uint32_t kinds;        // a bit for each enum weft_run_kind that is new
     struct weft_id cached; // the agent of the last run, and its next seq in `known`
@@ -175,16 +179,26 @@ static void format_id(char text_out[ID_BYTES], struct weft_id id)
     snprintf(text_out, ID_BYTES, "%" PRIx64 ".%" PRIu64, id.agent, id.seq);
 }
 
-/// Reports that a note mentions somebody.
-/// @param person, name Borrowed. Any writer can put anything there.
-/// @param comment Borrowed; NULL for a mention in the text.
-static void add_mention(struct comparison *comparison, struct weft_id note, const char *person,
-                        json_t *name, json_t *comment)
+/// Names the mention of a person in a comment or an embed.
+static void format_subject(char subject_out[HOOK_ID_BYTES], struct weft_id where,
+                           const char *person)
 {
     char id[ID_BYTES];
+    format_id(id, where);
+    hook_events_id(subject_out, (const char *[]){id, person, NULL});
+}
+
+/// Reports that a note mentions somebody, unless that is no news.
+/// @param where The comment, or else the note.
+/// @param person, name Borrowed. Any writer can put anything there.
+/// @param comment Borrowed; NULL for a mention in the text.
+static void add_mention(struct comparison *comparison, struct weft_id note, struct weft_id where,
+                        const char *person, json_t *name, json_t *comment)
+{
     char subject[HOOK_ID_BYTES];
-    format_id(id, note);
-    hook_events_id(subject, (const char *[]){id, person, NULL});
+    format_subject(subject, where, person);
+    if (json_object_get(comparison->reported, subject))
+        return;
     json_t *data =
         json_pack("{s:s, s:[o], s:{s:s, s:O?}, s:O*}", "document", comparison->look->name,
                   "authors", find_author(comparison->doc, note), "person", "id", person, "name",
@@ -194,39 +208,63 @@ static void add_mention(struct comparison *comparison, struct weft_id note, cons
 }
 
 /// Reports the first new mention of each person in the text.
-static enum weft_status visit_node(void *context, const struct weft_rich_node *node)
+static bool visit_mention(void *context, struct weft_rich_values values)
 {
     struct comparison *comparison = context;
-    const struct weft_rich_value *id =
-        node->kind == WEFT_NODE_EMBED ? weft_rich_values_find(node->values, "id") : NULL;
+    const struct weft_rich_value *id = weft_rich_values_find(values, "id");
     if (!id || !is_new(comparison, id->note))
-        return WEFT_OK;
-    json_t *type = find_value(node->values, "$type");
-    json_t *person = find_value(node->values, "id");
-    json_t *name = find_value(node->values, "label");
+        return true;
+    json_t *person = find_value(values, "id");
+    json_t *name = find_value(values, "label");
     const char *text = json_string_value(person);
-    if (json_is_string(type) && strcmp(json_string_value(type), "mention") == 0 && text &&
-        !json_object_get(comparison->mentioned, text)) {
+    if (text && !json_object_get(comparison->mentioned, text)) {
         comparison->failed |= json_object_set_new(comparison->mentioned, text, json_true()) != 0;
-        add_mention(comparison, id->note, text, name, NULL);
+        add_mention(comparison, id->note, id->note, text, name, NULL);
     }
     json_decref(name);
     json_decref(person);
-    json_decref(type);
-    return comparison->failed ? WEFT_NO_MEMORY : WEFT_OK;
+    return !comparison->failed && json_object_size(comparison->mentioned) < MENTIONED_MAX;
 }
 
-/// Reports the people in `mentions` of a comment's data, which has their names by their ids.
-static void add_mentions(struct comparison *comparison, const struct weft_rich_comment *comment,
-                         json_t *shown)
+/// Returns the names of the people whom a comment's data mentions, by their ids. The caller owns
+/// it; NULL if it cannot be read.
+/// @param data May be NULL.
+static json_t *find_mentions(const struct weft_rich_value *data)
 {
-    json_t *data = find_value(comment->values, "data");
-    json_t *people = json_object_get(data, "mentions");
+    if (!data || data->type != WEFT_RICH_JSON)
+        return NULL;
+    struct span json = notes_find_mentions((struct span){data->json, data->json_size});
+    return json_loadb((const char *)json.data, json.size, JSON_ALLOW_NUL, NULL);
+}
+
+/// Remembers whom comments have mentioned before, so that editing one does not notify them again.
+static bool visit_note(void *context, const struct weft_rich_note *note)
+{
+    struct comparison *comparison = context;
+    char subject[HOOK_ID_BYTES];
+    if (note->kind != WEFT_RUN_COMMENTS || is_new(comparison, note->id))
+        return true;
+    json_t *people = find_mentions(weft_rich_values_find(note->values, "data"));
+    for (void *at = json_object_iter(people); at; at = json_object_iter_next(people, at)) {
+        format_subject(subject, note->form == WEFT_NOTE_NEW ? note->id : note->from.id,
+                       json_object_iter_key(at));
+        comparison->failed |= json_object_set_new(comparison->reported, subject, json_true()) != 0;
+    }
+    json_decref(people);
+    return !comparison->failed;
+}
+
+/// Reports the people whom a comment's data mentions. Nodes limit their number with that of
+/// comments.
+static void add_mentions(struct comparison *comparison, struct weft_id comment,
+                         const struct weft_rich_value *data, json_t *shown)
+{
+    json_t *people = find_mentions(data);
     void *at = json_object_iter(people);
     for (unsigned i = 0; at && i < LISTED_MAX; i++, at = json_object_iter_next(people, at))
-        add_mention(comparison, comment->id, json_object_iter_key(at), json_object_iter_value(at),
-                    shown);
-    json_decref(data);
+        add_mention(comparison, data->note, comment, json_object_iter_key(at),
+                    json_object_iter_value(at), shown);
+    json_decref(people);
 }
 
 // ---------------------------------------------------------------------------------------- comments
@@ -242,28 +280,37 @@ static json_t *find_commenter(const struct weft_doc *doc, const struct weft_rich
     return json;
 }
 
+/// Reports a comment that is new, or whose data is.
+static void report_comment(struct comparison *comparison, const struct weft_rich_comment *comment,
+                           json_t *author, const struct weft_rich_value *data)
+{
+    char id[ID_BYTES];
+    char thread[ID_BYTES];
+    format_id(id, comment->id);
+    format_id(thread, comment->thread.agent != WEFT_ID_ROOT.agent ? comment->thread : comment->id);
+    json_t *shown = json_pack("{s:s, s:s, s:o?}", "id", id, "thread", thread, "body",
+                              find_value(comment->values, "body"));
+    if (is_new(comparison, comment->id))
+        comparison->failed |=
+            !add_event(comparison->look, "document.commented", comparison->epoch, id,
+                       json_pack("{s:s, s:[O], s:O, s:o}", "document", comparison->look->name,
+                                 "authors", author, "comment", shown, "participants",
+                                 json_copy(comparison->participants)));
+    else
+        comparison->edited = true;
+    add_mentions(comparison, comment->id, data, shown);
+    json_decref(shown);
+}
+
 static bool visit_comment(void *context, const struct weft_rich_comment *comment)
 {
     struct comparison *comparison = context;
-    bool is_reply = comment->thread.agent != WEFT_ID_ROOT.agent;
+    const struct weft_rich_value *data = weft_rich_values_find(comment->values, "data");
     json_t *author = find_commenter(comparison->doc, comment);
-    if (!is_reply)
+    if (comment->thread.agent == WEFT_ID_ROOT.agent)
         json_array_clear(comparison->participants);
-    if (is_new(comparison, comment->id)) {
-        char id[ID_BYTES];
-        char thread[ID_BYTES];
-        format_id(id, comment->id);
-        format_id(thread, is_reply ? comment->thread : comment->id);
-        json_t *shown = json_pack("{s:s, s:s, s:o?}", "id", id, "thread", thread, "body",
-                                  find_value(comment->values, "body"));
-        json_t *data = json_pack("{s:s, s:[O], s:O, s:o}", "document", comparison->look->name,
-                                 "authors", author, "comment", shown, "participants",
-                                 json_copy(comparison->participants));
-        comparison->failed |=
-            !add_event(comparison->look, "document.commented", comparison->epoch, id, data);
-        add_mentions(comparison, comment, shown);
-        json_decref(shown);
-    }
+    if (is_new(comparison, comment->id) || (data && is_new(comparison, data->note)))
+        report_comment(comparison, comment, author, data);
     add_author(comparison, comparison->participants, author);
     return !comparison->failed;
 }
@@ -307,14 +354,12 @@ static void compare(struct comparison *comparison, const char *digest)
     comparison->failed |= !look->next;
     if (comparison->doc && !comparison->failed) {
         weft_doc_visit_runs_since(comparison->doc, comparison->since, visit_run, comparison);
-        struct weft_rich_visitor visitor = {.enter = visit_node, .context = comparison};
-        // A document that is too large to visit must not be retried for ever.
         if ((comparison->kinds & 1U << WEFT_RUN_NOTES) &&
-            weft_rich_visit(comparison->doc, WEFT_SCALARS, 0, UINT64_MAX, &visitor) ==
-                WEFT_NO_MEMORY)
+            rich_mentions_visit(comparison->doc, visit_mention, comparison))
             comparison->failed = true;
         if ((comparison->kinds & 1U << WEFT_RUN_COMMENTS) &&
-            weft_rich_comments(comparison->doc, WEFT_SCALARS, visit_comment, comparison))
+            (weft_rich_notes(comparison->doc, visit_note, comparison) ||
+             weft_rich_comments(comparison->doc, WEFT_SCALARS, visit_comment, comparison)))
             comparison->failed = true;
     }
     // Anything that is not a new comment is a change, such as resolving one.
@@ -354,12 +399,14 @@ static int report_changes(struct hook_look *look, struct source *source, const s
     comparison.authors = json_array();
     comparison.participants = json_array();
     comparison.mentioned = json_object();
+    comparison.reported = json_object();
     if (code == EXIT_FINE)
         compare(&comparison, digest);
     if (!doc && !is_known && look->next)
         json_object_del(look->next, "version"); // a later token may find out what is old
     if (code == EXIT_FINE && json_object_del(look->record, "deleted") == 0)
         comparison.failed |= json_object_set_new(look->record, "epoch", json_string(epoch)) != 0;
+    json_decref(comparison.reported);
     json_decref(comparison.mentioned);
     json_decref(comparison.participants);
     json_decref(comparison.authors);

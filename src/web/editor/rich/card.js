@@ -195,7 +195,7 @@ export class Card {
     const body = element(
       "p",
       { dir: "auto", "data-comment": message.id },
-      ...drawComment(message.body, message.mentioned),
+      ...drawComment(message.body, Object.values(message.mentions)),
     );
     const own = [
       { label: "Edit", run: () => this.#edit(message) },
@@ -224,9 +224,10 @@ export class Card {
       this.#shown = "";
       this.update();
     };
-    const send = (text) => this.review.attempt((all) => all.edit(message.id, text), message.author) && end();
+    const send = (text) => this.review.edit(message, text) && end();
     const form = createForm({ label: "Edit comment", action: "Save", value: message.body, send, cancel: end });
     form.className = "editing";
+    offerColleagues(form.field);
     this.#editor?.form.replaceWith(this.#editor.body);
     this.#editor = { form, body };
     body.replaceWith(form);

@@ -71,14 +71,18 @@ export const Mentioning = Extension.create({
 /**
  * Returns the colleagues that a comment mentions: their names, by their ids.
  * @param {string} body
+ * @param {Record<string, string>} [before] those that it mentioned before it was edited
  * @returns {Record<string, string> | undefined} undefined if there are none
  */
-export function mentionsIn(body) {
-  const all = colleagues();
+export function mentionsIn(body, before = {}) {
+  const earlier = Object.entries(before).map(([id, label]) => ({ id, label }));
+  const all = [...earlier, ...colleagues().filter(({ label }) => !Object.values(before).includes(label))];
   const names = new Set(
     body.split(mentionPattern(all.map(({ label }) => label))).filter((_, index) => index % 2 === 1),
   );
-  const found = all.filter(({ id, label }) => names.has(`@${label}`) && (picked.get(label) ?? id) === id);
+  const found = all.filter(
+    ({ id, label }) => names.has(`@${label}`) && (id in before || (picked.get(label) ?? id) === id),
+  );
   return found.length > 0 ? Object.fromEntries(found.map(({ id, label }) => [id, label])) : undefined;
 }
 

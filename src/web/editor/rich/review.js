@@ -32,7 +32,8 @@ import { mentionsIn } from "./mentions.js";
  * @property {string | null} author
  * @property {Author} by
  * @property {number | null} time
- * @property {string[]} mentioned
+ * @property {Record<string, string>} mentions names, by the ids of the people
+ * @property {Record<string, unknown>} data
  */
 /** @typedef {{ from: number, to: number }} Range */
 
@@ -74,7 +75,7 @@ export const Reviewing = decorating("review", key);
 // Other programs can write anything into a comment's data and a suggestion's attributes.
 const timeOf = (time) => (Number.isFinite(time) && time > 0 && time < 2 ** 45 ? time : null);
 const textOf = (value) => (typeof value === "string" ? value : "");
-/** @type {(thread: Thread) => Record<string, unknown>} */
+/** @type {(comment: { data?: unknown }) => Record<string, unknown>} */
 const dataOf = ({ data }) => (typeof data === "object" ? { ...data } : {});
 const messagesOf = (thread) =>
   [thread, ...thread.replies].map(({ id, body, author, by, time, data }) => ({
@@ -83,7 +84,8 @@ const messagesOf = (thread) =>
     author,
     by,
     time: timeOf(time ?? data?.time),
-    mentioned: Object.values(data?.mentions ?? {}).filter(textOf),
+    mentions: Object.fromEntries(Object.entries(data?.mentions ?? {}).filter(([, name]) => textOf(name))),
+    data: dataOf({ data }),
   }));
 const quoteOf = (doc, { from, to }) => doc.textBetween(from, Math.min(to, from + QUOTE_MAX), " ", "(image)");
 const selecting = (state, { from, to }) =>
@@ -510,6 +512,16 @@ export class Review {
     this.leave();
     if (this.margin.isWide) this.openId = this.doc.comments.list().at(-1)?.id ?? null;
     return true;
+  }
+
+  /**
+   * @param {Message} message
+   * @param {string} body
+   */
+  edit({ id, author, mentions: before, data }, body) {
+    const mentions = mentionsIn(body, before);
+    const changed = mentions || Object.keys(before).length > 0 ? { ...data, mentions } : undefined;
+    return this.attempt((all) => all.edit(id, body, changed), author);
   }
 
   /** @param {Item} item */
