@@ -340,7 +340,8 @@ enum weft_status times_encode(struct weft_buffer *out, const struct times *times
     return status;
 }
 
-static enum weft_status merge_agent(struct sweep *sweep, struct span *rest, uint64_t *second)
+static enum weft_status merge_agent(struct sweep *sweep, struct span *rest, uint64_t *second,
+                                    uint64_t *previous, bool is_first)
 {
     uint64_t steps;
     uint64_t next = 0;
@@ -350,6 +351,9 @@ static enum weft_status merge_agent(struct sweep *sweep, struct span *rest, uint
     *rest = (struct span){rest->data + 8, rest->size - 8};
     if (!varint_take(&steps, rest) || steps > rest->size / STEP_SIZE_MIN)
         return WEFT_MALFORMED;
+    if (!is_first && agent <= *previous) // any other order would take quadratic time
+        return WEFT_MALFORMED;
+    *previous = agent;
     enum weft_status status = sweep_to(sweep, agent);
     if (status)
         return status;
@@ -373,6 +377,7 @@ enum weft_status times_merge(struct times *times, struct span bytes)
     struct span rest = bytes;
     uint64_t agents;
     uint64_t second = 0;
+    uint64_t previous = 0;
     if (bytes.size == 0)
         return WEFT_OK; // nothing known
     if (rest.data[0] != TIMES_VERSION)
@@ -383,7 +388,7 @@ enum weft_status times_merge(struct times *times, struct span bytes)
     struct sweep sweep;
     enum weft_status status = sweep_begin(&sweep, times);
     for (uint64_t i = 0; i < agents && status == WEFT_OK; i++)
-        status = merge_agent(&sweep, &rest, &second);
+        status = merge_agent(&sweep, &rest, &second, &previous, i == 0);
     return sweep_end(&sweep, status == WEFT_OK && rest.size > 0 ? WEFT_MALFORMED : status);
 }
 

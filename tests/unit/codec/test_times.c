@@ -143,6 +143,19 @@ Test(times, a_delta_of_many_agents_is_added_between_those_that_are_known)
     times_finish(&times);
 }
 
+Test(times, agents_that_repeat_or_descend_are_malformed)
+{
+    uint8_t bytes[] = {0, 2, 7, 0, 0, 0, 0, 0, 0, 0, 1, 1, 2, 0, 0, 0, 0, 0, 0, 0, 0, 1, 1, 2};
+    for (uint8_t second_agent = 6; second_agent <= 8; second_agent++) {
+        struct times times;
+        times_init(&times, NULL);
+        bytes[13] = second_agent;
+        cr_expect_eq(times_merge(&times, (struct span){bytes, sizeof(bytes)}),
+                     second_agent > 7 ? WEFT_OK : WEFT_MALFORMED);
+        times_finish(&times);
+    }
+}
+
 Test(times, arbitrary_bytes_parse_as_times_or_are_malformed)
 {
     struct times times;

@@ -534,6 +534,14 @@ static enum weft_status apply_import(struct node *node, struct room *room, struc
                          "that this node lacks");
 }
 
+/// Returns whether the times in an import count. With a link for writing, they could hide edits
+/// among old versions, and from undoing everything since some time.
+static bool may_set_times(struct node *node, const struct request_params *params)
+{
+    return !node->guard || (params->principal && principal_signed_in(params->principal)) ||
+           principal_right(node, params->principal, params->document) >= RIGHT_MANAGE;
+}
+
 enum weft_status handle_import_history(struct node *node, const struct request_params *params,
                                        struct room *room, uint64_t agent)
 {
@@ -545,6 +553,8 @@ enum weft_status handle_import_history(struct node *node, const struct request_p
         return status; // without a body, the requester only wants to know whether it may import
     times_init(&times, &node->allocator);
     status = archive_read_history(&delta, &times, params->body);
+    if (!may_set_times(node, params))
+        times_clear(&times);
     if (status == WEFT_OK)
         status = check_import(node, params, room, delta);
     if (status == WEFT_OK)
