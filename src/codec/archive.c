@@ -10,14 +10,14 @@
 #include "codec/record.h"
 
 #define MAGIC "\x89weft\r\n\x1a"
-#define MARKER "WREC"
 
 enum {
     MAGIC_BYTES = sizeof(MAGIC) - 1,
-    MARKER_BYTES = sizeof(MARKER) - 1,
+    MARKER_BYTES = sizeof(uint32_t),
     HEADER_BYTES = MAGIC_BYTES + 4,        // without its checksum
     HEAD_BYTES = MARKER_BYTES + 1 + 4 + 8, // of a record, up to its name
     CHECKSUM_BYTES = 16,
+    END_BYTES = HEAD_BYTES + 2 * CHECKSUM_BYTES,
 };
 
 static void checksum(uint8_t out[CHECKSUM_BYTES], uint64_t offset, struct span part)
@@ -67,7 +67,8 @@ static bool read_record(struct archive_reader *reader, struct archive_record *re
 {
     struct span bytes = reader->bytes;
     const uint8_t *head = bytes.data + reader->offset;
-    if (!fits(bytes, reader->offset, HEAD_BYTES) || memcmp(head, MARKER, MARKER_BYTES) != 0)
+    if (!fits(bytes, reader->offset, HEAD_BYTES) ||
+        (reader->has_marker && endian_get_u32(head) != reader->marker))
         return false;
     uint8_t kind = head[MARKER_BYTES];
     struct span name = {head + HEAD_BYTES, endian_get_u32(head + MARKER_BYTES + 1)};
@@ -86,8 +87,31 @@ static bool read_record(struct archive_reader *reader, struct archive_record *re
         !(kind == ARCHIVE_END && name.size == 0 && size == 0 && archive_is_intact(&record)))
         return false;
     reader->offset = is_whole ? at + record.body.size + CHECKSUM_BYTES : bytes.size;
+    reader->marker = endian_get_u32(head);
+    reader->has_marker = true;
     *record_out = record;
     return true;
+}
+
+/// Moves to the next head after a damaged one. If that was the first, only the end record can tell
+/// which marker the real heads have.
+static void skip_damage(struct archive_reader *reader)
+{
+    struct archive_record record;
+    struct archive_reader trial = *reader;
+    size_t size = reader->bytes.size;
+    trial.offset = size > END_BYTES ? size - END_BYTES : 0;
+    if (!reader->has_marker && !(read_record(&trial, &record) && record.kind == ARCHIVE_END)) {
+        reader->offset = size;
+        return;
+    }
+    reader->marker = trial.marker;
+    reader->has_marker = true;
+    while (++reader->offset < size) {
+        trial = *reader;
+        if (read_record(&trial, &record))
+            break;
+    }
 }
 
 enum weft_status archive_reader_next(struct archive_reader *reader,
@@ -107,11 +131,7 @@ enum weft_status archive_reader_next(struct archive_reader *reader,
         *record_out = record;
         return WEFT_OK;
     }
-    while (++reader->offset < reader->bytes.size) {
-        struct archive_reader trial = *reader;
-        if (read_record(&trial, &record))
-            break;
-    }
+    skip_damage(reader);
     return WEFT_MALFORMED;
 }
 
@@ -143,10 +163,11 @@ enum weft_status archive_put_header(struct weft_buffer *out, uint32_t level)
     return put_part(out, 0, span_of_text(MAGIC), (struct span){number, sizeof(number)});
 }
 
-enum weft_status archive_put_record(struct weft_buffer *out, uint64_t offset,
+enum weft_status archive_put_record(struct weft_buffer *out, uint64_t offset, uint32_t marker,
                                     const struct archive_record *record)
 {
-    uint8_t head[HEAD_BYTES] = MARKER;
+    uint8_t head[HEAD_BYTES];
+    endian_put_u32(head, marker);
     head[MARKER_BYTES] = (uint8_t)record->kind;
     endian_put_u32(head + MARKER_BYTES + 1, (uint32_t)record->name.size);
     endian_put_u64(head + MARKER_BYTES + 5, record->body.size);

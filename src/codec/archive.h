@@ -2,11 +2,12 @@
 // Archives: documents with their histories and files, as one stream.
 //
 //   archive  magic | u32 level | checksum | records | the end record
-//   record   "WREC" | u8 kind | u32 size of name | u64 size of body | name | checksum |
+//   record   u32 marker | u8 kind | u32 size of name | u64 size of body | name | checksum |
 //            body | checksum
 //
-// A checksum covers the part before it, and that part's offset. So a reader that searches for the
-// next record after damage is not misled by an archive that is attached to a document.
+// A checksum covers the part before it, and that part's offset. The marker is random, and the same
+// in all records. So a reader that searches for the next record after damage is misled neither by
+// an archive that is attached to a document, nor by a record that somebody has planted in one.
 //
 // Normative: docs/reference/archive-format.md. May include: base/, codec/times.h, weft/.
 #ifndef WEFT_CODEC_ARCHIVE_H
@@ -36,7 +37,9 @@ struct archive_reader {
     struct span bytes; // untrusted; borrowed
     size_t offset;     // of the next record
     uint32_t level;
-    bool has_ended; // the end record has been read
+    uint32_t marker;
+    bool has_marker; // a record has been read
+    bool has_ended;  // the end record has been read
 };
 
 /// Starts to read.
@@ -57,8 +60,10 @@ bool archive_is_intact(const struct archive_record *record);
 WEFT_MUST_USE enum weft_status archive_put_header(struct weft_buffer *out, uint32_t level);
 /// Appends a record.
 /// @param offset The size of the archive before this record.
+/// @param marker The same for all records of an archive. Nobody must be able to guess it.
 /// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status archive_put_record(struct weft_buffer *out, uint64_t offset,
+                                                  uint32_t marker,
                                                   const struct archive_record *record);
 
 // A history is `u32 size of times | times | delta`. It is also the body of an import over HTTP.

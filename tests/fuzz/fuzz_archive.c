@@ -46,10 +46,11 @@ static void read_archive(struct span bytes)
         if (status == WEFT_OK && record.kind == ARCHIVE_DOCUMENT)
             read_document(record.body);
         if (is_intact)
-            REQUIRE(archive_put_record(&again, again.size, &record) == WEFT_OK, "memory");
+            REQUIRE(archive_put_record(&again, again.size, reader.marker, &record) == WEFT_OK,
+                    "memory");
     }
     record = (struct archive_record){.kind = ARCHIVE_END};
-    REQUIRE(archive_put_record(&again, again.size, &record) == WEFT_OK, "memory");
+    REQUIRE(archive_put_record(&again, again.size, reader.marker, &record) == WEFT_OK, "memory");
     REQUIRE(span_equal(span_of_buffer(&again), bytes) == (is_intact && reader.has_ended),
             "the reader and the writer disagree");
     weft_buffer_finish(&again);
@@ -68,7 +69,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     weft_buffer_init(&made, NULL);
     REQUIRE(archive_put_header(&made, 1) == WEFT_OK, "memory");
     for (size_t i = 0; i < 2; i++)
-        REQUIRE(archive_put_record(&made, made.size, &records[i]) == WEFT_OK, "memory");
+        REQUIRE(archive_put_record(&made, made.size, 7, &records[i]) == WEFT_OK, "memory");
     read_archive(span_of_buffer(&made));
     weft_buffer_finish(&made);
     return 0;

@@ -58,7 +58,7 @@ static bool say_records(struct golden *golden, struct archive_reader *reader,
             golden_say_text(golden, "content", record.body);
         else
             say_document(golden, &record);
-        cr_assert_eq(archive_put_record(again, again->size, &record), WEFT_OK);
+        cr_assert_eq(archive_put_record(again, again->size, reader->marker, &record), WEFT_OK);
     }
 }
 
@@ -79,7 +79,7 @@ Test(golden, archives)
             golden_say(&golden, reader.has_ended ? "end" : "incomplete");
         golden_check_said(&golden);
         struct archive_record end = {.kind = ARCHIVE_END};
-        cr_assert_eq(archive_put_record(&again, again.size, &end), WEFT_OK);
+        cr_assert_eq(archive_put_record(&again, again.size, reader.marker, &end), WEFT_OK);
         if (status == WEFT_OK && is_intact && reader.has_ended)
             golden_check_bytes(&golden, "bytes", span_of_buffer(&again));
         weft_buffer_finish(&again);

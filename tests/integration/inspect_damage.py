@@ -153,6 +153,14 @@ def damaged_archives():
         outer = archive.write([(2, records[2][1], inner)])
         expect(check(flipped(outer, 29), DAMAGED, "damaged", "ls"), b"", "documents of an attached archive")
 
+        # A guest has guessed at which offset their file will be, and has put records with the right checksums into it.
+        start = 28 + 17 + len(records[2][1]) + 16
+        planted = archive.write([(2, records[2][1], b""), (1, b"planted", records[0][2])])[start:]
+        damaged = flipped(archive.write([(2, records[2][1], planted), records[0]], marker=b"real"), 33)
+        rows = check(damaged, DAMAGED, "damaged", "ls")
+        expect((b"planted" in rows, records[0][1] in rows), (False, True), "after planted records")
+        expect(check(damaged[:-1], DAMAGED, "damaged", "ls"), b"", "when no record shows the marker")
+
 
 def trees_and_epochs():
     """weft dump shows a rich document as a tree, and the first digits of an epoch are enough"""

@@ -128,7 +128,9 @@ def whole_documents():
 
         copy(source.url, "a/b", f"{folder}/one.weft")
         stream = weft("copy", source.data, "a/b", "-").stdout
-        expect(stream, pathlib.Path(folder, "one.weft").read_bytes(), "the same archive on stdout")
+        stored = pathlib.Path(folder, "one.weft").read_bytes()
+        expect(archive.read(stream), archive.read(stored), "the same records on stdout")
+        expect(stream[28:32] != stored[28:32], True, "each archive has its own marker")
         expect([(kind, name[:4]) for kind, name, _ in archive.read(stream)], [(1, b"a/b"), (2, b"a/b\1")], "records")
         copy(f"{folder}/backup.gz", "a/b", target.data)
         for name, place in (("url", source.url), ("archive", f"{folder}/one.weft"), ("pipe", "-")):
@@ -363,6 +365,23 @@ def with_access_control():
         expect(travel(ship, home, "manage").returncode, 0, "as a manager")
 
 
+def a_link_sets_no_times():
+    """whoever only has a link for writing cannot hide an import among old versions"""
+    with two_clusters(guarded=True) as (_, node, _):
+        ada = "Bearer " + node.token("Ada", "*=write")
+        put(node, "a", "text", Authorization=ada)
+        key = weft("link", node.data, "a", "write").stdout.decode().strip().split("#k=")[1]
+        guest = "Bearer " + json.loads(node.request("POST", "/v1/pass", key).body)["pass"]
+        for agent, credential, wanted in ((1, guest, False), (2, ada, True)):
+            other = Document("a")
+            other.set_agent(agent)
+            other.insert(0, "!")
+            times = b"\0\1" + struct.pack("<Q", agent) + b"\1\1\2"  # one operation in 1970
+            call(node, "POST", "a", "/import?epoch=" + "0" * 48,
+                 struct.pack("<I", len(times)) + times + other.own(agent, 0), Authorization=credential)
+            expect(b"1970" in weft("blame", node.data, "a").stdout, wanted, f"agent {agent} is backdated")
+
+
 def hostile_imports():
     """an import cannot backdate edits, bring junk, or fail the edits of others"""
     with Cluster(1).start() as cluster:
@@ -416,4 +435,4 @@ def with_shards():
 
 
 run(whole_documents, both_ways, interrupted, drafts, refusals, too_large, archives_merge, with_access_control,
-    hostile_imports, with_shards)
+    hostile_imports, a_link_sets_no_times, with_shards)

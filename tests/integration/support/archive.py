@@ -11,12 +11,12 @@ def checksum(offset, part):
     return hashlib.blake2b(struct.pack("<Q", offset) + part, digest_size=16).digest()
 
 
-def write(records, level=1, ends=True):
+def write(records, level=1, ends=True, marker=b"WREC"):
     """An archive of records, each (kind, name, body)."""
     out = bytearray()
     parts = [MAGIC + struct.pack("<I", level)]
     for kind, name, body in [*records, *([(END, b"", b"")] if ends else [])]:
-        parts += [b"WREC" + struct.pack("<BIQ", kind, len(name), len(body)) + name, body]
+        parts += [marker + struct.pack("<BIQ", kind, len(name), len(body)) + name, body]
     for part in parts:
         out += part + checksum(len(out), part)
     return bytes(out)
@@ -37,7 +37,7 @@ def read(data):
     while True:
         marker, kind, name_size, body_size = struct.unpack_from("<4sBIQ", data, offset)
         name, body = take(17 + name_size)[17:], take(body_size)
-        assert marker == b"WREC"
+        assert marker == data[28:32]
         if kind == END:
             assert offset == len(data)
             return records

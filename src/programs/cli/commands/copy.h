@@ -24,6 +24,7 @@ struct copy_target {
     ino_t replaces; // the old file; 0: there was none
     FILE *file;
     uint64_t offset;
+    uint32_t marker;
     json_t *written; // the names of its records, as keys
 };
 

@@ -10,6 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <sodium.h>
+
 #include <weft/fork.h>
 
 #include "base/hex.h"
@@ -43,7 +45,7 @@ static int write_record(struct copy_target *target, const struct archive_record 
 {
     struct weft_buffer bytes;
     weft_buffer_init(&bytes, NULL);
-    enum weft_status status = archive_put_record(&bytes, target->offset, record);
+    enum weft_status status = archive_put_record(&bytes, target->offset, target->marker, record);
     if (record->name.size > 0 &&
         json_object_setn_new_nocheck(target->written, (const char *)record->name.data,
                                      record->name.size, json_true()) != 0)
@@ -96,6 +98,7 @@ static int open_archive(struct copy_target *target, bool exists)
     if (code != EXIT_FINE)
         return code;
     target->file = file;
+    target->marker = randombytes_random();
     target->written = json_object();
     weft_buffer_init(&header, NULL);
     return write_bytes(target, &header, archive_put_header(&header, FORMAT_LEVEL_FIRST));
