@@ -4,12 +4,15 @@
 
 #include <assert.h>
 
+#include "base/endian.h"
 #include "codec/version.h"
 #include "node/access/principal.h"
+#include "node/access/sender.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/rooms/room.h"
 #include "node/rooms/task.h"
+#include "node/storage/documents.h"
 #include "node/storage/journal.h"
 
 /// What a request gets, as of the moment when it came.
@@ -19,6 +22,7 @@ struct waiting_export {
     struct request_head head; // its version is in the request's token
     const char *durability;
     enum right right;
+    uint64_t party;    // see party_of()
     uint32_t loads;    // of the room
     uint64_t through;  // the document's last journal entry
     uint64_t snapshot; // the last one in its snapshot
@@ -48,6 +52,15 @@ static void respond(struct node *node, struct request_id id, enum weft_status st
                               &exported->head, exported->durability);
 }
 
+/// Returns who takes turns at the worker: each person with a name, and the guests of each document.
+/// A link gives a guest any number of ids.
+static uint64_t party_of(struct node *node, const struct request_params *params)
+{
+    struct sender sender = sender_of(node, params->principal);
+    return sender.name_size > 0 ? endian_get_u64(sender.person)
+                                : documents_hash(node, params->document);
+}
+
 static void enqueue(struct node *node, struct request *request, struct room *room,
                     const struct waiting_export *wanted)
 {
@@ -59,6 +72,7 @@ static void enqueue(struct node *node, struct request *request, struct room *roo
     }
     *exported = *wanted;
     exported->right = principal_right(node, params->principal, params->document);
+    exported->party = party_of(node, params);
     exported->loads = room->loads;
     exported->through = room->changed_number;
     exported->snapshot = room->head.through;
@@ -144,6 +158,20 @@ static bool is_same_document(const struct request *request)
     return request->room->doc && request->room->loads == request->exported->loads;
 }
 
+/// Moves the requests of a party to the end of the queue, so that all others come first.
+static void end_turn(struct node *node, uint64_t party)
+{
+    struct list *queue = &node->requests.exports;
+    struct list_node *last = queue->last;
+    for (struct list_node *link = queue->first, *next; link; link = next) {
+        next = link == last ? NULL : link->next;
+        if (LIST_ITEM(link, struct request, stream)->exported->party == party) {
+            list_remove(queue, link);
+            list_append(queue, link);
+        }
+    }
+}
+
 void export_start_next(struct node *node)
 {
     struct request *request = LIST_ITEM(node->requests.exports.first, struct request, stream);
@@ -167,6 +195,7 @@ void export_start_next(struct node *node)
     task->options = exported->options;
     task->options.version = span_of_buffer(&task->version);
     task_start(node, task);
+    end_turn(node, exported->party);
 }
 
 struct request *export_finish(struct node *node, struct task *task)

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Large documents are loaded, exported and checkpointed by the worker, while anything may happen.
+#include <stdio.h>
 #include <string.h>
 
 #include "codec/version.h"
+#include "node/requests/request.h"
 #include "node/storage/documents.h"
 #include "rig_access.h"
 
@@ -339,4 +341,25 @@ Test(worker, the_journal_keeps_its_limit_when_the_worker_falls_behind)
     for (char name[] = "a"; name[0] < 'm'; name[0]++)
         rig_put(rig, name, text);
     cr_assert_leq(node_metrics(rig->node)->journal_bytes, LIMIT);
+}
+
+Test(worker, guests_with_many_exports_do_not_keep_others_waiting)
+{
+    struct rig *rig = start_export(true);
+    struct request_params params = {.endpoint = &endpoint_get_text,
+                                    .document = rig_text(document),
+                                    .format = DOC_FORMAT_MARKDOWN};
+    for (uint32_t i = 0; i < 20; i++) {
+        char guest[32];
+        snprintf(guest, sizeof(guest), "-%u view:*", i);
+        submit_as(rig, guest, params);
+    }
+    struct request_id id = submit_waiting(rig, &endpoint_get_text, DOC_FORMAT_MARKDOWN);
+    for (uint32_t tasks = 0; tasks < 3; tasks++) { // the reader's first, a guest's, and this one
+        rig_run_task(rig);
+        rig->task = NULL;
+        rig_step(rig, &(struct node_event){.kind = NODE_WORKED});
+        rig_settle(rig);
+    }
+    cr_expect_null(request_find(rig->node, id));
 }
