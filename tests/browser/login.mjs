@@ -146,6 +146,11 @@ async function aTokenWithAnotherNonceOrWithoutOneIsRefused() {
     const page = await browser.newPage();
     await page.route(/[?&]nonce=(?!other)/, (route) =>
       route.fulfill({ status: 302, headers: { Location: route.request().url().replace(/nonce=[^&]+/, forged) } }));
+    await page.route("**/openid-configuration", async (route) => { // some providers leave this list out
+      const response = await route.fetch();
+      const json = { ...await response.json(), id_token_signing_alg_values_supported: undefined };
+      await route.fulfill({ response, json });
+    });
     await page.goto(address);
     await page.waitForSelector("text=Couldn't sign you in.");
     await page.close();

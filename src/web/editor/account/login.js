@@ -91,7 +91,7 @@ async function requestToken({ endpoint, client, end }, fields, request = {}) {
   );
   if (!id) return null;
   const { iat, exp, nonce } = JSON.parse(atob(id.split(".")[1].replaceAll("-", "+").replaceAll("_", "/")));
-  // An OpenID provider must return the nonce. A plain OAuth server knows none, and relies on PKCE.
+  // Every OpenID provider lists what it supports, and must return the nonce. A minimal login may rely on PKCE alone.
   if (request.nonce && (request.isOpenId || nonce !== undefined) && nonce !== request.nonce)
     throw new Error("the ID token is for another request");
   const { pass, person, name, groups = [] } = await fetchPass(id);
@@ -131,16 +131,11 @@ export async function signIn(clicked = false) {
   if (!clicked && (refused || fresh())) return;
   const { issuer, client, scopes = "openid profile email" } = await loadSettings();
   if (!issuer) return;
-  const {
-    authorization_endpoint: authorizationEndpoint,
-    token_endpoint: tokenEndpoint,
-    end_session_endpoint: end,
-    id_token_signing_alg_values_supported: algorithms, // every OpenID provider must list them
-  } = await fetchJson(`${issuer.replace(/\/$/, "")}/.well-known/openid-configuration`);
+  const provider = await fetchJson(`${issuer.replace(/\/$/, "")}/.well-known/openid-configuration`);
   const state = randomText();
   const verifier = randomText();
   const nonce = randomText();
-  const url = new URL(authorizationEndpoint);
+  const url = new URL(provider.authorization_endpoint);
   const hash = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(verifier));
   const fields = {
     response_type: "code",
@@ -157,11 +152,11 @@ export async function signIn(clicked = false) {
   remember("signing_in", {
     state,
     nonce,
-    isOpenId: Boolean(algorithms),
+    isOpenId: Object.keys(provider).some((key) => key.endsWith("_supported")),
     verifier,
     client,
-    endpoint: tokenEndpoint,
-    end,
+    endpoint: provider.token_endpoint,
+    end: provider.end_session_endpoint,
     back,
   });
   location.assign(url);
