@@ -29,7 +29,7 @@
 /// Greatest size of a run by a reserved agent, in bytes.
 enum { RGA_INITIAL_SIZE_MAX = 16384 };
 
-/// While a document has at most this many delete atoms, each delete may visit all its targets.
+/// Beyond this many delete atoms in a document, no delete may visit all its targets.
 #ifdef WEFT_SMALL_NODES // for tests
 enum { RGA_FEW_DELETES = 64 };
 #else

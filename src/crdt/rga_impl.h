@@ -124,12 +124,13 @@ struct rga_targets rga_targets_at(struct rga *rga, uint32_t agent, uint32_t seq,
 /// Returns whether a delete or undelete may name the atoms in a piece.
 bool rga_piece_is_valid(const struct op *op, const struct rga_targets *piece);
 /// Returns whether deletes must skip what is already deleted. Five bytes can name a million rows,
-/// and any number of deletes can name the same ones.
+/// and any number of deletes can name the same ones. Deleting everything twice is not yet many.
 /// @param elements All elements of the sequence.
 /// @param more Delete atoms that are about to be applied.
 static inline bool rga_has_many_deletes(const struct rga *rga, uint32_t elements, uint64_t more)
 {
-    return rga->log.atoms - elements + rga->rejected_atoms + more > RGA_FEW_DELETES;
+    uint64_t atoms = rga->log.atoms - elements + rga->rejected_atoms + more;
+    return atoms > RGA_FEW_DELETES || (!SIZE_FIRST && atoms > 2 * (uint64_t)elements + (1 << 16));
 }
 /// Brings `covers.others` up to date, and reserves memory for `more` rows.
 /// @return false if memory runs out.
