@@ -25,8 +25,10 @@ def expect(found, wanted, what):
 
 
 def outcome(*arguments, **options):
+    """The exit code, output and errors of a command. A whole archive comes as its records: its marker is random."""
     result = weft(*arguments, check=False, **options)
-    return result.returncode, result.stdout, result.stderr.decode(errors="replace")
+    is_archive = result.returncode == 0 and result.stdout.startswith(archive.MAGIC)
+    return result.returncode, archive.read(result.stdout) if is_archive else result.stdout, result.stderr.decode(errors="replace")
 
 
 def flipped(data, at, bit=0):
@@ -112,7 +114,7 @@ def damaged_pages():
 
         for stream in (gzip.compress(good)[:-9], gzip.compress(good[:-4096]), gzip.compress(good[:9000] + good[9001:])):
             code, copied, error = outcome("copy", "-", "--prefix", "", "-", stdin=stream)
-            expect((code, copied), (DAMAGED, (folder / "all.weft").read_bytes()), error)
+            expect((code, archive.read(copied)), (DAMAGED, archive.read((folder / "all.weft").read_bytes())), error)
 
 
 def damaged_archives():
