@@ -28,7 +28,8 @@ def outcome(*arguments, **options):
     """The exit code, output and errors of a command. A whole archive comes as its records: its marker is random."""
     result = weft(*arguments, check=False, **options)
     is_archive = result.returncode == 0 and result.stdout.startswith(archive.MAGIC)
-    return result.returncode, archive.read(result.stdout) if is_archive else result.stdout, result.stderr.decode(errors="replace")
+    output = archive.read(result.stdout) if is_archive else result.stdout
+    return result.returncode, output, result.stderr.decode(errors="replace")
 
 
 def flipped(data, at, bit=0):
