@@ -252,6 +252,14 @@ const aProgramTypesIntoAnEmptyCellBesideANewOne = () => Scene.play([table("a|"),
   await scene.shows(table("a|b|"), p("end"));
 });
 
+const aProgramDeletesTheRowThatWasMoved = () => Scene.play([table("|a", "|b", "|c")], async (scene, ada) => {
+  moveTableRow({ from: 1, to: 0 })(ada.at("b|").view.state, ada.view.dispatch);
+  await scene.sync();
+  ada.at("b|").type("!");
+  await scene.put(JSON_TYPE, JSON.stringify(make("doc")(table("|a", "|c"))));
+  await scene.shows(table("|!", "|a", "|c"));
+});
+
 const aDeletedEmptyCellIsNotMovedIntoAHole = () => Scene.play([table("|a", "b|c")], async (scene, ada, ben) => {
   deleteRow(ben.at("b|").view.state, ben.view.dispatch);
   ada.at("b|").type("!");
@@ -366,6 +374,6 @@ await run([
   acceptingWinsOverAProgramThatRejects, aProgramThatAcceptsWinsOverRejecting, deletingOneOfTwoCopiesDeletesBoth,
   textAtTheEndOfABlockStaysOutOfNewBlocks, theDeletedEndOfABlockComesBackInThatBlock,
   aProgramTypesIntoAnEmptyCellBesideANewOne, aLineThatAProgramDeletesFromThePlainTextKeepsLateText,
-  aDeletedEmptyCellIsNotMovedIntoAHole,
+  aProgramDeletesTheRowThatWasMoved, aDeletedEmptyCellIsNotMovedIntoAHole,
 ], { eachMs: 60000 });
 await cluster.stop();

@@ -87,6 +87,8 @@ static enum weft_status label_nodes(struct label *labels, const struct rich_alig
         labels[i].position = UINT32_MAX;
         if (node->kind == WEFT_NODE_LINE && side->positions)
             labels[i].position = side->positions[i];
+        else if (node->kind == WEFT_NODE_LINE && side->text.data == side->tree->text.data)
+            labels[i].position = node->start;
         else if (node->kind == WEFT_NODE_LINE && node->index > 0) // 0: it has no "\n"
             labels[i].position = (uint32_t)node->index - 1;
         if (node->shape == WEFT_SHAPE_TABLE && label_cells(labels, side->tree, i) != WEFT_OK)

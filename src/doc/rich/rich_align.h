@@ -11,7 +11,8 @@
 struct rich_align_side {
     const struct weft_rich_tree *tree;
     struct span text;
-    const uint32_t *positions; // by node: where its text is. NULL: the tree was read from `text`
+    // By node: where its text is. NULL if `text` is the tree's own, or the tree was read from it.
+    const uint32_t *positions;
 };
 
 /// Improves the edits from the first text to the second, so that a line that stays is paired with

@@ -237,10 +237,12 @@ static enum weft_status keep_order(struct replace *replace, const struct weft_ri
     const struct weft_rich_tree *tree = replace->tree;
     if (!current || is_in_order(current))
         return WEFT_OK;
+    struct rich_align_side sides[] = {{current, span_of_buffer(&current->text), NULL},
+                                      {tree, span_of_buffer(&tree->text), NULL}};
     replace->changes.size = 0;
     if (reset_numbers(&replace->scratch, rich_tree_count(tree)) != WEFT_OK ||
-        rich_tree_diff(&replace->changes, span_of_buffer(&current->text),
-                       span_of_buffer(&tree->text)) != WEFT_OK)
+        rich_tree_diff(&replace->changes, sides[0].text, sides[1].text) != WEFT_OK ||
+        (!SIZE_FIRST && tree->text.size > 0 && rich_align(&replace->changes, sides) != WEFT_OK))
         return WEFT_NO_MEMORY;
     rich_tree_pair_lines(number_at(&replace->scratch, 0), tree, current, &replace->changes);
     for (uint32_t node = 0; node < rich_tree_count(tree); node++) {
