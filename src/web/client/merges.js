@@ -315,11 +315,12 @@ export class Merges {
 
   // Whether two copies of an element are one by now. follow() does not see that if mending has given a "\n" back.
   #isMerged(first, copy) {
-    if (first === copy || !this.#isNewline(first)) return first === copy;
-    const index = this.#notes.indexOf(first);
+    const { core } = this.#notes;
+    if (first === copy || !core.isVisible(first) || !this.#isNewline(first)) return first === copy;
+    const index = core.indexOf(first);
     const leadsToCopy = (run) =>
       sharedOffsets(run, { first, length: 1 }).some((offset) => idAfter(run.copy, offset) === copy);
-    return this.#notes.core.moves(index, index).some(leadsToCopy);
+    return core.moves(index, index).some(leadsToCopy);
   }
 
   /**
