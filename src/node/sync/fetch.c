@@ -5,6 +5,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include <weft/fork.h>
+
 #include "base/spans.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
@@ -355,6 +357,16 @@ static bool take_fork(struct node *node, struct fetch *fetch, struct room *room)
     return known;
 }
 
+/// Returns whether a delta belongs to another branch that may begin before the atoms it repeats.
+/// A cut that is too late gives a part of a branch a second heir, which can double its text.
+static bool hides_fork(const struct room *room, struct span delta)
+{
+    struct weft_id at;
+    return weft_doc_check_delta(&at, room->doc, NULL, 0, delta.data, delta.size) == WEFT_CONFLICT &&
+           at.seq > 0 && !(at.agent & WEFT_AGENT_RESERVED_BIT) &&
+           at.seq + WEFT_OVERLAP_ATOMS <= weft_doc_next_seq(room->doc, at.agent);
+}
+
 /// Applies a reply to the room.
 /// @return Whether everything that can ever be applied was applied.
 /// @param more_out Whether there is more to ask for.
@@ -377,6 +389,11 @@ static bool take_pieces(struct node *node, struct fetch *fetch, struct room *roo
     fetch->missed_epoch |= order > 0;
     *more_out = message->more;
     while (peer_next_bytes(&delta, &pieces)) {
+        if (hides_fork(room, delta)) {
+            // The chains show where it begins. If the list is full, the next attempt adds this.
+            (void)fetch_add(node, FETCH_CHAINS, fetch->incarnation, fetch_name(fetch), NULL);
+            return false;
+        }
         enum edit_admission admission =
             edit_admit_loose(node, room, delta, fetch->reason == FETCH_COMPARE);
         if (admission == EDIT_REFUSED)

@@ -5,11 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <weft/fork.h>
 #include <weft/history.h>
 #include <weft/rich.h>
 
 #include "node/basics/epoch_hex.h"
 #include "node/rooms/recovery.h"
+#include "node/rooms/room.h"
 #include "node/rooms/stage.h"
 #include "node/state.h"
 #include "node/storage/doc_store.h"
@@ -453,6 +455,45 @@ Test(forks, both_sides_of_a_partition_keep_one_branch_and_its_dependents)
     text_of(halves.a, after);
     cr_assert_str_eq(after, text);
     halves_finish(&halves);
+}
+
+// A cut in the middle of a branch gives its rest a second heir, which may then double that text.
+Test(forks, a_fetch_that_shows_only_the_end_of_a_branch_does_not_cut_it_there)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    struct author one, two;
+    struct weft_cut cut;
+    struct room *room;
+    author_init(&one, document, 7);
+    author_init(&two, document, 7);
+    rig_mesh(2000);
+    rig_greet(a, 0, 0);
+    rig_greet(b, 0, 0);
+    uint32_t at_a = rig_join(a, 0, document);
+    uint32_t at_b = rig_join(b, 0, document);
+    author_type(&one, a, 0, at_a, "together ");
+    rig_mesh(2000);
+    pull(&two, &one);
+    author_type(&one, a, 0, at_a, "THIS BRANCH IS THE LONGER ONE OF THE TWO");
+    author_type(&two, b, 0, at_b, "and-this-one-exceeds-the-overlap");
+    for (struct rig *rig = a; rig; rig = rig == a ? b : NULL) {
+        rig_settle(rig);
+        for (uint32_t i = 0; i < rig->bus.count; i++)
+            rig->bus.items[i].size = 0; // the other node misses the entry
+    }
+    cr_assert_eq(
+        fetch_add(b->node, FETCH_DIGEST, a->node->storage.incarnation, rig_text(document), NULL),
+        FETCH_ADDED);
+    for (uint32_t i = 0; i < 200; i++) {
+        rig_mesh(50);
+        cr_assert_eq(room_open(b->node, rig_text(document), &room), WEFT_OK);
+        if (weft_cuts_find(&cut, room->cuts.data, room->cuts.size, 7) == WEFT_OK)
+            cr_assert_eq(cut.seq, strlen("together "));
+    }
+    cr_assert(same_state(a, b));
+    author_finish(&one);
+    author_finish(&two);
 }
 
 Test(forks, a_client_with_a_dropped_branch_starts_over_and_submits_it)
