@@ -2,13 +2,17 @@
 # SPDX-License-Identifier: MIT
 """Sends mail to people who are mentioned, and to those in a thread of comments when somebody else replies.
 
+Mentions need a node with access control (docs/guides/access.md). With its data in ./data and a mail server on port 25:
+
+    weft link ./data '*' read --name Mailer > hook.token
+    curl -H "Authorization: Bearer $(cut -d= -f2 hook.token)" http://127.0.0.1:9338/v1/colleagues
     echo '{"7cca63b91f094e11fb7ba4834084192a": "ada@example.org"}' > people.json
     openssl rand -base64 32 > hook.secret
     python3 mail.py http://127.0.0.1:9338 8000 localhost:25 &
     weft hook http://127.0.0.1:9338 --token hook.token --secret hook.secret --to http://127.0.0.1:8000/
 
-The token needs the right `read`. people.json has the addresses by `person`, as POST /v1/pass returns it. List only
-people who may read these documents, because a mail names its document.
+people.json has an address for each `person` that curl shows. List only people who may read these documents, because a
+mail names its document.
 """
 import base64
 import hashlib

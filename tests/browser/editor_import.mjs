@@ -121,7 +121,7 @@ async function webPagesKeepTheirWordsAndLines() {
   const [page, said] = await importFiles(file("page.html", '<p><b>one</b>\n<a href="#s2">two</a></p><section id="s2">' +
     '<h2>Next</h2></section><dl><dt>a</dt><dt>b</dt></dl><pre class="language-sh"><div>make</div>' +
     '<div>make<br>test</div></pre><video src="a.mp4">No video</video><a href="gone.html">gone</a>'));
-  assert.equal(said, "Imported 1 document. “page.html” lost its video and sound. " +
+  assert.equal(said, "Imported 1 document. “page.html” lost its videos. " +
     "In “page.html”, 1 link won't open: “gone.html”.");
   await becomes(() => get(nameOf(page)),
     "**one** [two](#next)\n\n## Next\n\na\n\nb\n\n```sh\nmake\nmake\ntest\n```\n\n[gone](gone.html)\n");

@@ -12,7 +12,8 @@ import { extensions } from "./schema.js";
 
 const HEADINGS = "h1, h2, h3, h4, h5, h6";
 const LEFT_OUT = {
-  "video, audio": "video and sound",
+  video: "videos",
+  audio: "sound",
   "iframe, object, embed": "embedded pages",
   "svg, canvas": "drawings",
   "math:not([alttext], :has([encoding$=tex]))": "layout of equations",
