@@ -229,6 +229,19 @@ async function wordFilesKeepTheirFieldsAndNumbers() {
   await leave(page);
 }
 
+async function wordFilesKeepTheLinksOfTheirFields() {
+  const field = (code, text) => `<w:p><w:fldSimple w:instr="${code.replaceAll('"', "&quot;")}">${run(text)}` +
+    "</w:fldSimple></w:p>";
+  const [page, said] = await importFiles(zip("Rules.docx", {
+    "word/document.xml": part("document", "<w:body>" + field(" REF _Ref7 \\r \\h ", "below") +
+      field('HYPERLINK "https://example.org/a" \\l "b" \\o "A tip"', "law") + '<w:p><w:pPr>' +
+      `<w:pStyle w:val="Heading2"/></w:pPr><w:bookmarkStart w:name="_Ref7"/>${run("Pets")}</w:p></w:body>`),
+  }));
+  assert.equal(said, "Imported 1 document.");
+  await becomes(() => get(nameOf(page)), "[below](#pets)\n\n[law](https://example.org/a#b)\n\n## Pets\n");
+  await leave(page);
+}
+
 async function theDocsImportWithTheirLinksAndImages() {
   const filesIn = (folder) => readdirSync(folder, { withFileTypes: true })
     .flatMap((each) => (each.isDirectory() ? filesIn(join(folder, each.name)) : join(folder, each.name)));
@@ -274,5 +287,6 @@ await runWithTeam([
   aWikiKeepsItsLinksAndImages,
   wordFilesAreImported,
   wordFilesKeepTheirFieldsAndNumbers,
+  wordFilesKeepTheLinksOfTheirFields,
   theDocsImportWithTheirLinksAndImages,
 ]);

@@ -26,10 +26,15 @@ const STYLES = [
   ]),
 ];
 
+const fieldChar = (type) => `<w:r><w:fldChar w:fldCharType="${type}"/></w:r>`;
+const FIELD_START = `${fieldChar("begin")}<w:r><w:instrText>$1</w:instrText></w:r>${fieldChar("separate")}`;
+
 // What mammoth would skip with all of its text, or would read as nothing between two words.
 /** @type {[RegExp, string][]} */
 const REWRITES = [
-  [/<\/?w:(fldSimple|dir|bdo)\b[^>]*>/g, ""],
+  [/<\/?w:(dir|bdo)\b[^>]*>|<w:fldSimple [^>]*\/>/g, ""],
+  [/<w:fldSimple [^>]*?w:instr="([^"]*)"[^>]*>/g, FIELD_START],
+  [/<\/w:fldSimple>/g, fieldChar("end")],
   [/<w:ruby>.*?<w:rt>(.*?)<\/w:rt>\s*<w:rubyBase>(.*?)<\/w:rubyBase>\s*<\/w:ruby>/gs, "$2<w:t>(</w:t>$1<w:t>)</w:t>"],
   [/<w:cr ?\/>/g, "<w:br/>"],
   [/<w:(ptab\b|br [^>]*"(page|column)")[^>]*\/>/g, "<w:tab/>"],
@@ -79,10 +84,18 @@ function createCounter(numbering, styleSheet) {
   };
 }
 
+// mammoth knows no cross-references, and would take a link's tooltip or fragment for a part of its address.
+const simplifyField = (code) =>
+  code
+    .replace(/^\s*(?:PAGE)?REF (\w+) .*\\h.*/, 'HYPERLINK \\l "$1"')
+    .replace(/ \\[ot] "[^"]*"/g, "")
+    .replace(/" +\\l "/, "#");
+
 // Returns a part of the file as mammoth should read it.
 function prepare(xml, numberOf) {
   const part = parse(REWRITES.reduce((text, [sign, replacement]) => text.replace(sign, replacement), xml));
   if (part.querySelector("parsererror")) return xml;
+  for (const code of queryAll(part, "instrText")) code.textContent = simplifyField(code.textContent);
   for (const paragraph of queryAll(part, "p:not(Choice *)")) {
     const number = numberOf(paragraph);
     if (number === undefined) continue;
