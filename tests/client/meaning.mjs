@@ -522,6 +522,7 @@ const WITH_MOVES = { actions: [...TYPING, ...MOVING], overHttp: [type, erase, dr
 const editsAndCommentsFollowWhatIsMoved = () => rounds(WITH_MOVES);
 const threeMoversLeaveOneCopy = () => rounds(WITH_MOVES, 20190, 1);
 const aLineBreakThatComesBackIsMergedOnlyOnce = () => rounds(WITH_MOVES, 30370, 1);
+const aProgramMovesTextPastAnEmptyBlock = () => rounds(WITH_MOVES, 50196, 1);
 
 const allOfThatTogether = () => rounds({
   actions: [...TYPING, ...TYPING, ...SHAPING, ...MARKING, ...MOVING],
@@ -530,6 +531,6 @@ const allOfThatTogether = () => rounds({
 
 await run([
   textKeepsItsBlock, marksAndSuggestionsStayWithTheirText, editsAndCommentsFollowWhatIsMoved, allOfThatTogether,
-  threeMoversLeaveOneCopy, aLineBreakThatComesBackIsMergedOnlyOnce,
+  threeMoversLeaveOneCopy, aLineBreakThatComesBackIsMergedOnlyOnce, aProgramMovesTextPastAnEmptyBlock,
 ], { eachMs: ROUNDS * 60000 });
 await cluster.stop();

@@ -16,11 +16,17 @@ enum { WORK_MAX = 1 << 26 }; // for all passes together, in about 1 ns
 enum { PART_VALUES, PART_ROW, PART_COLUMN, PARTS };
 
 enum { VALUES = 1 << PART_VALUES, ROW = 1 << PART_ROW, COLUMN = 1 << PART_COLUMN };
+enum { NOT_EMPTY = 1 << PARTS }; // the pass pairs only lines with text
 
 // The parts that each pass compares. Values come first, because editors may give each block an id.
 static const uint8_t passes[] = {
-    VALUES | ROW | COLUMN, VALUES | ROW, VALUES | COLUMN, VALUES, ROW | COLUMN, 0,
+    NOT_EMPTY | VALUES, NOT_EMPTY, VALUES | ROW | COLUMN, VALUES | ROW,
+    VALUES | COLUMN,    VALUES,    ROW | COLUMN,          0,
 };
+
+// The pass at which each attempt begins. If text has changed places with an empty line, the first
+// attempt may keep the wrong one. The second cannot, but is slow if there are many empty lines.
+static const uint8_t attempts[] = {2, 0};
 
 struct label {
     uint32_t position;     // of a line's "\n" in the text; UINT32_MAX for all other nodes
@@ -127,7 +133,8 @@ static struct span text_of(const struct lines *lines, int32_t first, int32_t end
     return (struct span){lines->text.data + from, to - from};
 }
 
-static const uint32_t *make_symbols(struct lines *lines, uint8_t pass)
+// @param side 0 for the old text, 1 for the new one.
+static const uint32_t *make_symbols(struct lines *lines, uint8_t pass, uint32_t side)
 {
     const struct label *labels = (const void *)lines->labels.data;
     uint32_t *symbols = (void *)lines->symbols.data;
@@ -135,19 +142,22 @@ static const uint32_t *make_symbols(struct lines *lines, uint8_t pass)
         symbols[i] = span_hash(SPAN_HASH_START, text_of(lines, i, i + 1));
         for (int part = 0; part < PARTS; part++)
             symbols[i] = symbols[i] * 31 + (pass >> part & 1) * labels[i].parts[part];
+        if ((pass & NOT_EMPTY) && text_of(lines, i, i + 1).size <= 1)
+            symbols[i] = side;
     }
     return symbols;
 }
 
 // Fills `gaps` with a struct diff_box for the lines that stay unpaired, from the end to the start.
 static enum weft_status find_gaps(struct weft_buffer *gaps, struct weft_buffer *spare,
-                                  struct lines lines[2], int64_t *work)
+                                  struct lines lines[2], size_t first_pass, int64_t *work)
 {
     struct diff_box all = {0, lines[0].count, 0, lines[1].count};
+    gaps->size = 0;
     enum weft_status status = weft_buffer_append(gaps, &all, sizeof(all));
-    for (size_t pass = 0; pass < sizeof(passes) && status == WEFT_OK; pass++) {
-        const uint32_t *old = make_symbols(&lines[0], passes[pass]);
-        const uint32_t *new = make_symbols(&lines[1], passes[pass]);
+    for (size_t pass = first_pass; pass < sizeof(passes) && status == WEFT_OK; pass++) {
+        const uint32_t *old = make_symbols(&lines[0], passes[pass], 0);
+        const uint32_t *new = make_symbols(&lines[1], passes[pass], 1);
         struct weft_buffer wider = *gaps;
         const struct diff_box *boxes = (const void *)wider.data;
         *gaps = *spare;
@@ -213,13 +223,16 @@ enum weft_status rich_align(struct weft_buffer *edits, const struct rich_align_s
         weft_buffer_init(buffers[i], &edits->allocator);
     for (int i = 0; i < 2 && status == WEFT_OK; i++)
         status = read_lines(&lines[i], &sides[i]);
-    if (status == WEFT_OK)
-        status = find_gaps(&gaps, &spare, lines, &work);
-    if (status == WEFT_OK)
-        status = diff_gaps(&found, &spare, &gaps, lines, work);
-    if (status == WEFT_OK && count_deleted(&found) <= count_deleted(edits)) {
-        edits->size = 0;
-        status = weft_buffer_append(edits, found.data, found.size);
+    for (size_t i = 0; i < sizeof(attempts) && status == WEFT_OK; i++) {
+        found.size = 0;
+        status = find_gaps(&gaps, &spare, lines, attempts[i], &work);
+        if (status == WEFT_OK)
+            status = diff_gaps(&found, &spare, &gaps, lines, work);
+        if (status == WEFT_OK && count_deleted(&found) <= count_deleted(edits)) {
+            edits->size = 0;
+            status = weft_buffer_append(edits, found.data, found.size);
+            break;
+        }
     }
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_finish(buffers[i]);
