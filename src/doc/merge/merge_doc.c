@@ -80,6 +80,16 @@ static enum weft_status find_edits(struct weft_buffer *edits, const struct token
 
 // ------------------------------------------------------------------------------------------ step 1
 
+/// Makes one edit of rich text.
+static enum weft_status edit_rich(struct weft_doc *doc, uint64_t index, uint64_t size,
+                                  struct span text)
+{
+    if (text.size == 0)
+        return weft_rich_delete(doc, WEFT_UTF8, index, size);
+    enum weft_status status = weft_doc_delete(doc, WEFT_UTF8, index, size);
+    return status ? status : weft_rich_insert(doc, WEFT_UTF8, index, text.data, text.size);
+}
+
 /// Like apply(), for rich text. The edits before a failure are not taken back.
 static enum weft_status apply_rich(struct weft_doc *doc, struct span new_text,
                                    const struct weft_buffer *edits)
@@ -87,13 +97,33 @@ static enum weft_status apply_rich(struct weft_doc *doc, struct span new_text,
     enum weft_status status = WEFT_OK;
     for (size_t i = tokens_count(edits); i-- > 0 && status == WEFT_OK;) {
         const struct diff_box *box = tokens_box(edits, i);
-        struct span text = tokens_part(new_text, box->new_start, box->new_end);
-        uint64_t index = (uint64_t)box->old_start;
-        uint64_t size = (uint64_t)(box->old_end - box->old_start);
-        status = (text.size == 0 ? weft_rich_delete : weft_doc_delete)(doc, WEFT_UTF8, index, size);
-        if (status == WEFT_OK && text.size > 0)
-            status = weft_rich_insert(doc, WEFT_UTF8, index, text.data, text.size);
+        status = edit_rich(doc, (uint64_t)box->old_start, (uint64_t)(box->old_end - box->old_start),
+                           tokens_part(new_text, box->new_start, box->new_end));
     }
+    return status;
+}
+
+enum weft_status merge_doc_correct_rich(struct weft_doc *doc, struct span text)
+{
+    struct weft_buffer old;
+    struct weft_buffer list;
+    if (!utf8_is_valid(text))
+        return WEFT_MALFORMED;
+    weft_buffer_init(&old, &doc_rga(doc)->allocator);
+    weft_buffer_init(&list, &old.allocator);
+    enum weft_status status = weft_doc_text(&old, doc);
+    if (status == WEFT_OK)
+        status = diff_words_rich(&list, span_of_buffer(&old), text);
+    const struct diff_words_edit *edits = (const void *)list.data;
+    for (size_t i = 0; i < list.size / sizeof(*edits) && status == WEFT_OK; i++) {
+        const struct diff_words_edit *edit = &edits[i];
+        status =
+            edit_rich(doc, (uint64_t)(edit->old_start - old.data),
+                      (uint64_t)(edit->old_end - edit->old_start),
+                      (struct span){edit->new_start, (size_t)(edit->new_end - edit->new_start)});
+    }
+    weft_buffer_finish(&old);
+    weft_buffer_finish(&list);
     return status;
 }
 

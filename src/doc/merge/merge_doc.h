@@ -17,6 +17,10 @@
 /// Step 1 for plain text: like weft_doc_replace_text(), but a word is kept or replaced as a whole.
 /// @return As weft_doc_insert(). After an error, a rich document may have some of the edits.
 WEFT_MUST_USE enum weft_status merge_doc_replace_text(struct weft_doc *doc, struct span text);
+/// Like weft_doc_replace_text(), for the plain text of a rich document, whose blocks it keeps
+/// apart. It changes as little as possible, so it is for texts without a base.
+/// @return As merge_doc_replace_text().
+WEFT_MUST_USE enum weft_status merge_doc_correct_rich(struct weft_doc *doc, struct span text);
 
 /// Version vectors, borrowed. The document consists of the operations of `local` and `remote`.
 struct merge_doc_versions {

@@ -7,6 +7,7 @@
 #include <weft/rich.h>
 
 #include "codec/record.h"
+#include "node/rooms/room.h"
 #include "node/storage/journal.h"
 #include "rig.h"
 
@@ -135,4 +136,36 @@ Test(notes, a_node_announces_the_kinds_that_it_knows)
     struct rig *a = rig_start("a", NULL, NULL);
     rig_greet(a, 0, 0);
     cr_assert_eq(a->message.limits.kinds, 0x1ff);
+}
+
+/// Writes a rich document from Markdown, and then its plain text.
+/// @return The number of atoms that the second request has added.
+static uint64_t count_plain_put(const char *markdown, const char *text)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    struct room *room;
+    struct request_params params = {.endpoint = &endpoint_put_text,
+                                    .document = rig_text(document),
+                                    .body = rig_text(markdown),
+                                    .format = DOC_FORMAT_MARKDOWN,
+                                    .rich = true};
+    rig_submit(rig, &params);
+    cr_assert_eq(room_open(rig->node, rig_text(document), &room), WEFT_OK);
+    uint64_t before = weft_doc_stats(room->doc).atoms;
+    params.body = rig_text(text);
+    params.format = DOC_FORMAT_TEXT;
+    rig_submit(rig, &params);
+    cr_assert_eq(rig->response.status, 200, "%s", rig->response.body);
+    return weft_doc_stats(room->doc).atoms - before;
+}
+
+Test(notes, a_put_of_plain_text_corrects_a_letter_without_writing_its_word_again)
+{
+    cr_assert_eq(count_plain_put("# Plan\n\n**accomodation**", "\nPlan\naccommodation"), 1);
+}
+
+Test(notes, a_put_of_plain_text_removes_a_line_as_a_block_even_between_similar_ones)
+{
+    cr_assert_gt(count_plain_put("# item 1\n\n# item 2\n\n# item 3", "\nitem 1\nitem 3"),
+                 strlen("\nitem 2"), "there is no note");
 }

@@ -40,8 +40,10 @@ enum weft_status request_change_text(struct node *node, const struct request_par
         return status;
     if (params->json)
         status = request_apply_patch(node, params, doc);
-    else if (params->base.size > 0 || rich)
+    else if (params->base.size > 0)
         status = merge_doc_replace_text(doc, params->body);
+    else if (rich)
+        status = merge_doc_correct_rich(doc, params->body);
     else
         status = weft_doc_replace_text(doc, params->body.data, params->body.size);
     if (status)
