@@ -85,6 +85,7 @@ const options = {
 
 // Other people's pages load these, so they have a size limit. A second or two of work makes each 4 % smaller.
 const SMALLER = new Set(["/client.js", "/weft_core.wasm"]);
+const COMPRESS = { lhs_constants: false, sequences: false }; // for terser; these two would make the gzip larger
 
 // The client loads its modules for history, rich text, files, HTTP and closed documents on first use.
 const beside = {
@@ -160,8 +161,7 @@ async function bundle(path, source, { minify = true, define = {}, plugins = [] }
   for (const input of Object.keys(result.metafile.inputs)) if (!input.startsWith("<")) inputs.add(join(web, input));
   const [{ contents, text }] = result.outputFiles;
   if (!minify || !SMALLER.has(path)) return Buffer.from(contents);
-  const compress = { passes: 2, lhs_constants: false, sequences: false }; // these two would make the gzip larger
-  const { code } = await minifyAgain(text, { module: true, ecma: 2021, compress });
+  const { code } = await minifyAgain(text, { module: true, ecma: 2021, compress: { ...COMPRESS, passes: 2 } });
   if (code === undefined) throw new Error(`terser returned nothing for ${path}`);
   return Buffer.from(code);
 }
@@ -209,7 +209,8 @@ async function bundleEditor() {
   // terser's choice of names compresses 3 % better than esbuild's. It is slow, so only a first visit's files get it.
   for (const url of urlsOf("editor/shell/main.js", "client/rich.js", "editor/rich/editor.js")) {
     const path = url.slice(1);
-    const { code } = await minifyAgain(assets.get(path).toString(), { module: true, ecma: 2021, compress: false });
+    const compress = main.includes(url) && COMPRESS; // another 1.6 %, but too slow for the large editor
+    const { code } = await minifyAgain(assets.get(path).toString(), { module: true, ecma: 2021, compress });
     if (code === undefined) throw new Error(`terser returned nothing for ${path}`);
     assets.set(path, Buffer.from(code));
   }
