@@ -64,6 +64,7 @@ class Record {
   replacements = new Map(); // the id of a suggestion -> { old, made, accepted, rejected }
   reshaped = new Set(); // the items that somebody has indented or lifted, or whose blocks have left them
   keys = [];
+  moves = []; // { taken, left }: the names of the words that a move took, and of the others that its author saw
   mistakable = new Set(); // the blocks that were empty or hidden when a program sent an empty block without a key
   trace = [];
   joined = new Set(); // the blocks that somebody has joined to the one before
@@ -285,8 +286,11 @@ function edit(view, action, record) {
   }
   for (const each of all) view.dispatch(each);
   const deleted = record.compare(state.doc, tr.doc);
-  for (const { slice } of action === dragBlock || action === cutAndPaste ? tr.steps : [])
-    for (const { name } of wordsOf(nodes.doc.create(null, slice.content))) record.words.get(name).moves++;
+  for (const { slice } of action === dragBlock || action === cutAndPaste ? tr.steps : []) {
+    const taken = wordsOf(nodes.doc.create(null, slice.content)).map(({ name }) => name);
+    for (const name of taken) record.words.get(name).moves++;
+    record.moves.push({ taken, left: wordsOf(tr.doc).map(({ name }) => name).filter((name) => !taken.includes(name)) });
+  }
   if (tr.getMeta("decision"))
     for (const name of deleted) record.words.get(name).deleted = record.words.get(name).erased;
   else for (const name of deleted) if (record.words.has(name)) record.words.get(name).erased = true;
@@ -415,7 +419,10 @@ function checkComments({ state }, words, record) {
   assert.equal(threads.length, record.comments.size, "no comment is lost");
   for (const { body, from, to } of threads) {
     const meant = words.filter(({ name }) => record.comments.get(body).includes(name));
-    for (const word of meant) assert(from <= word.from && word.to <= to, `comments keep their words: ${word.name}`);
+    const missed = meant.filter((word) => word.from < from || to < word.to);
+    const hasSome = (names) => meant.some(({ name }) => names.includes(name));
+    const isTorn = record.moves.some(({ taken, left }) => hasSome(taken) && hasSome(left)); // it stays on one half
+    assert(missed.length <= (isTorn ? 1 : 0), `comments keep their words: ${missed.map(({ name }) => name)}`);
     const others = words.filter((word) => from < word.to && word.from < to && record.beside.get(body).has(word.name));
     assert(others.length === 0, `comments keep their words: ${body} has others`);
   }
