@@ -14,6 +14,7 @@
 // docs/reference/delta-format.md is the normative text, and docs/decisions/0071 has the reasons.
 #include "doc/history/authors.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -90,6 +91,7 @@ static const struct record *record_of(const struct authors_index *index, uint64_
 static struct span payload_from(const struct authors_index *index, uint32_t row, size_t offset)
 {
     struct span payload = oplog_payload(&index->rga->log, oplog_at(&index->rga->log, row));
+    assert(payload.data && payload.size >= offset);
     return (struct span){payload.data + offset, payload.size - offset};
 }
 

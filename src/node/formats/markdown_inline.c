@@ -208,7 +208,7 @@ size_t markdown_count_run(struct span text, char c)
 {
     size_t longest = 0;
     for (size_t i = 0, run = 0; i < text.size; i++) {
-        run = text.data[i] == c ? run + 1 : 0;
+        run = text.data[i] == (uint8_t)c ? run + 1 : 0;
         longest = run > longest ? run : longest;
     }
     return longest;

@@ -3,8 +3,6 @@
 #include <assert.h>
 #include <stdio.h>
 
-#include <stdio.h>
-
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
 #include "node/basics/json.h"

@@ -24,6 +24,7 @@ static void remove_tree(int parent, const char *name)
     int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0)
         return;
+    // NOLINTNEXTLINE(bugprone-signal-handler): it is a bare system call, though not one of POSIX
     ssize_t size = getdents64(fd, entries, sizeof(entries)); // a store has only a few files
     for (ssize_t at = 0; at < size;) {
         const struct dirent64 *entry = (const void *)(entries + at);
