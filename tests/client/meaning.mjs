@@ -531,13 +531,16 @@ const threeMoversLeaveOneCopy = () => rounds(WITH_MOVES, 20190, 1);
 const aLineBreakThatComesBackIsMergedOnlyOnce = () => rounds(WITH_MOVES, 30370, 1);
 const aProgramMovesTextPastAnEmptyBlock = () => rounds(WITH_MOVES, 50196, 1);
 
-const allOfThatTogether = () => rounds({
+const WITH_EVERYTHING = {
   actions: [...TYPING, ...TYPING, ...SHAPING, ...MARKING, ...MOVING],
   overHttp: [type, erase, add, remove, changeTable, embolden, dragBlock, editMarkdown],
-});
+};
+const allOfThatTogether = () => rounds(WITH_EVERYTHING);
+const textInALateBlockFollowsThatBlock = () => rounds(WITH_EVERYTHING, 61231, 1);
 
 await run([
   textKeepsItsBlock, marksAndSuggestionsStayWithTheirText, editsAndCommentsFollowWhatIsMoved, allOfThatTogether,
   threeMoversLeaveOneCopy, aLineBreakThatComesBackIsMergedOnlyOnce, aProgramMovesTextPastAnEmptyBlock,
+  textInALateBlockFollowsThatBlock,
 ], { eachMs: ROUNDS * 60000 });
 await cluster.stop();

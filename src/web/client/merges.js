@@ -43,7 +43,8 @@ function sharedOffsets(a, b) {
 const contains = (runs, id) => runs.some((run) => sharedOffsets(run, { first: id, length: 1 }).length > 0);
 
 /**
- * Groups runs into moves. The notes of one move have consecutive ids.
+ * Groups runs into moves. The notes of one move have consecutive ids. The newest move comes first, because it may have
+ * taken late text out of an older one, and what was typed into that text must follow it.
  * @param {Map<string, RecordedMove>} runs by their notes
  */
 function groupRuns(runs) {
@@ -55,7 +56,7 @@ function groupRuns(runs) {
     for (let run; (run = runs.get(idAfter(note, move.length)));) move.push(run);
     moves.push(move);
   }
-  return moves;
+  return moves.sort(([a], [b]) => (isNewer(a, b) ? -1 : 1));
 }
 
 export class Merges {
@@ -266,7 +267,7 @@ export class Merges {
 
   /**
    * @param {RecordedMove[]} move
-   * @param {RecordedMove[][]} others those near it
+   * @param {RecordedMove[][]} others those near it, newest first
    * @param {boolean} forAll whether to act for other people, too
    */
   #settleMove(move, others, forAll) {
@@ -275,8 +276,7 @@ export class Merges {
     const rivals = others.filter((other) => other !== move && other.every((run) => this.#isMoved(run)));
     // Each element goes to its newest copy only. Otherwise two clients could each keep the copy that the other deletes.
     const settled = new Set();
-    for (const rival of rivals.sort(([a], [b]) => (isNewer(a, b) ? -1 : 1)))
-      if (isNewer(rival[0], move[0])) this.#mergeCopies(move, rival, settled);
+    for (const rival of rivals) if (isNewer(rival[0], move[0])) this.#mergeCopies(move, rival, settled);
     if (forAll || !this.isOwn(move[0].note)) {
       const moved = (forAll ? rivals : rivals.filter(([{ note }]) => this.isOwn(note))).flat();
       const deletes = core.deletes(move).filter(({ atom }) => this.isOwn(atom) !== forAll);
