@@ -252,6 +252,19 @@ const aProgramTypesIntoAnEmptyCellBesideANewOne = () => Scene.play([table("a|"),
   await scene.shows(table("a|b|"), p("end"));
 });
 
+async function aProgramsTextStaysOutOfABlockThatWasAddedSinceItsBase() {
+  for (let i = 0; i < 4; i++) { // the order of the two texts depends on the node's agent, which is random
+    await Scene.play([p("Plan"), p(), p("end")], async (scene, ada) => {
+      const base = (await fetch(scene.url)).headers.get("X-Weft-Version");
+      addBlock(ada.change((tr) => tr.setSelection(TextSelection.create(tr.doc, 7))).type("a "), "new");
+      await scene.sync();
+      await scene.put(JSON_TYPE, JSON.stringify(make("doc")(p("Plan"), p("b "), p("end"))), `&base=${base}`);
+      await scene.sync();
+      assert.match(ada.view.state.doc.children.map(({ textContent }) => textContent).join(), /^Plan,(a b|b a) ,new,/);
+    });
+  }
+}
+
 const aProgramDeletesTheRowThatWasMoved = () => Scene.play([table("|a", "|b", "|c")], async (scene, ada) => {
   moveTableRow({ from: 1, to: 0 })(ada.at("b|").view.state, ada.view.dispatch);
   await scene.sync();
@@ -375,5 +388,6 @@ await run([
   textAtTheEndOfABlockStaysOutOfNewBlocks, theDeletedEndOfABlockComesBackInThatBlock,
   aProgramTypesIntoAnEmptyCellBesideANewOne, aLineThatAProgramDeletesFromThePlainTextKeepsLateText,
   aProgramDeletesTheRowThatWasMoved, aDeletedEmptyCellIsNotMovedIntoAHole,
+  aProgramsTextStaysOutOfABlockThatWasAddedSinceItsBase,
 ], { eachMs: 60000 });
 await cluster.stop();

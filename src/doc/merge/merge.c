@@ -180,10 +180,14 @@ static void put_both(struct merger *merger, struct part first, struct part secon
     struct span b = text_of(merger, second);
     bool has_words = words_any(a) && words_any(b);
     merger->result->conflicts += has_words;
-    if (has_words && first.side == MERGE_REMOTE && b.data[b.size - 1] == '\n') {
-        // Others have added their lines one by one, and the local ones stand between two of them.
+    bool is_rich = merger->input->is_rich;
+    if (has_words && first.side == MERGE_REMOTE && (is_rich || b.data[b.size - 1] == '\n')) {
+        // Others have added their lines one by one, and the local text stands between two of them.
+        // In rich text, that is in front of a "\n".
         int32_t at = locate(merger, second);
-        if (at > first.start && at < first.end && a.data[at - first.start - 1] == '\n') {
+        if (at > first.start && at < first.end &&
+            ((is_rich && a.data[at - first.start] == '\n') ||
+             (b.data[b.size - 1] == '\n' && a.data[at - first.start - 1] == '\n'))) {
             put(merger, (struct part){MERGE_REMOTE, first.start, at});
             put(merger, second);
             put(merger, (struct part){MERGE_REMOTE, at, first.end});
@@ -196,8 +200,7 @@ static void put_both(struct merger *merger, struct part first, struct part secon
         bool has_return = (size_t)first.end < text.size
                               ? text.data[first.end] == '\r'
                               : span_ends(tokens_part(text, 0, first.start), span_of_text("\r\n"));
-        if (!merger->input->is_rich && is_whole_lines(merger, first) &&
-            is_whole_lines(merger, second))
+        if (!is_rich && is_whole_lines(merger, first) && is_whole_lines(merger, second))
             put_separator(merger, has_return ? "\r\n" : "\n");
         else if (!is_space(a.data[a.size - 1]) && !is_space(b.data[0]))
             put_separator(merger, " ");
