@@ -138,6 +138,7 @@ need_kubernetes() {
 # likely to fail.
 release_parts=(
   'torture   the long tests of crashes, partitions and attacks'
+  'seeds     10,000 new seeds in the simulator'
   'upgrade   upgrade a running cluster of the last release'
   'packages  build the packages, install them, and deploy on Kubernetes'
   'fallback  build from subprojects/ without network access'
@@ -156,6 +157,12 @@ build_everything() {
   build_tests
   phase "building (optimised)"
   ninja_in build "${everything[@]}"
+}
+
+release_seeds() {
+  build_everything
+  phase "simulating new seeds"
+  run_suites build --setup long --suite new_seeds
 }
 
 release_upgrade() {

@@ -93,6 +93,6 @@ endforeach
 
 # 10,000 seeds that nobody has tried. They are not in `full`, where a rare old fault would fail an unrelated change.
 foreach name, options : {'renews': ['--renews'], 'forks': ['--forks', '--undeletes']}
-  test('release_sim_' + name, find_program('new_seeds.py'), suite: 'release', timeout: 900,
+  test('release_sim_' + name, find_program('new_seeds.py'), suite: 'new_seeds', timeout: 900,
     args: [sim, '5000', '--shards', '--notes', options])
 endforeach
