@@ -14,6 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/spans.h"
 #include "base/utf8.h"
 #include "bench/client/client.h"
 #include "bench/commands.h"
@@ -269,15 +270,34 @@ static int play(struct playing *playing)
 
 // ------------------------------------------------------------------------------------------ result
 
-static bool text_is_right(struct playing *playing)
+static bool has_text(const struct weft_doc *doc, struct span wanted)
 {
     struct weft_buffer text;
     weft_buffer_init(&text, NULL);
-    bool right = weft_doc_text(&text, client_doc(playing->client)) == WEFT_OK &&
-                 text.size == playing->trace.end_size &&
-                 (text.size == 0 || memcmp(text.data, playing->trace.end_text, text.size) == 0);
+    bool is_equal =
+        weft_doc_text(&text, doc) == WEFT_OK && span_equal(span_of_buffer(&text), wanted);
     weft_buffer_finish(&text);
-    return right;
+    return is_equal;
+}
+
+/// Explains why the document does not have the trace's final text. That is no error if it has the
+/// text of the local merge.
+static int explain_difference(const struct playing *playing)
+{
+    struct weft_buffer merged;
+    weft_buffer_init(&merged, NULL);
+    bool is_merged = playing->trace.concurrent &&
+                     weft_doc_text(&merged, playing->merged.doc) == WEFT_OK &&
+                     has_text(client_doc(playing->client), span_of_buffer(&merged));
+    weft_buffer_finish(&merged);
+    fflush(stdout);
+    if (!is_merged)
+        return print_error(EXIT_DIFFERENT, "the text differs from the end of the trace: somebody "
+                                           "else has edited this document, or this is a bug");
+    remark("All edits have arrived, but the text differs from the end of the trace. That is "
+           "expected if its authors inserted at the same place at once: each CRDT puts such "
+           "inserts in its own order, and the trace assumes the order of the one that made it.");
+    return EXIT_FINE;
 }
 
 static int conclude(struct playing *playing)
@@ -290,7 +310,8 @@ static int conclude(struct playing *playing)
     if (weft_doc_digest(&digest, client_doc(playing->client)) != WEFT_OK)
         return print_error(EXIT_REFUSED, "out of memory");
     hex_format(hex, digest.bytes, sizeof(digest.bytes));
-    bool right = text_is_right(playing);
+    bool right = has_text(client_doc(playing->client),
+                          (struct span){playing->trace.end_text, playing->trace.end_size});
     uint64_t rate = playing->edits * 1000 / (took_ms > 0 ? took_ms : 1);
     json_t *result = json_pack(
         "{s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:f, s:f, s:f, s:b, s:s}",
@@ -303,11 +324,7 @@ static int conclude(struct playing *playing)
         (double)stats.ack_us_p99 / 1000, "ack_ms_max", (double)stats.ack_us_max / 1000,
         "text_equal", (int)right, "digest", hex);
     int code = output_object(playing->arguments, result);
-    if (code == EXIT_FINE && !right && !playing->trace.concurrent)
-        code =
-            print_error(EXIT_DIFFERENT, "the text differs from the end of the trace: somebody else "
-                                        "is editing this document, or this is a bug");
-    return code;
+    return code != EXIT_FINE || right ? code : explain_difference(playing);
 }
 
 // ----------------------------------------------------------------------------------------- command

@@ -108,6 +108,21 @@ def interrupted():
             raise Failed(f"exit {replay.returncode}: {said}")
 
 
+def another_order():
+    """a trace that assumes another order of concurrent inserts is explained, and edits by somebody else are an error"""
+    with Cluster(1).start() as cluster:
+        path, node, results = f"{cluster.folder}/trace.json.gz", cluster[0], []
+        weft("put", node.url, "used", stdin=b"c")
+        txns = [{"parents": [], "numChildren": 0, "agent": agent, "patches": [[0, 0, "ab"[agent]]]} for agent in (0, 1)]
+        for name, text in (("ours", "ba"), ("theirs", "ab"), ("used", "ba")):
+            with gzip.open(path, "wt") as trace:
+                json.dump({"kind": "concurrent", "endContent": text, "numAgents": 2, "txns": txns}, trace)
+            found = weft("replay", path, "--doc", name, "--to", node.url, "-o", "json", check=False)
+            results.append((found.returncode, json.loads(found.stdout)["text_equal"], b"own order" in found.stderr))
+        if results != [(0, True, False), (0, False, True), (1, False, False)]:
+            raise Failed(f"{results}")
+
+
 def crowded():
     """weft watch of a document with thousands of authors resumes when its node comes back"""
     authors = 8000
@@ -176,5 +191,5 @@ def bench_program_is_found():
 
 
 # Sanitized, the paper would take longer than all the rest.
-run(*([generated] if sanitized() else [generated, paper]), interrupted, crowded, watch_misses_nothing,
-    bench_program_is_found)
+run(*([generated] if sanitized() else [generated, paper]), interrupted, another_order, crowded,
+    watch_misses_nothing, bench_program_is_found)

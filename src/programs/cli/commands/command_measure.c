@@ -17,7 +17,9 @@ const struct command replay_command = {
     .arguments = "TRACE.json.gz --doc DOC --to URL[,URL...]",
     .summary = "Replay an editing history, moving from node to node as a laptop would.",
     .details = "If several people wrote at once, their edits are merged here first and sent one "
-               "after the other.",
+               "after the other. The final text may then differ from the trace's (text_equal: no), "
+               "because each CRDT orders simultaneous inserts at one place in its own way. That is "
+               "not an error.",
     .options = replay_options,
     .examples = {"weft replay trace.json.gz --doc paper --to http://127.0.0.1:9338",
                  "weft replay trace.json.gz --doc paper --to $A,$B --switch-every 5000"},
