@@ -60,7 +60,7 @@ enum endpoint_flag {
     ENDPOINT_ANY_HOST = 1 << 12,      // answers under any host name, and through any proxy
     ENDPOINT_NEEDS_LIST = 1 << 13,    // waits for the access list, even from the control socket
     ENDPOINT_REVOKES = 1 << 14, // responds only once new tokens count as later than its revocation
-    ENDPOINT_IMPORTS = 1 << 15, // adds edits of another replica; without a body, it only checks
+    ENDPOINT_IMPORTS = 1 << 15, // adds edits of another replica
     ENDPOINT_HAS_RECEIPTS = 1 << 16, // adds stored edits, whose senders are recorded already
 };
 

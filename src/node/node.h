@@ -212,6 +212,7 @@ struct request_params {
     enum doc_format format;      // of the body of the request or of the response
     bool rich;           // Markdown in the body creates a rich document, or converts a plain one
     bool force;          // renews a document even if that drops operations of a later version
+    bool dry_run;        // an import is only checked
     bool without_index;  // set by the node: the search index could not answer
     bool without_worker; // set by the node: the worker could not read the document
     bool head;           // only the size of the body is needed

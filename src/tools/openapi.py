@@ -162,6 +162,7 @@ PARAMETERS = {
     "epoch": "The epoch of the recovery copy: 48 hex digits.",
     "put_file.epoch": "Refuse the file if the document has been erased since this epoch.",
     "import_history.epoch": "The epoch of the document. Leave it out to create the document.",
+    "dry_run": "1: only checks whether the node would accept the operations.",
     "node": "The name of the member.",
     "to": "An absolute path on the node's machine.",
     "slots": "Slots and ranges of slots, such as 0-99,512.",

@@ -268,11 +268,16 @@ def too_large():
         for text in (random.Random(4).randbytes(50_000).hex(), "short"):
             put(source, "long", text)
         put(source, "other", "text")
+        refused("max_document_bytes", source.url, "long", target.url, "--dry-run")
         for words in ("max_document_bytes", "including deleted text", "1 failed"):
             refused(words, source.url, "--prefix", "", target.url)
         expect((target.text("long"), target.text("other")), (None, "text"), "the target")
         weft("renew", source.url, "long")
         copy(source.url, "long", target.url)
+        for node in (source, target):  # each side fits, but not both together
+            put(node, "other", "text" + random.Random(node.url).randbytes(20_000).hex())
+        for extra in (("--dry-run",), ()):
+            refused("too_large", source.url, "other", target.url, *extra)
 
 
 def archives_merge():
@@ -308,10 +313,10 @@ def with_access_control():
         def signed(node, who):
             return {"Authorization": "Bearer " + node.token(who, "*=write")}
 
-        def travel(source, target, right="write"):
+        def travel(source, target, right="write", *extra):
             token = pathlib.Path(folder, "token")
             token.write_text(target.token("Bob", f"plan={right}"))
-            return weft("copy", source.url, "plan", target.url, "--target-token", token, check=False,
+            return weft("copy", source.url, "plan", target.url, "--target-token", token, *extra, check=False,
                         env={"WEFT_TOKEN": source.token("Bob", "plan=read")})
 
         put(home, "plan", "one\n", **signed(home, "Ada"))
@@ -360,8 +365,8 @@ def with_access_control():
         travel(home, ship)
         call(ship, "DELETE", "plan", "/comments?comment=" + json.loads(made)["id"],
              Authorization="Bearer " + ship.token("Mallory", "*=manage"))
-        result = travel(ship, home)
-        expect((result.returncode, b"only a manager" in result.stderr), (REFUSED, True), result.stderr)
+        for result in (travel(ship, home, "write", "--dry-run"), travel(ship, home)):
+            expect((result.returncode, b"only a manager" in result.stderr), (REFUSED, True), result.stderr)
         expect(travel(ship, home, "manage").returncode, 0, "as a manager")
 
 

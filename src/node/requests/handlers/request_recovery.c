@@ -549,15 +549,15 @@ enum weft_status handle_import_history(struct node *node, const struct request_p
     struct span delta;
     struct times times;
     enum weft_status status = check_target(node, room, params->epoch);
-    if (status || params->body.size == 0)
-        return status; // without a body, the requester only wants to know whether it may import
+    if (status)
+        return status;
     times_init(&times, &node->allocator);
     status = archive_read_history(&delta, &times, params->body);
     if (!may_set_times(node, params))
         times_clear(&times);
     if (status == WEFT_OK)
         status = check_import(node, params, room, delta);
-    if (status == WEFT_OK)
+    if (status == WEFT_OK && !params->dry_run)
         status = apply_import(node, room, delta, &times);
     times_finish(&times);
     if (status == WEFT_MALFORMED)

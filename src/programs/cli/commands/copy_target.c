@@ -179,17 +179,17 @@ int copy_state_fetch(struct copy_state *state, struct remote *remote)
     return code;
 }
 
-/// Sends operations. In a dry run, the node only checks whether it would accept any.
+/// Sends operations. In a dry run, the node only checks whether it would accept them.
 static int import(struct copy_target *target, const struct copy_state *state, struct span delta,
                   const struct times *times)
 {
-    char path[HEX_EPOCH_BYTES + 32] = "/import";
+    char path[HEX_EPOCH_BYTES + 32];
+    char *end = stpcpy(path, target->is_dry_run ? "/import?dry_run=1" : "/import");
     struct weft_buffer body;
     weft_buffer_init(&body, NULL);
     if (state->version.size > 0)
-        epoch_hex(stpcpy(path, "/import?epoch="), &state->epoch);
-    int code = target->is_dry_run ? EXIT_FINE
-                                  : print_status_error(archive_put_history(&body, times, delta));
+        epoch_hex(stpcpy(end, target->is_dry_run ? "&epoch=" : "?epoch="), &state->epoch);
+    int code = print_status_error(archive_put_history(&body, times, delta));
     if (code == EXIT_FINE)
         code = deliver(target, &(struct remote_request){.method = "POST",
                                                         .path = {"/v1/docs/", state->name, path},
