@@ -192,4 +192,34 @@ def trees_and_epochs():
         expect(len(weft("recovery", "ls", node.url).stdout.splitlines()), 1, "copies that are left")
 
 
-run(every_source, flipped_bits, damaged_pages, damaged_archives, trees_and_epochs)
+def rights_and_shards():
+    """the access list and the shards are listed without a running node, but the members are not"""
+    with Cluster(0) as cluster:
+        secret, backup, file = (pathlib.Path(cluster.folder, name) for name in ("secret", "backup.gz", "a.weft"))
+        secret.write_text("0123456789abcdef" * 4)
+        secret.chmod(0o600)
+        cluster.add_shard("a")
+        node = cluster[0]
+        node.options = ["--auth-secret", str(secret)]
+        node.start()
+        for words in (("grant", "Ada Lovelace", "write", "team/*"), ("revoke", "Eve")):
+            weft("access", words[0], node.data, *words[1:])
+        weft("put", node.data, "a", stdin=b"text")
+        weft("copy", node.data, "a", file)
+        commands = (("access", "ls"), ("shard", "ls", "--haproxy"))
+        before = [weft(*command, node.data).stdout for command in commands]
+        expect(len(before[0].splitlines()), 2, "lines of the access list")
+        node.kill()
+        weft("backup", node.data, backup)
+        for place in (node.data, backup):
+            expect([outcome(*command, place)[:2] for command in commands], [(0, text) for text in before], place)
+            rows = json.loads(weft("shard", "ls", place, "-o", "json").stdout)
+            expect([(row["url"], row["slots"]) for row in rows], [(node.url + "/shard/a/", "0-1023")], "shards")
+            code, _, said = outcome("cluster", "members", place)
+            expect((code > 1, "running" in said), (True, True), said)
+        for command in commands:
+            expect("out of date" in outcome(*command, node.data)[2], True, "the warning")
+            expect(outcome(*command, file)[0], 2, "for an archive")
+
+
+run(every_source, flipped_bits, damaged_pages, damaged_archives, trees_and_epochs, rights_and_shards)

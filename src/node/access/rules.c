@@ -3,12 +3,14 @@
 #include "node/access/rules.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/endian.h"
 #include "base/fold.h"
 #include "base/hash.h"
+#include "base/memory.h"
 #include "base/spans.h"
 #include "node/basics/basics.h"
 
@@ -87,8 +89,9 @@ bool rule_parse_number(uint64_t *number_out, struct span word)
     if (word.size == 0 || word.size > DIGITS_MAX)
         return false;
     memcpy(digits, word.data, word.size);
+    errno = 0;
     *number_out = strtoull(digits, NULL, 10);
-    return strspn(digits, "0123456789") == word.size;
+    return errno == 0 && strspn(digits, "0123456789") == word.size;
 }
 
 static bool read_number(uint64_t *number_out, struct span *line)
@@ -183,16 +186,27 @@ static size_t size_of(size_t line_size)
     return sizeof(struct rule) + 2 * line_size;
 }
 
-static struct rule *create(struct node *node, struct span line)
+struct rule *rule_create(const struct weft_allocator *allocator, struct span line)
 {
     assert(line.size > 0);
-    struct rule *rule = node_alloc(node, size_of(line.size));
+    struct rule *rule = memory_alloc(allocator, size_of(line.size));
     if (!rule)
         return NULL;
+    memset(rule, 0, sizeof(*rule));
     rule->line = (struct span){memcpy(rule->bytes, line.data, line.size), line.size};
     enum rule_kind kind = parse(rule);
     rule->key.kind = kind;
     return rule;
+}
+
+void rule_destroy(const struct weft_allocator *allocator, struct rule *rule)
+{
+    memory_free(allocator, rule, size_of(rule->line.size));
+}
+
+bool rule_is_listed(const struct rule *rule)
+{
+    return rule->key.kind != RULE_INVITE && rule->key.kind != RULE_SHARD;
 }
 
 // ----------------------------------------------------------------------------------------- indexes
@@ -422,7 +436,7 @@ static enum weft_status insert_lines(struct node *node, struct rules *rules, uin
     for (; text.size > 0; at++) {
         const uint8_t *end = memchr(text.data, '\n', text.size);
         struct span line = {text.data, end ? (size_t)(end + 1 - text.data) : text.size};
-        struct rule *rule = reserve(node, rules) ? NULL : create(node, line);
+        struct rule *rule = reserve(node, rules) ? NULL : rule_create(&node->allocator, line);
         if (!rule)
             return WEFT_NO_MEMORY;
         uint64_t length = count_scalars(line);
@@ -442,7 +456,7 @@ static void remove_lines(struct node *node, struct rules *rules, uint32_t first,
     for (uint32_t i = first; i < end; i++) {
         struct rule *rule = rules->lines[i].rule;
         index_remove(rules, rule);
-        node_free(node, rule, size_of(rule->line.size));
+        rule_destroy(&node->allocator, rule);
     }
     for (uint32_t i = end; i < rules->line_count && first < end; i++)
         rules->lines[first + i - end] =
@@ -500,7 +514,7 @@ enum weft_status rules_load(struct node *node, struct rules *rules, struct span 
 void rules_clear(struct node *node, struct rules *rules)
 {
     for (uint32_t i = 0; i < rules->line_count; i++)
-        node_free(node, rules->lines[i].rule, size_of(rules->lines[i].rule->line.size));
+        rule_destroy(&node->allocator, rules->lines[i].rule);
     node_free(node, rules->lines, rules->line_capacity * sizeof(*rules->lines));
     for (enum rule_order order = 0; order < RULE_ORDERS; order++) {
         struct rule_index *index = &rules->indexes[order];

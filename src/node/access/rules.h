@@ -117,9 +117,15 @@ void rules_clear(struct node *node, struct rules *rules);
 /// Returns the length of the text in scalars.
 uint64_t rules_length(const struct rules *rules);
 
+/// Parses one line, with its line break. The caller owns the rule.
+/// @return NULL if memory runs out.
+struct rule *rule_create(const struct weft_allocator *allocator, struct span line);
+void rule_destroy(const struct weft_allocator *allocator, struct rule *rule);
+/// Returns whether a list of the rights shows a line. It leaves out invitations and the map.
+bool rule_is_listed(const struct rule *rule);
 /// Returns whether a rule has its line break. Only the last one may lack it.
 bool rule_is_finished(const struct rule *rule);
-/// Reads a word that consists of decimal digits.
+/// Reads a word that consists of decimal digits, and is below 2^64.
 bool rule_parse_number(uint64_t *number_out, struct span word);
 /// Returns the key of a name as the API spells it: "anyone", "group:NAME" or a person.
 struct rule_key rule_key_of(struct span who, enum rule_kind kind);

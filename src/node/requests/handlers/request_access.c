@@ -175,9 +175,8 @@ void handle_list_access(struct node *node, struct request_id id,
     json_raw(&json, "{\"lines\":[");
     for (uint32_t i = 0, count = 0; i < rules->line_count; i++) {
         struct span line = rules->lines[i].rule->line;
-        enum rule_kind kind = rules->lines[i].rule->key.kind;
-        if (kind == RULE_INVITE || kind == RULE_SHARD)
-            continue; // it is no rule
+        if (!rule_is_listed(rules->lines[i].rule))
+            continue;
         json_raw(&json, count++ == 0 ? "\n" : ",\n");
         json_put_string(&json, span_split(&line, '\n'));
     }

@@ -8,13 +8,16 @@
 
 #include <jansson.h>
 
+#include "base/spans.h"
 #include "io/access/access.h"
 #include "io/access/jwt.h"
 #include "io/system/clock.h"
+#include "node/access/access.h"
+#include "node/access/rules.h"
 #include "programs/cli/arguments.h"
 #include "programs/cli/credential.h"
 #include "programs/cli/output.h"
-#include "programs/cli/source/remote.h"
+#include "programs/cli/source/source.h"
 
 #define YEAR_S (366U * 24 * 3600)
 #define TOKEN_S 600U // by default
@@ -95,30 +98,77 @@ const struct command link_command = {
 
 // ------------------------------------------------------------------------------------- access list
 
+/// Appends the lines that a node with this list would show.
+static enum weft_status add_listed(json_t *lines, struct span text)
+{
+    struct weft_allocator allocator = weft_allocator_libc();
+    while (text.size > 0) {
+        struct span rest = text;
+        struct span line = span_split(&text, '\n');
+        struct rule *rule =
+            rule_create(&allocator, (struct span){rest.data, rest.size - text.size});
+        if (!rule)
+            return WEFT_NO_MEMORY;
+        if (rule_is_listed(rule))
+            json_array_append_new(lines, json_stringn((const char *)line.data, line.size));
+        rule_destroy(&allocator, rule);
+    }
+    return WEFT_OK;
+}
+
+/// Appends the lines of the access list in a backup, or in the directory of a stopped node.
+static int read_stored_lines(json_t *lines, const char *place)
+{
+    struct source source;
+    struct weft_buffer text;
+    char digest[HEX_DIGEST_BYTES];
+    weft_buffer_init(&text, NULL);
+    int code = source_open_stopped(&source, place);
+    if (code == EXIT_FINE)
+        code = source_digest(&source, ACCESS_LIST, digest);
+    if (code == EXIT_FINE && digest[0] != '\0')
+        code = source_text(&source, ACCESS_LIST, &text);
+    if (code == EXIT_FINE)
+        code = print_status_error(add_listed(lines, span_of_buffer(&text)));
+    source_close(&source);
+    weft_buffer_finish(&text);
+    return code;
+}
+
+static int fetch_lines(json_t *lines, const char *place)
+{
+    json_t *response = NULL;
+    int code = remote_once(
+        place, &(struct remote_request){.path = {"/v1/access"}, .subject = "access list"},
+        &response);
+    json_array_extend(lines, json_object_get(response, "lines"));
+    json_decref(response);
+    return code;
+}
+
 static int run_access_ls(const struct arguments *arguments)
 {
     static const char *const columns[] = {"line", NULL};
+    const char *place = arguments_word(arguments, 0);
     struct output output;
-    json_t *response = NULL;
-    int code = remote_once(
-        arguments_word(arguments, 0),
-        &(struct remote_request){.path = {"/v1/access"}, .subject = "access list"}, &response);
+    json_t *lines = json_array();
+    int code =
+        source_is_running(place) ? fetch_lines(lines, place) : read_stored_lines(lines, place);
     if (code == EXIT_FINE) {
-        const json_t *lines = json_object_get(response, "lines");
         output_begin(&output, arguments, columns);
         for (size_t i = 0; i < json_array_size(lines); i++)
             output_row(&output, json_pack("{s:O}", "line", json_array_get(lines, i)));
         code = output_end(&output, EXIT_FINE);
     }
-    json_decref(response);
+    json_decref(lines);
     return code;
 }
 
 const struct command access_ls_command = {
     .name = "access ls",
-    .arguments = "URL|DIR",
+    .arguments = "URL|DIR|FILE",
     .summary = "List what people and groups may do, and who was locked out.",
-    .details = "Rights that come with a token or a link are not listed.",
+    .details = "Rights that come with a token or a link are not listed. FILE is a backup.",
     .examples = {"weft access ls ./data", "weft access ls https://docs.example.org -o json"},
     .positional_min = 1,
     .positional_max = 1,

@@ -55,7 +55,8 @@ const struct command members_command = {
     .alias = "cluster ls",
     .arguments = "URL|DIR",
     .summary = "List the nodes of a cluster with their state and lag.",
-    .details = "Lag is the number of changes that the node still has to fetch from that member.",
+    .details = "Lag is the number of changes that the node still has to fetch from that member. "
+               "Only a running node knows the state and the lag.",
     .examples = {"weft cluster members http://127.0.0.1:9338",
                  "weft cluster members http://127.0.0.1:9338 -o ndjson"},
     .positional_min = 1,

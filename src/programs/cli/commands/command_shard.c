@@ -3,8 +3,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "programs/cli/output.h"
+#include "node/access/shard_map.h"
 #include "programs/cli/source/shards.h"
+#include "programs/cli/source/source.h"
 
 #define POLL_US 500000
 #define IDLE_POLLS_MAX 30 // nodes of different shards exchange the map more often than this
@@ -48,17 +49,19 @@ static json_t *slots_json(struct slot_set slots)
     return json_string(slot_set_format(text, slots));
 }
 
+/// @param remote NULL: no node is asked for the details.
 static int print_shards(const struct shards *shards, struct remote *remote,
                         const struct arguments *arguments)
 {
     static const char *const columns[] = {"name",     "url",   "slots",  "incoming",
                                           "draining", "nodes", "status", NULL};
     struct output output;
-    struct shards view;
+    struct shards view = {.count = 0};
     output_begin(&output, arguments, columns);
     for (const struct shard_info *shard = shards->list; shard < shards->list + shards->count;
          shard++) {
-        fetch_view(&view, remote, shard);
+        if (remote)
+            fetch_view(&view, remote, shard);
         output_row(&output,
                    json_pack("{s:s, s:s, s:o, s:o, s:o, s:o?, s:o}", "name", shard->name, "url",
                              shard->url, "slots", slots_json(shard->served), "incoming",
@@ -77,16 +80,39 @@ static void print_haproxy(const struct shards *shards)
                 printf("%u %s\n", slot, shards->list[i].name);
 }
 
+/// Reads the map in a backup, or in the directory of a stopped node.
+static int read_stored_map(struct shards *shards_out, const char *place)
+{
+    struct source source;
+    int code = source_open_stopped(&source, place);
+    *shards_out = (struct shards){.count = source.map ? source.map->count : 0};
+    for (size_t i = 0; i < shards_out->count; i++) {
+        const struct shard *stored = &source.map->shards[i];
+        struct shard_info *shard = &shards_out->list[i];
+        *shard = (struct shard_info){
+            .served = stored->served, .incoming = stored->incoming, .draining = stored->draining};
+        snprintf(shard->name, sizeof(shard->name), "%s", stored->name);
+        snprintf(shard->url, sizeof(shard->url), "%s", stored->url);
+    }
+    if (code == EXIT_FINE && !source.map)
+        code = print_error(EXIT_DIFFERENT, "%s has no map of shards", source.text);
+    source_close(&source);
+    return code;
+}
+
 static int run_ls(const struct arguments *arguments)
 {
+    const char *place = arguments_word(arguments, 0);
+    bool is_running = source_is_running(place);
     struct remote remote;
     struct shards shards;
-    int code = open_map(&shards, &remote, arguments);
+    int code = is_running ? open_map(&shards, &remote, arguments) : read_stored_map(&shards, place);
     if (code == EXIT_FINE && arguments_has(arguments, "haproxy"))
         print_haproxy(&shards);
     else if (code == EXIT_FINE)
-        code = print_shards(&shards, &remote, arguments);
-    remote_finish(&remote);
+        code = print_shards(&shards, is_running ? &remote : NULL, arguments);
+    if (is_running)
+        remote_finish(&remote);
     return code;
 }
 
@@ -97,10 +123,10 @@ static const struct command_option ls_options[] = {
 
 const struct command shard_ls_command = {
     .name = "shard ls",
-    .arguments = "URL|DIR",
+    .arguments = "URL|DIR|FILE",
     .summary = "List the shards with their slots.",
     .details = "A shard is still getting its incoming slots. It has given away its draining slots, "
-               "and is sending their last edits and deleting their documents.",
+               "and is sending their last edits and deleting their documents. FILE is a backup.",
     .options = ls_options,
     .examples = {"weft shard ls http://127.0.0.1:9338",
                  "weft shard ls ./data --haproxy > slots.map"},

@@ -15,6 +15,7 @@
 #define CONNECT_S 5L
 #define REDIRECTS_MAX 12
 #define REDIRECT_PAUSE_US 250000 // after two redirects in a row, until the shards' maps agree
+#define NOT_RUNNING "no node is running in %s; start it, or give another node's URL"
 #define NO_CURL "libcurl.so.4 cannot be loaded; install it (libcurl4 on Debian)"
 
 /// Finds the control socket of a data directory.
@@ -30,9 +31,7 @@ static int find_socket(struct remote *remote, const char *directory)
         return print_error(EXIT_USAGE, "%s is a file, but this command needs a running node",
                            remote->base);
     if (is_missing)
-        return print_error(EXIT_UNREACHABLE,
-                           "no node is running in %s; start it, or give another node's URL",
-                           remote->base);
+        return print_error(EXIT_UNREACHABLE, NOT_RUNNING, remote->base);
     remote->curl = curl_easy_init();
     return remote->curl ? EXIT_FINE : print_error(EXIT_REFUSED, NO_CURL);
 }
@@ -337,6 +336,9 @@ static int report_failure(const struct remote *remote, CURLcode code, const char
         return print_error(EXIT_REFUSED,
                            "%s: the answer is too large for the memory of this machine",
                            remote->where);
+    // A node that was killed leaves its control socket behind.
+    if (code == CURLE_COULDNT_CONNECT && remote->socket[0] != '\0' && !strstr(remote->where, "://"))
+        return print_error(EXIT_UNREACHABLE, NOT_RUNNING, remote->base);
     if (code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_WEIRD_SERVER_REPLY)
         return print_error(EXIT_UNREACHABLE,
                            "%s does not speak HTTP; is this a node's client port?", remote->where);

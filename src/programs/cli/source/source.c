@@ -85,6 +85,16 @@ int source_open(struct source *source, const char *text)
     return code;
 }
 
+int source_open_stopped(struct source *source, const char *text)
+{
+    int code = source_open(source, text);
+    if (code == EXIT_FINE && source->kind == &source_archive)
+        return print_error(EXIT_USAGE, "%s is an archive, which has only documents", source->text);
+    if (code == EXIT_FINE && !source->is_file)
+        remark("no node is running in %s, so this may be out of date", text);
+    return code;
+}
+
 void source_close(struct source *source)
 {
     if (source->kind == &source_url)

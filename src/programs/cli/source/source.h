@@ -82,6 +82,9 @@ bool source_is_running(const char *text);
 /// Rejects names that no document can have. They are not valid keys of a store either.
 int source_check_name(const char *name);
 
+/// Opens a directory or a backup to read its access list or its map, which archives don't have.
+/// Always call source_close() afterwards.
+int source_open_stopped(struct source *source, const char *text);
 /// Opens a source; "-" is standard input. Always call source_close() afterwards.
 int source_open(struct source *source, const char *text);
 void source_close(struct source *source);
