@@ -5,24 +5,52 @@ import json
 import os
 import random
 import re
+import struct
 
+import access_reader
 from reader import (AUTHOR, CANCEL, COMMENTS, DELETE, INSERT, MARK, MISTAKES, NEW, NOTES, RECEIPT, ROOT, SET, UNDELETE,
-                    Authors, Comments, Document, Run, Tree, blake, u64, without_empty)
+                    Authors, Comments, Document, Run, Tree, Unsupported, blake, difference, find_cut, heal, heir_of,
+                    runs_of, u64, varint, without_empty)
 from support import libweft
 from support.tap import run
 
 FOLDER = os.path.dirname(os.path.abspath(__file__))
 
 
+def read_vectors(file):
+    """Yields the name, the parts and the indented lines of each vector."""
+    with open(f"{FOLDER}/{file}", encoding="utf-8") as text:
+        for block in re.sub(r"(?m)^#.*\n", "", text.read()).strip().split("\n\n"):
+            name, *lines = block.split("\n")
+            parts = dict(line.split(" ", 1) for line in lines if line[0] != " ")
+            yield name, {key: bytes.fromhex(parts[key].strip("-")) for key in parts}, \
+                [line[4:] for line in lines if line[0] == " "]
+
+
 def vectors(files=("delta.txt", "documents.txt", "trees.txt", "comments.txt")):
     """Yields the name, the delta, the epoch and the lines of each vector that has a delta."""
     for file in files:
-        with open(f"{FOLDER}/{file}", encoding="utf-8") as text:
-            for block in re.sub(r"(?m)^#.*\n", "", text.read()).strip().split("\n\n"):
-                name, *lines = block.split("\n")
-                parts = {line.split()[0]: bytes.fromhex(line.split(" ", 1)[1]) for line in lines if line[0] != " "}
-                yield name, parts["bytes"], parts.get("epoch", bytes(24)), dict(
-                    line.strip().split(" ", 1) for line in lines if re.match(r" +(text|digest|tree|comments) ", line))
+        for name, parts, lines in read_vectors(file):
+            yield name, parts["bytes"], parts.get("epoch", bytes(24)), dict(
+                line.split(" ", 1) for line in lines if re.match(r"(text|digest|tree|comments) ", line))
+
+
+def describe_healing(before, cuts, document):
+    return [f'before "{before}"', *(f"cut {agent:x}:{seq} heir {heir:x}" for agent, seq, heir in cuts),
+            f'text "{document.text()}"', f"digest {document.digest().hex()}"]
+
+
+def our_healing(parts, mistake=None):
+    """The lines of a vector of forks.txt."""
+    epoch, cuts = parts.get("epoch", bytes(24)), list(struct.iter_unpack("<3Q", parts.get("cuts", b"")))
+    document = Document(parts["bytes"], epoch, mistake)
+    healed, cuts = heal(document, cuts or [find_cut(document, Document(parts["other"], epoch))])
+    return describe_healing(document.text(), cuts, healed)
+
+
+def their_healing(parts):
+    document, cuts = loaded(parts["bytes"], parts.get("epoch")), list(struct.iter_unpack("<3Q", parts.get("cuts", b"")))
+    return describe_healing(document.text(), document.heal(cuts or [document.find_cut(parts["other"])]), document)
 
 
 def failures(mistake=None):
@@ -34,15 +62,16 @@ def failures(mistake=None):
                 ("tree" in expected and without_empty(Tree(document).json()) != json.loads(expected["tree"])) or \
                 ("comments" in expected and Comments(document).json() != json.loads(expected["comments"])):
             yield name
+    yield from (name for name, parts, lines in read_vectors("forks.txt") if our_healing(parts, mistake) != lines)
 
 
 def vectors_pass():
-    """a second implementation gets the text, the digest, the tree and the comments of each vector"""
+    """a second implementation gets the text, the digest, the tree, the comments and the cuts of each vector"""
     assert not (failed := list(failures())), failed
 
 
-def loaded(delta):
-    document = libweft.Document("notes")
+def loaded(delta, epoch=None):
+    document = libweft.Document("notes", epoch)
     result = document.apply(delta, strict=True)
     assert result.runs_invalid == result.runs_missing == 0
     return document
@@ -54,17 +83,45 @@ def comment_vectors():
         assert loaded(delta).comments() == json.loads(expected["comments"]), name
 
 
+def fork_vectors():
+    """libweft heals the fork of each vector"""
+    for name, parts, lines in read_vectors("forks.txt"):
+        assert their_healing(parts) == lines, name
+
+
+def our_verdict(delta):
+    try:
+        runs_of(delta)
+    except (ValueError, Unsupported) as error:
+        return "unsupported" if isinstance(error, Unsupported) else "malformed"
+    return "well-formed"
+
+
+def their_verdict(delta):
+    document = libweft.Document("notes")
+    try:
+        document.apply(delta, strict=True)
+    except libweft.WeftError as error:
+        assert document.version() == b"\0", f"a part of {delta.hex()} was applied"
+        return {libweft.MALFORMED: "malformed", libweft.UNSUPPORTED: "unsupported"}.get(error.status, "well-formed")
+    return "well-formed"
+
+
+def malformed_vectors():
+    """both implementations refuse the deltas that they must refuse, and libweft applies no part of them"""
+    for name, parts, lines in read_vectors("malformed.txt"):
+        assert [our_verdict(parts["bytes"])] == [their_verdict(parts["bytes"])] == lines, name
+
+
+def access_vectors():
+    """a second implementation gets the rights and the shards of each access list"""
+    for name, _, lines in read_vectors("access.txt"):
+        assert access_reader.explain(lines) == lines, name
+
+
 def mistakes_show():
     """each wrong implementation fails a vector"""
     assert not (unnoticed := [mistake for mistake in MISTAKES if not any(failures(mistake))]), unnoticed
-
-
-def varint(number):
-    return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + varint(number >> 7)
-
-
-def difference(value, predicted):
-    return varint(2 * (value - predicted) if value >= predicted else 2 * (predicted - value) - 1)
 
 
 def header(names):
@@ -205,6 +262,32 @@ def random_documents():
         assert tree == json.loads(theirs.tree()), f"seed {seed}:\n{json.dumps(tree)}\n{theirs.tree()}"
 
 
+def random_damage():
+    """they agree on which deltas are malformed after random changes"""
+    samples = [parts["bytes"] for file in ("delta.txt", "malformed.txt") for _, parts, _ in read_vectors(file)]
+    for seed in seeds():
+        draw = random.Random(seed)
+        for delta in map(bytearray, filter(None, samples)):
+            at = draw.randrange(len(delta))
+            delta[at:at + 1] = draw.choice([[delta[at] ^ 1 << draw.randrange(8)], [], [delta[at], draw.randrange(256)]])
+            # Either reason will do for bytes that have both faults.
+            assert (our_verdict(bytes(delta)) == "well-formed") == (their_verdict(bytes(delta)) == "well-formed"), \
+                f"seed {seed}: {delta.hex()}"
+
+
+def random_forks():
+    """they heal random documents alike, whichever atoms are cut"""
+    for seed in seeds():
+        draw = random.Random(seed)
+        delta = draw.choice([random_history, random_discussion])(draw)
+        document, cuts = Document(delta), b""
+        starts = [name for name, atom in document.atoms.items() if not name[0] >> 63]
+        for name in draw.choices(starts, k=draw.randint(1, 2)):
+            cuts += u64(*name, draw.choice([0, 1, 77, 2**64 - 1, *[heir_of(document, name)] * 4]))
+        parts = {"bytes": delta, "cuts": cuts}
+        assert our_healing(parts) == their_healing(parts), f"seed {seed}"
+
+
 def random_discussion(draw):
     """Comments on text that moves, with names and receipts that contradict each other."""
     history, comments = History(), []
@@ -255,4 +338,5 @@ def random_discussions():
 
 
 if __name__ == "__main__":
-    run(vectors_pass, comment_vectors, mistakes_show, random_documents, random_discussions)
+    run(vectors_pass, comment_vectors, fork_vectors, malformed_vectors, access_vectors, mistakes_show, random_documents,
+        random_damage, random_forks, random_discussions)

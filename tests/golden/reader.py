@@ -15,7 +15,9 @@ MISTAKES = ("outer left siblings by time", "outer right siblings by time", "no f
             "forms 0b and 0c as 02 and 03", "no chunks", "no blocks", "form 08 in each chunk", "big-endian epoch",
             "any character in an undelete", "no $gone", "no $last", "no $exact", "cancelled $gone: false",
             "hidden marks are shown", "forged receipts count", "no second owner", "anybody changes a comment",
-            "only authors resolve", "$author counts everywhere", "no moves", "the oldest move counts")
+            "only authors resolve", "$author counts everywhere", "no moves", "the oldest move counts",
+            "the greater heir wins", "comments can lose a fork", "heirs that lose stay", "no XOR in an heir",
+            "dropped names drop their run", "no name before a cut")
 INSERT, DELETE, UNDELETE, NOTES, NOP, LABEL, AUTHOR, RECEIPT, COMMENTS = range(9)
 ROOT = (0, 2**64 - 1)
 Run = namedtuple("Run", "kind agent seq lamport length target flag behind data")  # flag: left, or descending
@@ -30,19 +32,37 @@ def u64(*numbers):
     return struct.pack(f"<{len(numbers)}Q", *numbers)
 
 
+def varint(number):
+    return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + varint(number >> 7)
+
+
+def difference(value, predicted):
+    return varint(2 * (value - predicted) if value >= predicted else 2 * (predicted - value) - 1)
+
+
+class Unsupported(Exception):
+    """The bytes are from another version of weft. Malformed ones raise ValueError."""
+
+
+def require(condition):
+    if not condition:
+        raise ValueError("malformed")
+
+
 class Bytes:
     def __init__(self, data):
         self.rest = data
 
     def take(self, size):
-        if size > len(self.rest):
-            raise ValueError("too short")
+        require(size <= len(self.rest))
         taken, self.rest = self.rest[:size], self.rest[size:]
         return taken
 
     def varint(self):
-        byte = self.take(1)[0]
-        return byte if byte < 128 else byte - 128 + (self.varint() << 7)
+        taken = self.take(next((i for i, byte in enumerate(self.rest) if byte < 128), len(self.rest)) + 1)
+        number = sum((byte & 127) << 7 * i for i, byte in enumerate(taken))
+        require(number < 2**64 and varint(number) == taken)
+        return number
 
     def difference(self, predicted):
         code = self.varint()
@@ -53,50 +73,74 @@ class Bytes:
 
     def characters(self, count):
         text = self.rest.decode(errors="surrogateescape")[:count]
-        self.take(len(text.encode()))
+        self.take(len(text.encode()))  # fails if the bytes were not UTF-8
+        require(len(text) == count)
         return text
+
+
+def checked(run):
+    require(max(run.seq, run.lamport) < 2**48 and 1 <= run.length <= 2**24)
+    return run
 
 
 def short_run(source):
     bits, agent, seq = source.take(1)[0], source.u64(), source.varint()
-    lamport = seq + 1 + (source.varint() if bits & 8 else 0)
+    lamport = (seq + 1 + (source.varint() if bits & 8 else 0)) % 2**64
     length = source.varint() if bits & 4 else 1
     target = ROOT if bits & 16 else (agent, source.difference(seq - 1) if bits & 32 else seq - 1)
     text = None if bits & 1 else source.characters(length)
-    return Run(bits & 1, agent, seq, lamport, length, target, bool(bits & 2), bool(bits & 64), text)
+    require(not bits & 35 if bits & 16 else 0 <= target[1] < 2**48)
+    require(bits & 65 != 65 and not source.rest)
+    return checked(Run(bits & 1, agent, seq, lamport, length, target, bool(bits & 2), bool(bits & 64), text))
+
+
+def row_bits(fields):
+    bits = fields.varint()
+    allowed = {INSERT: 0x1fff, DELETE: 0x3ff, UNDELETE: 0x3ef}.get(bits & 15, 0x3af)
+    require(not bits & ~allowed and not (bits & 1024 and bits & 80))
+    return bits
 
 
 def runs_of(delta):
     source = Bytes(delta)
+    require(len(delta) >= 2)
     if delta[0] & 128:
-        yield short_run(source)
-        return
-    flags = source.take(2)[1]
+        return [short_run(source)]
+    version, flags = source.take(2)
+    if version or flags > 3:
+        raise Unsupported
+    require(not flags & 2)
     agents = [source.u64() for _ in range(source.varint())]
     rows = 1 if flags & 1 else source.varint()
-    fields, lengths, places, texts = [source] * 4 if flags & 1 else \
+    fields, lengths, places, texts = columns = [source] * 4 if flags & 1 else \
         [Bytes(source.take(size)) for size in [source.varint() for _ in range(4)]]
-    agent, lamport_end, ends, touched = agents[0], None, defaultdict(int), {}
+    require(flags & 1 or not source.rest and rows <= len(fields.rest))
+    runs, own, lamport_end, ends, touched = [], 0, None, defaultdict(int), {}
     for _ in range(rows):
-        bits = fields.varint()
+        bits = row_bits(fields)
         kind = bits & 15
-        agent = agents[fields.varint()] if bits & 128 else agent
-        seq = fields.difference(ends[agent]) if bits & 256 else ends[agent]
+        own = fields.varint() if bits & 128 else own
+        seq = fields.difference(ends[own]) if bits & 256 else ends[own]
         lamport = fields.difference(lamport_end or seq + 1) if bits & 512 else lamport_end or seq + 1
-        other = agents[fields.varint()] if bits & 64 else agent
+        other = fields.varint() if bits & 64 else own
+        require(max(own, other) < len(agents))
         length = 1 if bits & 32 else lengths.varint()
         size = lengths.varint() if kind >= NOTES else 0
-        if not ends[agent]:
-            touched[agent] = max(seq - 1, 0)
-        target = ROOT
+        run = checked(Run(kind, agents[own], seq, lamport, length, ROOT, bool(bits & 16), bool(bits & 4096), None))
+        if not ends[own]:
+            touched[own] = max(seq - 1, 0)
         if kind < NOTES and not bits & 1024:
-            target = (other, places.difference(touched.get(other, 0)))
-            touched[other] = target[1] - (length - 1 if kind == DELETE and bits & 16 else 0)
+            run = run._replace(target=(agents[other], places.difference(touched.get(other, 0))))
+            require(run.target[1] < 2**48)
+            touched[other] = max(run.target[1] - (length - 1 if kind == DELETE and bits & 16 else 0), 0)
+        if bits & 2048:
+            raise Unsupported
         if kind == INSERT:
-            touched[agent] = seq + length - 1
-        data = texts.characters(length) if kind in (INSERT, UNDELETE) else texts.take(size)
-        ends[agent], lamport_end = seq + length, lamport + length
-        yield Run(kind, agent, seq, lamport, length, target, bool(bits & 16), bool(bits & 4096), data)
+            touched[own] = seq + length - 1
+        ends[own], lamport_end = seq + length, lamport + length
+        runs.append(run._replace(data=texts.characters(length) if kind in (INSERT, UNDELETE) else texts.take(size)))
+    require(not any(column.rest for column in columns))
+    return runs
 
 
 def header_of(run):
@@ -117,11 +161,11 @@ def header_of(run):
 
 
 class Document:
-    """The result of a delta. It does not check the ids of reserved agents."""
+    """The result of a delta, or of a list of runs. It does not check the ids of reserved agents."""
 
     def __init__(self, delta, epoch=bytes(24), mistake=None):
         self.epoch, self.mistake, self.atoms, self.runs, self.next = epoch, mistake, {}, [], {}
-        for run in runs_of(delta):
+        for run in runs_of(delta) if isinstance(delta, bytes) else delta:
             atoms = list(self.atoms_of(run))
             if run.seq == self.next.get(run.agent, 0) and self.has_names(run) and self.is_valid(run, atoms):
                 self.atoms.update((atom.id, atom) for atom in atoms)
@@ -151,7 +195,8 @@ class Document:
             all(name in (ROOT, None) or name in self.atoms for name in header_of(run)[0])
 
     def is_valid(self, run, atoms):
-        if run.lamport <= (self.atoms[run.agent, run.seq - 1].lamport if run.seq else 0):
+        if not run.agent or run.lamport + run.length - 1 > 2**32 - 17 or \
+                run.lamport <= (self.atoms[run.agent, run.seq - 1].lamport if run.seq else 0):
             return False
         if run.kind >= NOTES or run.target == ROOT:
             return run.kind != NOP or not run.data
@@ -207,8 +252,8 @@ class Document:
                 return bytes([form])
         return bytes([6 if run.kind == DELETE else 10]) + u64(atom.lamport, *atom.target)
 
-    def chain(self, agent):
-        atoms = [self.atoms[agent, seq] for seq in range(self.next[agent])]
+    def chain(self, agent, end):
+        atoms = [self.atoms[agent, seq] for seq in range(end)]
         chain = bytes(32)
         size = 2**16 if self.mistake == "no chunks" else 1024
         block = 1024 if self.mistake == "no blocks" else 128
@@ -223,8 +268,105 @@ class Document:
 
     def digest(self):
         counter = self.epoch[:8] if self.mistake == "big-endian epoch" else self.epoch[7::-1]
-        chains = b"".join(u64(agent, end) + self.chain(agent) for agent, end in sorted(self.next.items()))
+        chains = b"".join(u64(agent, end) + self.chain(agent, end) for agent, end in sorted(self.next.items()))
         return blake(counter + self.epoch[8:] + chains, 16)
+
+
+# --------------------------------------------------------------------------------------------------------------- forks
+
+NO_HEIR, EACH_HEIR, UNKNOWN_HEIR = 0, 1, 2**64 - 1
+NOTHING = (0, 0)
+
+
+def heir_of(document, name, via=0):
+    chain = document.chain(name[0], name[1] + 1)
+    chain = u64(Bytes(chain).u64() ^ via) + chain[8:]
+    return max(Bytes(blake(b"weft heir" + document.epoch[7::-1] + document.epoch[8:] + u64(*name) + chain, 16)).u64()
+               % 2**63, 2)
+
+
+def find_cut(here, there):
+    """The agent, seq and heir for the first atom in which two documents differ."""
+    name = next(name for name in there.atoms if name in here.atoms and heir_of(here, name) != heir_of(there, name))
+    kinds = {each.atoms[name].run.kind for each in (here, there)}
+    if (COMMENTS in kinds or AUTHOR in kinds and name[1] == 0) and here.mistake != "comments can lose a fork":
+        return *name, EACH_HEIR
+    return *name, (max if here.mistake == "the greater heir wins" else min)(heir_of(here, name), heir_of(there, name))
+
+
+def add_cut(cuts, agent, seq, heir, mistake):
+    """`cuts` has the seq and the heir of each agent."""
+    cuts[agent], (_, loser) = sorted([cuts.get(agent, (seq, heir)), (seq, heir)])
+    if loser not in (cuts[agent][1], NO_HEIR, EACH_HEIR, UNKNOWN_HEIR) and cuts[agent][1] != EACH_HEIR and \
+            mistake != "heirs that lose stay":
+        add_cut(cuts, loser, 0, NO_HEIR, mistake)
+
+
+def encode_header(names, agent, seq):
+    result = varint(len(names))
+    for before, name in zip([ROOT, *names], names):
+        result += b"\0" if name == ROOT else b"\4" if name == NOTHING else \
+            b"\3" + difference(name[1], before[1]) if name[0] == before[0] else \
+            b"\1" + varint(seq - name[1]) if name[0] == agent else b"\2" + u64(name[0]) + varint(name[1])
+    return result
+
+
+def pieces_of(document):
+    """Runs of one atom each, except for those with a payload."""
+    for atom in document.atoms.values():
+        if atom.run.kind < NOTES:
+            yield Run(atom.run.kind, *atom.id, atom.lamport, 1, atom.target, atom.left and atom.run.kind == INSERT,
+                      atom.behind, atom.character)
+        elif atom.id[1] == atom.run.seq:
+            yield atom.run
+
+
+def rebuild(document, cuts):
+    """Yields the runs that stay, and adds the cuts that follow."""
+    moved, heirs, mistake = {}, {}, document.mistake
+
+    def is_past(name):
+        return name[1] >= cuts.get(name[0], [2**64])[0]
+
+    for run in pieces_of(document):
+        name, has_header = (run.agent, run.seq), run.kind == NOTES or run.kind >= RECEIPT
+        names, body = header_of(run) if has_header else ([run.target], b"")
+        new = [NOTHING if not each else moved.get(each, NOTHING) if is_past(each) else each for each in names]
+        changed = [old for old, each in zip(names, new) if old and old != each]
+        is_lost = NOTHING in new and (not has_header or mistake == "dropped names drop their run")
+        via = Bytes(blake(u64(*itertools.chain(*new)))).u64() if has_header else new[0][0]
+        via = 0 if mistake == "no XOR in an heir" or not changed else via
+        if not is_past(name) and not changed:
+            yield run
+            continue
+        if not is_past(name):
+            add_cut(cuts, *name, NO_HEIR if is_lost or run.agent >> 63 else heir_of(document, name, via), mistake)
+        first, heir = cuts[run.agent]
+        if run.seq == first:
+            heir = heir_of(document, name) if heir == EACH_HEIR else heir
+            heirs[run.agent] = heir if heir in (heir_of(document, name), heir_of(document, name, via)) else None
+        heir, seq = heirs.get(run.agent), run.seq - first
+        if not heir or is_lost or is_past((heir, seq)):
+            heirs[run.agent] = None
+            continue
+        moved.update(((run.agent, run.seq + i), (heir, seq + i)) for i in range(run.length))
+        if not has_header:
+            yield run._replace(agent=heir, seq=seq, target=new[0])
+            continue
+        divided = [agent for agent in dict.fromkeys(agent for agent, _ in changed) if agent in dict(new)]
+        new += [(agent, cuts[agent][0] - 1) for agent in divided if mistake != "no name before a cut"]
+        yield run._replace(agent=heir, seq=seq, data=encode_header(new, heir, seq) + body if names else run.data)
+
+
+def heal(document, given):
+    """The document without what a list of cuts removes, and all cuts afterwards."""
+    cuts = {}
+    for cut in given:
+        add_cut(cuts, *cut, document.mistake)
+    while True:
+        before, runs = dict(cuts), list(rebuild(document, cuts))
+        if cuts == before:
+            return Document(runs, document.epoch, document.mistake), sorted((agent, *cuts[agent]) for agent in cuts)
 
 
 # ----------------------------------------------------------------------------------------------------------- rich text
@@ -235,7 +377,6 @@ WORDS = """$type $parent $shape $order $shown $column $marks $content $from $to 
 "image" "hardBreak" level language start checked src alt title href bold italic strike underline code link strong em {}
 null "" 0 1 2 3 4""".split()
 NEW, SET, MARK, CANCEL = range(4)
-NOTHING = (0, 0)
 Note = namedtuple("Note", "id form refs after pairs")  # a value is None, an id, or JSON as a string
 
 

@@ -3,10 +3,13 @@
 import ctypes
 import json
 import os
+import struct
 
 _lib = ctypes.CDLL(os.environ["WEFT_LIBRARY"])
 SCALARS = 0
 STRICT = 1
+MALFORMED = 2
+UNSUPPORTED = 6
 
 
 class _Allocator(ctypes.Structure):
@@ -60,12 +63,14 @@ _lib.weft_doc_next_seq.restype = ctypes.c_uint64
 
 
 class WeftError(Exception):
-    pass
+    def __init__(self, status):
+        super().__init__(_lib.weft_status_text(status).decode())
+        self.status = status
 
 
 def _check(status):
     if status != 0:
-        raise WeftError(_lib.weft_status_text(status).decode())
+        raise WeftError(status)
 
 
 class Document:
@@ -118,6 +123,27 @@ class Document:
         _check(_lib.weft_doc_apply(ctypes.byref(result), self._doc, STRICT if strict else 0, delta,
                                    ctypes.c_size_t(len(delta))))
         return result
+
+    def find_cut(self, delta):
+        """The agent, seq and heir that resolve the first conflict with a delta."""
+        at, cut, size = _Id(), (ctypes.c_uint64 * 3)(), ctypes.c_size_t(len(delta))
+        _lib.weft_doc_check_delta(ctypes.byref(at), self._doc, None, ctypes.c_size_t(0), delta, size)
+        _check(_lib.weft_doc_find_cut(cut, self._doc, at, delta, size))
+        return tuple(cut)
+
+    def heal(self, cuts):
+        """Removes what a list of cuts removes. Returns all cuts afterwards."""
+        buffer, healed = _Buffer(), ctypes.c_void_p()
+        _lib.weft_buffer_init(ctypes.byref(buffer), None)
+        for cut in cuts:
+            _check(_lib.weft_cuts_add(ctypes.byref(ctypes.c_bool()), ctypes.byref(buffer), struct.pack("3Q", *cut)))
+        _check(_lib.weft_doc_rebuild(ctypes.byref(healed), (ctypes.c_uint64 * 2)(), ctypes.byref(buffer), self._doc))
+        if healed:
+            _lib.weft_doc_destroy(self._doc)
+            self._doc = healed
+        cuts = list(struct.iter_unpack("<3Q", ctypes.string_at(buffer.data, buffer.size)))
+        _lib.weft_buffer_finish(ctypes.byref(buffer))
+        return cuts
 
     def length(self):
         return _lib.weft_doc_length(self._doc, SCALARS)

@@ -9,6 +9,7 @@ foreach name : ['client_edit_arrived', 'edit_admit', 'edit_stage_new', 'fanout_p
 endforeach
 test('node',
   executable('test_node', 'rig.c', 'rig_use.c', 'test_access.c', 'test_access_cluster.c',
+    'test_access_vectors.c', '../../golden/golden.c',
     'test_authorship.c',
   'test_comments.c', 'test_endpoints.c', 'test_revocations.c',
     'test_catch_up.c', 'test_cluster.c', 'test_cluster_id.c', 'test_unsupported.c',
@@ -21,5 +22,6 @@ test('node',
     include_directories: [root_inc, include_directories('../../sim')],
     link_args: traced,
     dependencies: [node_dep, test_support_dep, criterion, xxhash], kwargs: quick_build),
-  env: {'WEFT_ARCHITECTURE': meson.project_source_root() / 'docs/internals/architecture.md'},
+  env: {'WEFT_ARCHITECTURE': meson.project_source_root() / 'docs/internals/architecture.md',
+    'WEFT_GOLDEN': meson.project_source_root() / 'tests/golden'},
   suite: 'unit', timeout: 300, protocol: 'tap', args: ['--tap=/dev/stdout', '--quiet'])
