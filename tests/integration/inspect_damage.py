@@ -192,6 +192,19 @@ def trees_and_epochs():
         expect(len(weft("recovery", "ls", node.url).stdout.splitlines()), 1, "copies that are left")
 
 
+def verify_names_damage():
+    """verify names a damaged document once while it waits for a node, and does not call it missing"""
+    with Cluster(1).start() as cluster:
+        weft("put", cluster[0].url, "a", stdin=TEXTS["first"])
+        copy = pathlib.Path(cluster.folder, "copy")
+        weft("backup", cluster[0].data, copy)
+        data = copy / "data.mdb"
+        data.write_bytes(data.read_bytes().replace(b"first text", b"worst text"))
+        code, table, said = outcome("verify", "a", "--nodes", f"{copy},{cluster[0].url}", "--wait", "300ms")
+        expect((code, b"damaged or missing at" in table), (DAMAGED, True), table)
+        expect(len(set(said.splitlines())), len(said.splitlines()), said)
+
+
 def rights_and_shards():
     """the access list and the shards are listed without a running node, but the members are not"""
     with Cluster(0) as cluster:
@@ -222,4 +235,5 @@ def rights_and_shards():
             expect(outcome(*command, file)[0], 2, "for an archive")
 
 
-run(every_source, flipped_bits, damaged_pages, damaged_archives, trees_and_epochs, rights_and_shards)
+run(every_source, flipped_bits, damaged_pages, damaged_archives, trees_and_epochs, verify_names_damage,
+    rights_and_shards)

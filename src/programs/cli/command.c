@@ -8,6 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include <jansson.h>
+
 #include "io/log.h"
 #include "io/system/clock.h"
 #include "programs/cli/arguments.h"
@@ -23,6 +25,7 @@ void set_command_name(const char *name)
 
 static atomic_bool has_bar; // the last line on the terminal is a progress bar
 static bool met_damage;
+static json_t *damages; // the messages of print_damage() so far, as keys
 
 void clear_progress(void)
 {
@@ -53,8 +56,17 @@ void print_damage(const char *format, ...)
     va_start(arguments, format);
     vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
-    print_error(EXIT_DAMAGED, "%s", text);
+    if (!damages)
+        damages = json_object();
+    if (!json_object_get(damages, text))
+        print_error(EXIT_DAMAGED, "%s", text);
+    json_object_set_new_nocheck(damages, text, json_true());
     met_damage = true;
+}
+
+bool has_met_damage(void)
+{
+    return met_damage;
 }
 
 int print_error(enum exit_code code, const char *format, ...)

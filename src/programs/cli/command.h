@@ -69,8 +69,9 @@ int print_error(enum exit_code code, const char *format, ...) __attribute__((for
 /// The same for an error about a file. Adds the path unless `error` already names it.
 int print_error_about(enum exit_code code, const char *path, const char *error);
 /// Reports damage that does not stop the command. Its answer may be wrong, so it will exit with
-/// EXIT_DAMAGED.
+/// EXIT_DAMAGED. Each message is printed only once.
 void print_damage(const char *format, ...) __attribute__((format(printf, 1, 2)));
+bool has_met_damage(void);
 /// Prints a status unless it is WEFT_OK.
 /// @return EXIT_FINE or EXIT_REFUSED.
 int print_status_error(enum weft_status status);

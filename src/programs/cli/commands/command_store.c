@@ -136,8 +136,9 @@ static int check_other(const char *text)
     int code = check_documents(text, &checking);
     if (code != EXIT_FINE)
         return code;
-    printf("%s: %" PRIu64 " documents, %" PRIu64 " documents or files damaged\n", text,
-           checking.documents, checking.damaged);
+    printf("%s: %" PRIu64 " documents checked; %" PRIu64 " %s damaged\n", text, checking.documents,
+           checking.damaged,
+           checking.damaged == 1 ? "document or file is" : "documents or files are");
     return checking.damaged > 0 ? EXIT_DAMAGED : EXIT_FINE;
 }
 

@@ -149,7 +149,10 @@ static int find_difference(struct verification *verification, const char *name, 
     struct weft_doc *a = NULL;
     struct weft_doc *b = NULL;
     if (!has_first || !has_odd) {
-        snprintf(text_out, room, "there is none at %s", has_first ? other->text : first->text);
+        const struct source *lacking = has_first ? other : first;
+        bool may_be_damaged = lacking->kind != &source_url && has_met_damage();
+        snprintf(text_out, room, "%s at %s",
+                 may_be_damaged ? "damaged or missing" : "there is none", lacking->text);
         return EXIT_FINE;
     }
     int code = source_doc(first, name, &a);
