@@ -198,13 +198,13 @@ def needs_operator():
 
 
 def audited_import():
-    """the audit log has one line for a copy, and none for the check before it"""
+    """the audit log has one line for a copy, and none for a dry run"""
     with Cluster(1) as cluster:
         node, audit = cluster[0], f"{cluster.folder}/audit"
         node.options = ["--audit", audit]
         node.start()
         weft("put", node.url, "notes", stdin=b"text")
-        expect(node.request("POST", "/v1/docs/none/import", b"").status, 200, "the check")
+        weft("copy", node.url, "notes", node.url, "none", "--dry-run")
         weft("copy", node.url, "notes", node.url, "copy")
 
         def events():
