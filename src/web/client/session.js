@@ -17,7 +17,7 @@ import { MalformedError } from "./msgpack.js";
 /** @import { Room } from "./room.js" */
 /** @import { Status, Token } from "./types.js" */
 
-const PROGRAM = "weft-client/0.1";
+const PROGRAM = "weft-client/1.0";
 const BACKOFF_MS = 200; // before the next try; doubles, and is jittered by half
 const BACKOFF_MAX_MS = 10000; // up to this
 const TOKEN_MS = 60000; // timeout for fetching tokens
