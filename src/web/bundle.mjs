@@ -157,6 +157,7 @@ async function bundle(path, source, { minify = true, define = {}, plugins = [] }
     define,
     plugins: path === "/client.js" ? [...plugins, beside] : plugins,
     packages: path.startsWith("/bindings/") ? "external" : "bundle",
+    external: ["weft-client"], // or esbuild would follow tsconfig.json to its sources, and bundle a second client
   });
   for (const input of Object.keys(result.metafile.inputs)) if (!input.startsWith("<")) inputs.add(join(web, input));
   const [{ contents, text }] = result.outputFiles;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Checks that programs compile against the npm package's generated types, and that these are complete and public.
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -65,6 +66,13 @@ async function theBindingTypesCompileAndMatchTheirExports() {
   }
 }
 
+// A copy of the client would have its own sockets and its own core, which it could not find.
+function noBindingContainsTheClient() {
+  const source = (name) => readFileSync(join(folder, `${name}.js`), "utf8");
+  assert.match(source("client"), /function connect\(/);
+  assert.deepEqual(BINDINGS.filter((name) => /function connect\(/.test(source(`bindings/${name}`))), []);
+}
+
 function nothingIsOfTypeAny() {
   const found = [];
   const visit = (node) => {
@@ -98,6 +106,6 @@ async function declaredMembersOfDocumentsAndStoragesExist() {
 
 await run([
   aProgramThatUsesAllNamesCompiles, theTypesMatchTheExportsExactly,
-  theBindingTypesCompileAndMatchTheirExports, nothingIsOfTypeAny, internalsAreLeftOut,
+  theBindingTypesCompileAndMatchTheirExports, noBindingContainsTheClient, nothingIsOfTypeAny, internalsAreLeftOut,
   declaredMembersOfDocumentsAndStoragesExist,
 ]);

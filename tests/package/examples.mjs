@@ -9,12 +9,13 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 
 import { launch } from "../browser/support/browser.mjs";
 import { Cluster, HOST } from "../browser/support/cluster.mjs";
-import { run } from "../browser/support/tap.mjs";
+import { diagnostic, run } from "../browser/support/tap.mjs";
 
 const archive = join(dirname(process.env.WEFT_CORE), "../weft-client.tgz");
 const cluster = await Cluster.start(1), [node] = cluster.nodes;
 const browser = await launch();
 const folder = await mkdtemp(join(tmpdir(), "weft-examples-"));
+const servers = []; // closed at the end, so that a test which fails leaves none running
 
 // Builds an example and serves it. Answers people's pages, by name, and what ends them.
 async function start(name, people) {
@@ -28,17 +29,18 @@ async function start(name, people) {
   npm("run", "build");
   const { preview } = await import(pathToFileURL(join(root, "node_modules/vite/dist/node/index.js")));
   const server = await preview({ root, logLevel: "warn", preview: { host: HOST } }), errors = [];
+  servers.push(server);
+  const report = (error) => { errors.push(error); diagnostic(`${name}: ${error}`); };
   const [url] = [...server.resolvedUrls.local, ...server.resolvedUrls.network];
   const pages = await Promise.all(people.map(async (person) => {
     const page = await (await browser.newContext()).newPage();
-    page.on("pageerror", (error) => errors.push(error.message));
-    page.on("console", (message) => ["error", "warning"].includes(message.type()) && errors.push(message.text()));
+    page.on("pageerror", (error) => report(error.message));
+    page.on("console", (message) => ["error", "warning"].includes(message.type()) && report(message.text()));
     await page.goto(`${url}?node=${node.origin}&doc=${name}&name=${person}`);
     return page;
   }));
   return { pages, stop: async () => {
     for (const page of pages) await page.context().close();
-    await server.close();
     assert.deepEqual(errors, []);
   } };
 }
@@ -91,5 +93,6 @@ async function peopleShareNotesInAReactApp() {
 
 await run([peopleWriteRichTextWithTiptapAndSeeEachOther, peopleShareNotesInAReactApp]);
 await browser.close();
+for (const server of servers) await server.close();
 await cluster.stop();
 await rm(folder, { recursive: true });
