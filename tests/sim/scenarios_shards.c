@@ -2,6 +2,7 @@
 // Scripted simulations with shards; see scenarios.c.
 #include "base/slots.h"
 #include "codec/record.h"
+#include "node/metrics.h"
 
 #include "script.h"
 #include "shards.h"
@@ -174,6 +175,27 @@ static void member_restored_from_before_a_move(struct cluster *cluster)
     expect_status(cluster, 1, 200);
 }
 
+/// Shard a loses its disks during a move. n1 has got the slots and is down, and n3 has not.
+static void lost_while_the_holder_is_down(struct cluster *cluster)
+{
+    start_with_a_document(cluster);
+    cluster->network.cut[0][3] = cluster->network.cut[2][3] = true;
+    move_all(cluster, 0, 1);
+    sim_node_crash(cluster->nodes[1]);
+    for (uint32_t i = 0; i <= 2; i += 2) {
+        sim_node_crash(cluster->nodes[i]);
+        sim_node_empty(cluster->nodes[i]);
+        cluster->nodes[i]->seeds[cluster->nodes[i]->seed_count++] = 3;
+    }
+    sim_network_heal(&cluster->network);
+    for (uint32_t i = 0; i <= 2; i += 2)
+        sim_node_start(cluster->nodes[i]);
+    run(cluster, 40 * SECOND_US);
+    expect_status(cluster, 0, 503);
+    if (node_metrics(cluster->nodes[0]->node)->slots_lost > 0)
+        world_fail(&cluster->world, "n0 reports a loss, although n1 has the slots");
+}
+
 /// n1 has a document, but not the cluster's id, and reaches nobody after a restart.
 static void restarted_without_the_id(struct cluster *cluster)
 {
@@ -205,6 +227,9 @@ const struct shard_scenario shard_scenarios[] = {
      2},
     {{"edited-after-a-move", "a late edit follows its document, even into a recovery copy", 3, 0,
       edited_after_a_move, expect_only_at_b},
+     2},
+    {{"lost-while-the-holder-is-down", "slots that a stopped node has are not lost", 4, 0,
+      lost_while_the_holder_is_down, expect_only_at_b},
      2},
     {{"restarted-without-the-id", "only the first shard chooses the cluster's id", 2, 0,
       restarted_without_the_id, expect_only_at_b},

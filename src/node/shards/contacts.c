@@ -77,8 +77,7 @@ static struct span shard_of(const struct peer_message *message)
 
 bool contacts_is_foreign(const struct node *node, const struct peer_message *message)
 {
-    return message->shard.size > 0 ? !span_is(message->shard, node->shard)
-                                   : !shard_map_is_first(node);
+    return !span_is(shard_of(message), node->shard);
 }
 
 static bool is_own_address(const struct node *node, struct span gossip)
@@ -264,11 +263,7 @@ void contacts_put_status(struct pack_writer *writer, struct node *node)
                                   .flags = node->guard ? PEER_GUARDED : 0U,
                                   .stamp = handover->stamp,
                                   .slots = handover->complete,
-                                  .foreign = held_report(node)};
-    for (uint32_t i = 0; i < node->cluster.member_count; i++)
-        if (members_is_running(node->cluster.members[i]))
-            status.foreign =
-                slot_set_union(status.foreign, held_reported_by(node, node->cluster.members[i]));
+                                  .foreign = held_report_shard(node)};
     peer_begin(writer, &status);
     pack_array(writer, 1 + members_count(node));
     peer_put_member(writer,

@@ -366,6 +366,11 @@ const char *handover_status(char out[HANDOVER_STATUS_BYTES], const struct node *
         if (!contact->member.met && offers_concern(node, contact))
             snprintf(out, HANDOVER_STATUS_BYTES, "shard %s does not answer at %s", contact->shard,
                      contact->member.pull_address);
+        else if (!slot_set_is_empty(slot_set_intersection(missing, contact->foreign)))
+            snprintf(
+                out, HANDOVER_STATUS_BYTES,
+                "shard %s may have this shard's documents; all its nodes must run, or be forgotten",
+                contact->shard);
         else
             offers_describe(out, node, contact);
     }

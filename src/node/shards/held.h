@@ -46,6 +46,9 @@ struct slot_set held_foreign(const struct node *node);
 struct slot_set held_report(const struct node *node);
 /// Returns a member's held_report(); all slots, unless it has reported since the map last changed.
 struct slot_set held_reported_by(const struct node *node, const struct member *member);
+/// Returns held_report() for this node and all its members. One that is down may have any slot that
+/// the shard is getting. Its other foreign slots are in the `from` lines of the map.
+struct slot_set held_report_shard(const struct node *node);
 /// Returns whether this node may answer for a document's slot.
 bool held_includes(const struct node *node, struct span name);
 /// Returns whether another shard may have a document that this node lacks: it is draining the slot,

@@ -40,6 +40,20 @@ struct slot_set held_reported_by(const struct node *node, const struct member *m
                                                                          : slot_set_all();
 }
 
+struct slot_set held_report_shard(const struct node *node)
+{
+    const struct shard *own = shard_map_find(node, span_of_text(node->shard));
+    struct slot_set slots = held_report(node);
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
+        const struct member *member = node->cluster.members[i];
+        if (members_is_running(member))
+            slots = slot_set_union(slots, held_reported_by(node, member));
+        else if (own && member->state == MEMBER_HERE)
+            slots = slot_set_union(slots, own->incoming);
+    }
+    return slots;
+}
+
 bool held_includes(const struct node *node, struct span name)
 {
     const struct shard_map *map = node->access.map;

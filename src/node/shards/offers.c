@@ -370,12 +370,11 @@ static void send_offer(struct node *node, struct recipient *recipient)
 
 static void begin_pass(struct node *node, struct recipient *recipient, struct slot_set slots)
 {
-    const struct handover *handover = &node->cluster.handover;
     recipient->stage = PASS_OFFERING;
     recipient->began_ms = node->now_ms;
     recipient->slots = slots;
     recipient->untouched = slot_set_difference(slots, journal_touched(node));
-    recipient->held = slot_set_intersection(slots, handover->held.slots);
+    recipient->held = slot_set_intersection(slots, node->cluster.handover.held.slots);
     recipient->page = recipient->cursor = (struct name_cursor){0};
 }
 
