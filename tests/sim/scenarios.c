@@ -10,6 +10,7 @@
 #include "codec/record.h"
 #include "node/basics/epoch_hex.h"
 
+#include "disks.h"
 #include "script.h"
 #include "sim_client.h"
 #include "sim_disk.h"
@@ -529,6 +530,94 @@ static void renewed_without_its_text(struct cluster *cluster)
     }
 }
 
+/// n1 has missed edits that n2 has only in a damaged snapshot. Both reach each other before they
+/// can fetch anything from n0, where the author waits for three disks.
+static void repaired_from_a_lagging_member(struct cluster *cluster)
+{
+    struct sim_node *damaged = cluster->nodes[2];
+    cluster->clients[0]->replicas = 3;
+    start_with_short_journals(cluster);
+    isolate(cluster, 1);
+    type_past_the_journal(cluster);
+    for (uint32_t i = 0; i < 60; i++) { // until the journals have nothing of the document
+        submit(cluster, 0,
+               &(struct request_params){.endpoint = &endpoint_put_text,
+                                        .document = span_of_text("side"),
+                                        .body = span_of_text(i % 2 ? "one text" : "another")});
+        run(cluster, SECOND_US / 10);
+    }
+    sim_node_crash(damaged);
+    if (!sim_disk_damage(damaged->disk, STORE_SNAPSHOTS, cluster_document_name(0)))
+        world_fail(&cluster->world, "n2 has no snapshot");
+    ledger_note_loss(&cluster->ledger, 2, 0);
+    cluster->nodes[0]->pull[0] = 'x';
+    sim_network_heal(&cluster->network);
+    sim_node_start(damaged);
+    run(cluster, 15 * SECOND_US);
+    cluster->nodes[0]->pull[0] = 't';
+    settle(cluster, 0, 3);
+}
+
+/// n2 has another branch of an edit that waits for three disks at n0. n1 has missed both, and
+/// compares with n2 after that has healed the fork. If the branch of n0 has lost, as with seed 1,
+/// n1 must get it in a recovery copy.
+static void forked_beside_an_edit(struct cluster *cluster)
+{
+    cluster->clients[0]->replicas = 3;
+    start_with_short_journals(cluster);
+    start_client(cluster, 1, 2);
+    isolate(cluster, 1);
+    cluster->network.cut[2][0] = true;
+    cluster->nodes[2]->pull[0] = 'x';
+    sim_room_fork(room_of(cluster, 1), room_of(cluster, 0));
+    type(cluster, 1, 3);
+    settle(cluster, 1, 1);
+    cluster->network.cut[2][0] = false;
+    uint32_t marker = cluster->ledger.marker_count; // the first one of the branch at n0
+    uint64_t seq = room_of(cluster, 0)->next_seq;
+    type_past_the_journal(cluster);
+    cluster->nodes[2]->pull[0] = 't';
+    cluster->nodes[0]->pull[0] = 'x';
+    sim_network_heal(&cluster->network);
+    // Clients do not count the disks in a forked document.
+    uint64_t until_us = cluster->world.now_us + 20 * SECOND_US;
+    while (cluster->world.now_us < until_us && room_of(cluster, 0)->acked_end[3] <= seq &&
+           world_step(&cluster->world))
+        continue;
+    if (room_of(cluster, 0)->acked_end[3] > seq)
+        disks_check_ack(cluster, 0, marker, 3);
+    cluster->nodes[0]->pull[0] = 't';
+}
+
+/// The author of a branch moves from n1 to n2, and n0 hears the end of the branch first. Its
+/// comments let both branches survive, so n0 and n3 must cut theirs at the same place.
+static void forked_and_heard_out_of_order(struct cluster *cluster)
+{
+    bool(*cut)[SIM_STORES_MAX] = cluster->network.cut;
+    start_nodes(cluster);
+    start_client(cluster, 0, 0);
+    start_client(cluster, 1, 1);
+    type(cluster, 0, 2);
+    run(cluster, 2 * SECOND_US);
+    sim_room_fork(room_of(cluster, 1), room_of(cluster, 0));
+    settle(cluster, 1, 1);
+    for (uint32_t i = 1; i <= 2; i++)
+        cut[0][i] = cut[i][0] = cut[3][i] = cut[i][3] = true;
+    type(cluster, 0, 4);
+    sim_room_annotate(room_of(cluster, 1), 0, 1, true);
+    type(cluster, 1, 2);
+    run(cluster, SECOND_US / 2);
+    sim_client_pin(cluster->clients[1], 2);
+    settle(cluster, 1, 1);
+    isolate(cluster, 3);
+    cut[2][0] = false;
+    sim_room_annotate(room_of(cluster, 1), 0, 1, true);
+    run(cluster, SECOND_US / 2);
+    isolate(cluster, 0);
+    cut[1][3] = cut[3][1] = false;
+    run(cluster, 10 * SECOND_US);
+}
+
 /// Two clients use one id, and the second hands in its branch after the epoch has ended. Its
 /// deletion hits the first one's text, which the copy must still show.
 static void deleted_before_a_fork_is_found(struct cluster *cluster)
@@ -757,6 +846,12 @@ static const struct scenario scenarios[] = {
      damaged_after_renewing, expect_text},
     {"renewed-without-its-text", "a renewed document never passes for deleted", 3, 1,
      renewed_without_its_text, expect_text},
+    {"repaired-from-a-lagging-member", "a repair does not make members count for edits they lack",
+     3, 1, repaired_from_a_lagging_member, expect_bound},
+    {"forked-beside-an-edit", "nor does a fork that a third node has healed", 3, 2,
+     forked_beside_an_edit, expect_bound},
+    {"forked-and-heard-out-of-order", "a fork is cut where it begins, so no text is doubled", 4, 2,
+     forked_and_heard_out_of_order, expect_bound},
     {"deleted-before-a-fork-is-found", "a copy with two branches shows the text of both", 2, 2,
      deleted_before_a_fork_is_found, expect_bound},
     {"restored-after-a-fork", "a restored copy has a healed branch once", 2, 2,

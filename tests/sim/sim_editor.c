@@ -63,15 +63,9 @@ static enum weft_status write_mark(struct weft_doc *doc, uint64_t from, uint64_t
     return status;
 }
 
-/// Writes a mark or a comment on some text, if there is any.
-static void annotate(struct sim_room *room, struct world *world)
+void sim_room_annotate(struct sim_room *room, uint64_t from, uint64_t to, bool comment)
 {
-    uint64_t length = sim_room_length(room);
-    if (length == 0)
-        return;
-    uint64_t from = world_random(world, length);
-    uint64_t to = from + 1 + world_random(world, length - from);
-    bool comment = world_random(world, 5) == 0;
+    struct world *world = &room->client->cluster->world;
     uint8_t digit = (uint8_t)('0' + world_random(world, 3));
     struct weft_rich_value value = {.key = (const uint8_t *)(comment ? "body" : "bold"),
                                     .key_size = 4,
@@ -92,6 +86,17 @@ static void annotate(struct sim_room *room, struct world *world)
     room->next_seq++; // a note is an atom without markers
     sim_room_add_op(room, false, room->op_markers.count, 0);
     sim_room_check_seq(room);
+}
+
+/// Writes a mark or a comment on some text, if there is any.
+static void annotate(struct sim_room *room, struct world *world)
+{
+    uint64_t length = sim_room_length(room);
+    if (length == 0)
+        return;
+    uint64_t from = world_random(world, length);
+    uint64_t to = from + 1 + world_random(world, length - from);
+    sim_room_annotate(room, from, to, world_random(world, 5) == 0);
 }
 
 void sim_room_edit(struct sim_room *room)

@@ -136,5 +136,7 @@ void sim_room_sync(struct sim_room *room);
 
 /// One edit of the client's kind (sim_editor.c).
 void sim_room_edit(struct sim_room *room);
+/// Writes a comment, or else a mark, on the scalars from `from` up to `to`.
+void sim_room_annotate(struct sim_room *room, uint64_t from, uint64_t to, bool comment);
 
 #endif

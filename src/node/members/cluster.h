@@ -56,6 +56,7 @@ struct member {
     uint64_t lag;        // how many
     uint64_t lag_ms;     // since when each of its lists has named such entries; 0: not
     uint64_t settled_ms; // its last heartbeat that named nothing which this node lacks
+    uint64_t lacks_from; // at its last heartbeat, it had this node's journal below this number
     bool pulling;        // a range pull is in progress
     uint32_t fetches;    // temporary: pulls for documents in progress
     uint64_t pull_after_ms;     // wait until then, after a failure

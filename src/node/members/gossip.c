@@ -214,7 +214,7 @@ static void receive_entries(struct node *node, const struct peer_message *messag
         return;
     }
     while (peer_next_bytes(&value, &entries)) {
-        enum edit_admission admission = edit_admit(node, &message->self, value);
+        enum edit_admission admission = edit_admit(node, &message->self, value, false);
         if (admission == EDIT_ADMITTED || admission == EDIT_KNOWN)
             continue;
         node->metrics.gaps_detected += admission == EDIT_GAP;
@@ -268,6 +268,10 @@ static void take_heartbeat(struct node *node, const struct peer_message *message
     member->cluster = message->cluster;
     cluster_id_merge(node, &message->cluster);
     take_list(node, member, message);
+    if (!pull_range_start(node, message->feeds, &member->lacks_from))
+        member->lacks_from = 0;
+    else if (member->lacks_from == UINT64_MAX)
+        member->lacks_from = journal_synced(node) + 1;
     if (member->lag == 0 && !compare_any(node)) {
         member->settled_ms = node->now_ms;
         digests_check(node, member, message->digests);

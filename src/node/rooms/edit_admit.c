@@ -34,12 +34,12 @@ void edit_incomplete(struct node *node, struct room *room, const char *reason)
 /// Applies the operations of an entry.
 /// @return Whether the entry counts as held.
 static enum edit_admission apply_logged(struct node *node, struct room *room,
-                                        const struct record_entry *entry)
+                                        const struct record_entry *entry, bool is_pulled)
 {
     assert(room->doc && weft_epoch_compare(&entry->epoch, &room->head.epoch) == 0);
     struct weft_apply_result result = {0};
     uint32_t runs_cut = 0;
-    enum weft_status status = heal_compare(node, room, entry->delta);
+    enum weft_status status = heal_compare(node, room, entry->delta, is_pulled);
     bool differs = status == WEFT_CONFLICT;
     if (status && !differs)
         return status == WEFT_BEHIND ? EDIT_STALLED : EDIT_REFUSED;
@@ -67,7 +67,8 @@ static enum edit_admission apply_logged(struct node *node, struct room *room,
 }
 
 static enum edit_admission admit_to_room(struct node *node, struct room *room, struct feed *feed,
-                                         const struct record_entry *entry, struct span value)
+                                         const struct record_entry *entry, struct span value,
+                                         bool is_pulled)
 {
     assert(entry->sequence == feed->prefix + 1); // a feed has no gaps
     if (room->doc && record_entry_is_newer(entry) &&
@@ -102,7 +103,7 @@ static enum edit_admission admit_to_room(struct node *node, struct room *room, s
         epoch_save_to_recovery(node, room, &entry->epoch, entry->delta);
     }
     if (order >= 0 && entry->kind == RECORD_DELTA) {
-        enum edit_admission admission = apply_logged(node, room, entry);
+        enum edit_admission admission = apply_logged(node, room, entry, is_pulled);
         if (admission != EDIT_ADMITTED) {
             room->is_in_feeds &= order == 0; // the epoch has begun without its entry
             return admission;
@@ -128,7 +129,7 @@ static enum edit_admission admit_to_room(struct node *node, struct room *room, s
 }
 
 enum edit_admission edit_admit(struct node *node, const struct peer_feed *declared,
-                               struct span value)
+                               struct span value, bool is_pulled)
 {
     struct record_entry entry;
     enum weft_status status = record_entry_decode(&entry, value);
@@ -152,7 +153,7 @@ enum edit_admission edit_admit(struct node *node, const struct peer_feed *declar
     status = room_open(node, entry.document, &room);
     if (status && status != WEFT_MALFORMED)
         return EDIT_REFUSED;
-    enum edit_admission admission = admit_to_room(node, room, feed, &entry, value);
+    enum edit_admission admission = admit_to_room(node, room, feed, &entry, value, is_pulled);
     node->metrics.entries_received += admission == EDIT_ADMITTED;
     node->metrics.stalls += admission == EDIT_STALLED;
     room_settle(node, room);
@@ -166,7 +167,7 @@ enum edit_admission edit_admit_loose(struct node *node, struct room *room, struc
     if (!journal_writable(node, NULL) || node->storage.pending->failed)
         return EDIT_REFUSED;
     uint32_t runs_cut = 0;
-    enum weft_status status = heal_compare(node, room, delta);
+    enum weft_status status = heal_compare(node, room, delta, true);
     bool differs = status == WEFT_CONFLICT;
     if (status && !differs)
         return EDIT_REFUSED;

@@ -277,7 +277,7 @@ enum weft_status heal_learn(struct node *node, struct room *room, struct span mo
     return status;
 }
 
-enum weft_status heal_compare(struct node *node, struct room *room, struct span delta)
+enum weft_status heal_compare(struct node *node, struct room *room, struct span delta, bool may_cut)
 {
     struct weft_id at;
     struct weft_buffer cuts;
@@ -289,7 +289,8 @@ enum weft_status heal_compare(struct node *node, struct room *room, struct span 
         struct span name = document_name(room->document);
         struct weft_cut cut;
         bool changed = false;
-        status = weft_doc_find_cut(&cut, room->doc, at, delta.data, delta.size);
+        status =
+            may_cut ? weft_doc_find_cut(&cut, room->doc, at, delta.data, delta.size) : WEFT_BEHIND;
         cuts.size = 0;
         if (status == WEFT_OK)
             status = weft_cuts_add(&changed, &cuts, &cut);

@@ -23,10 +23,12 @@ WEFT_MUST_USE enum weft_status heal_learn(struct node *node, struct room *room, 
 
 /// Checks whether a peer's delta belongs to the same branches as this document. If not, cuts both
 /// and rebuilds this document.
+/// @param may_cut false: the other branch may begin before this delta, so return WEFT_BEHIND. A cut
+/// that is too late gives a part of a branch a second heir, which can double its text.
 /// @return WEFT_OK: continue; WEFT_CONFLICT: the delta differs, but nothing here publishes why;
 /// continue, and store the delta; WEFT_BEHIND: not now; WEFT_NO_MEMORY.
-WEFT_MUST_USE enum weft_status heal_compare(struct node *node, struct room *room,
-                                            struct span delta);
+WEFT_MUST_USE enum weft_status heal_compare(struct node *node, struct room *room, struct span delta,
+                                            bool may_cut);
 
 /// Calls weft_doc_apply_within() for a delta from a peer or from a client's old replica, and notes
 /// new cuts that follow from it.

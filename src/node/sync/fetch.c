@@ -452,7 +452,7 @@ static void receive_document(struct node *node, struct fetch *fetch, const struc
         fetch->failures = 0;
         return;
     }
-    if (!good || (status == WEFT_MALFORMED && !rebuild_install(node, fetch, room))) {
+    if (!good || (status == WEFT_MALFORMED && !rebuild_install(node, fetch, room, member))) {
         // A document in an unsupported format may stay unreadable for good, so it must
         // not keep a comparison of all documents from finishing.
         if (status == WEFT_MALFORMED && room->unsupported && fetch->reason == FETCH_COMPARE)

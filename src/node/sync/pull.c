@@ -87,7 +87,7 @@ static uint32_t admit_entries(struct node *node, struct peer_list entries, struc
             declared.continues = feed->continues;
             declared.continued_to = feed->continued_to;
         }
-        enum edit_admission admission = edit_admit(node, &declared, value);
+        enum edit_admission admission = edit_admit(node, &declared, value, true);
         admitted += admission == EDIT_ADMITTED;
         *stuck_out = admission != EDIT_ADMITTED && admission != EDIT_KNOWN;
         // A page may name thousands of documents. The rest of it is requested again later.

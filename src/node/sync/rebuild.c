@@ -2,6 +2,8 @@
 // Implements node/sync/rebuild.h.
 #include "node/sync/rebuild.h"
 
+#include <string.h>
+
 #include <weft/fork.h>
 #include <weft/rich.h>
 
@@ -267,17 +269,34 @@ static bool save_rest(struct node *node, struct fetch *fetch, struct room *room)
     return true;
 }
 
+/// Returns whether a member may lack edits of the damaged snapshot that a third node has. This node
+/// would still report their feeds as held, and so would members that compare documents with it.
+static bool lags_behind(struct node *node, const struct member *source, struct fetch *fetch)
+{
+    struct doc_store_head head;
+    struct weft_digest digest;
+    if (!source || source->contact || members_count(node) < 2)
+        return false;
+    if (doc_store_head(&head, &node->storage.doc_store, fetch_name(fetch)))
+        head = (struct doc_store_head){0}; // then the whole journal is replayed
+    return source->lacks_from <= head.through &&
+           (weft_doc_digest(&digest, fetch->doc) ||
+            memcmp(digest.bytes, head.digest.bytes, sizeof(digest.bytes)) != 0);
+}
+
 /// Adds entries of the own journal that the peer may lack.
 /// @return false: not now.
-static bool replay(struct node *node, struct fetch *fetch, struct room *room)
+static bool replay(struct node *node, struct fetch *fetch, struct room *room,
+                   const struct member *source)
 {
+    bool lags = lags_behind(node, source, fetch);
     bool missing;
     if (!follow_epoch(node, fetch, room->document))
         return false;
     read_cuts(node, fetch, room);
     // If something is missing, another peer may have it. There may also be new cuts.
     return save_cuts(node, fetch, room) && apply_tail(node, fetch, room, &missing) &&
-           (!missing || count_missing(fetch)) && save_cuts(node, fetch, room) &&
+           ((!missing && !lags) || count_missing(fetch)) && save_cuts(node, fetch, room) &&
            save_rest(node, fetch, room);
 }
 
@@ -322,12 +341,13 @@ static bool would_lose_edits(struct node *node, const struct weft_doc *doc, cons
            weft_epoch_compare(&epoch, &head.epoch) == 0 && weft_doc_stats(doc).atoms < head.atoms;
 }
 
-bool rebuild_install(struct node *node, struct fetch *fetch, struct room *room)
+bool rebuild_install(struct node *node, struct fetch *fetch, struct room *room,
+                     const struct member *source)
 {
     struct span name = document_name(room->document);
     if (!fetch->doc || has_nothing(fetch->doc) || would_lose_edits(node, fetch->doc, room) ||
         !journal_writable(node, NULL) || node->storage.pending->failed || !room_on_disk(room) ||
-        !replay(node, fetch, room))
+        !replay(node, fetch, room, source))
         return false; // staged edits cannot be read, and would count as part of the snapshot
     struct weft_epoch epoch = weft_doc_epoch(fetch->doc);
     uint64_t wall_ms = node->clock->wall_ms(node->clock);

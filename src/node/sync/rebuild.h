@@ -13,8 +13,10 @@
 bool rebuild_take(struct node *node, struct fetch *fetch, const struct peer_message *message,
                   bool *more_out);
 /// Repairs the room once everything has arrived.
-/// @return false if the peer had nothing: ask another one.
-bool rebuild_install(struct node *node, struct fetch *fetch, struct room *room);
+/// @param source The member that has answered; NULL if it is gone.
+/// @return false if another one may have more: ask that.
+bool rebuild_install(struct node *node, struct fetch *fetch, struct room *room,
+                     const struct member *source);
 
 /// Returns whether a document was renewed, and this node has the new epoch without its text. It
 /// then asks the members for that. If none of them has it, this sets ROOM_TEXT_LOST.

@@ -374,7 +374,7 @@ static void stall_in_epoch(struct rig *rig)
                                  .delta = span_of_buffer(&author.delta)};
     cr_assert_eq(record_entry_encode(&value, &entry), WEFT_OK);
     cr_assert_eq(
-        edit_admit(rig->node, &(struct peer_feed){.incarnation = 9}, span_of_buffer(&value)),
+        edit_admit(rig->node, &(struct peer_feed){.incarnation = 9}, span_of_buffer(&value), true),
         EDIT_STALLED);
     rig_settle(rig);
     weft_buffer_finish(&value);

@@ -153,7 +153,7 @@ static void admit(struct rig *rig, uint64_t sequence, uint32_t kind, const char 
     weft_buffer_init(&value, NULL);
     cr_assert_eq(record_entry_encode(&value, &entry), WEFT_OK);
     cr_assert_eq(
-        edit_admit(rig->node, &(struct peer_feed){.incarnation = 77}, span_of_buffer(&value)),
+        edit_admit(rig->node, &(struct peer_feed){.incarnation = 77}, span_of_buffer(&value), true),
         EDIT_ADMITTED);
     weft_buffer_finish(&value);
 }
