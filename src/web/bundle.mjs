@@ -207,11 +207,10 @@ async function bundleEditor() {
     ),
   ];
   const main = urlsOf("editor/shell/main.js", "client/rich.js");
-  // terser's choice of names compresses 3 % better than esbuild's. It is slow, so only a first visit's files get it.
+  // What terser writes compresses 4 % better than what esbuild does. It is slow, so only a first visit's files get it.
   for (const url of urlsOf("editor/shell/main.js", "client/rich.js", "editor/rich/editor.js")) {
     const path = url.slice(1);
-    const compress = main.includes(url) && COMPRESS; // another 1.6 %, but too slow for the large editor
-    const { code } = await minifyAgain(assets.get(path).toString(), { module: true, ecma: 2021, compress });
+    const { code } = await minifyAgain(assets.get(path).toString(), { module: true, ecma: 2021, compress: COMPRESS });
     if (code === undefined) throw new Error(`terser returned nothing for ${path}`);
     assets.set(path, Buffer.from(code));
   }
