@@ -175,6 +175,7 @@ struct correction {
     struct weft_doc *doc;
     bool is_rich;
     bool is_contested;
+    struct span remote; // its version
     struct version versions[VERSIONS];
     struct weft_buffer text;              // the current one
     int32_t start, end;                   // of the part that is being merged
@@ -510,6 +511,23 @@ static enum weft_status check_gone(const struct correction *correction)
     return found ? WEFT_CONFLICT : status;
 }
 
+/// Checks that a correction writes no words in a part where the sender has moved a line. The texts
+/// do not show which of two lines has moved, so the words could end up in the other one.
+/// @param inserted What it writes in this part.
+/// @return WEFT_OK, WEFT_CONFLICT or WEFT_NO_MEMORY.
+static enum weft_status check_moves(const struct correction *correction, struct span inserted)
+{
+    bool found = false;
+    size_t spaces = 0;
+    while (spaces < inserted.size && inserted.data[spaces] == ' ')
+        spaces++;
+    if (spaces == inserted.size)
+        return WEFT_OK;
+    enum weft_status status = merge_rich_find_move(&found, correction->doc, correction->remote,
+                                                   correction->start, correction->end);
+    return found ? WEFT_CONFLICT : status;
+}
+
 static enum weft_status correct_part(struct correction *correction)
 {
     struct span texts[VERSIONS];
@@ -526,6 +544,7 @@ static enum weft_status correct_part(struct correction *correction)
                                 .context = correction};
     uint32_t conflicts = correction->merge.conflicts;
     size_t first = tokens_count(&correction->edits);
+    int32_t inserted = (int32_t)correction->inserted.size;
     enum weft_status status = merge_texts(&correction->merge, &input);
     if (status || span_equal(span_of_buffer(&correction->merge.text),
                              tokens_part(span_of_buffer(&correction->text), correction->start,
@@ -536,6 +555,9 @@ static enum weft_status correct_part(struct correction *correction)
         status = check_gone(correction);
     if (status == WEFT_OK)
         status = add_edits(correction);
+    if (status == WEFT_OK && correction->is_rich)
+        status = check_moves(correction, tokens_part(span_of_buffer(&correction->inserted),
+                                                     inserted, (int32_t)correction->inserted.size));
     if (status == WEFT_OK && correction->is_rich)
         status = check_structure(correction, first);
     if (status != WEFT_CONFLICT)
@@ -587,7 +609,8 @@ enum weft_status merge_doc_correct(uint32_t *conflicts_out, struct weft_doc *doc
                                    const struct merge_doc_versions *versions)
 {
     const struct weft_allocator *allocator = &doc->memory->parent;
-    struct correction correction = {.doc = doc, .is_contested = versions->is_contested};
+    struct correction correction = {
+        .doc = doc, .is_contested = versions->is_contested, .remote = versions->remote};
     struct version *all = correction.versions;
     struct weft_buffer *buffers[] = {
         &all[0].text,          &all[0].matches,   &all[1].text,        &all[1].matches,

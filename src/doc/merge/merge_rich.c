@@ -130,6 +130,28 @@ static bool has_atom(struct span version, struct weft_id id)
     return false;
 }
 
+struct move_search {
+    struct span remote;
+    bool found;
+};
+
+static bool visit_move(void *context, const struct weft_rich_move *move)
+{
+    struct move_search *search = context;
+    search->found = !has_atom(search->remote, move->note);
+    return !search->found;
+}
+
+enum weft_status merge_rich_find_move(bool *found_out, const struct weft_doc *doc,
+                                      struct span remote, int32_t start, int32_t end)
+{
+    struct move_search search = {remote, false};
+    enum weft_status status = weft_rich_moves(doc, WEFT_UTF8, (uint64_t)start,
+                                              (uint64_t)(end - start), visit_move, &search);
+    *found_out = search.found;
+    return status;
+}
+
 struct mark_search {
     const struct weft_doc *doc;
     struct span remote;

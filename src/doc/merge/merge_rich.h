@@ -27,6 +27,12 @@ WEFT_MUST_USE enum weft_status merge_rich_find_rows(struct weft_buffer *rows,
 WEFT_MUST_USE enum weft_status merge_rich_delete_rows(struct weft_doc *doc,
                                                       const struct weft_buffer *rows);
 
+/// Finds out whether the sender has moved text away from a range of bytes.
+/// @param remote As in struct merge_doc_versions.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status merge_rich_find_move(bool *found_out, const struct weft_doc *doc,
+                                                    struct span remote, int32_t start, int32_t end);
+
 /// Cancels the sender's growing marks whose own text has been dropped. They would spread over the
 /// copy that stays, if that comes next.
 /// @param local, remote As in struct merge_doc_versions.
