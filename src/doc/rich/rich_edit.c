@@ -210,6 +210,7 @@ struct edit {
     struct weft_buffer edits;   // struct diff_words_edit each
     struct weft_buffer changed; // struct changed each
     struct weft_buffer later;   // struct later each
+    struct weft_buffer empty;   // uint64_t each: where the empty lines begin, in bytes
     bool failed;                // memory ran out
     // While one range of the old text is visited:
     uint64_t start;
@@ -353,6 +354,58 @@ static void find_edits(struct edit *edit)
             new.data + (all[i].new_start - masked[NEW]), new.data + (all[i].new_end - masked[NEW])};
 }
 
+// ------------------------------------------------------------------------------------ hidden lines
+
+static bool list_empty_line(void *context, const struct weft_rich_line *line)
+{
+    struct edit *edit = context;
+    if (line->length == 0 && line->start != WEFT_LINE_HEADLESS)
+        append(edit, &edit->empty, &line->index, sizeof(line->index));
+    return true;
+}
+
+static int compare_indexes(const void *a, const void *b)
+{
+    uint64_t x = *(const uint64_t *)a;
+    uint64_t y = *(const uint64_t *)b;
+    return (x > y) - (x < y);
+}
+
+// Removes the lines that are not in the tree, such as the empty cells of a deleted column.
+// Otherwise the edits could use them for other lines, which would then get their late text.
+static enum weft_status remove_hidden(struct edit *edit)
+{
+    struct weft_rich_tree *current;
+    bool rich;
+    enum weft_status status = weft_rich_is_rich(&rich, edit->doc);
+    if (status == WEFT_OK && rich)
+        status = weft_rich_lines(edit->doc, WEFT_UTF8, 0, weft_doc_length(edit->doc, WEFT_UTF8),
+                                 list_empty_line, edit);
+    if (status != WEFT_OK || edit->failed || edit->empty.size == 0)
+        return edit->failed ? WEFT_NO_MEMORY : status;
+    status = rich_tree_read(&current, edit->doc, &edit->empty.allocator);
+    if (status != WEFT_OK)
+        return status == WEFT_LIMIT ? WEFT_OK : status; // such a document can still be replaced
+    const uint64_t *empty = (const void *)edit->empty.data;
+    size_t count = edit->empty.size / sizeof(*empty);
+    struct weft_buffer shown;
+    weft_buffer_init(&shown, &edit->empty.allocator);
+    for (uint32_t i = 0; i < rich_tree_count(current); i++)
+        if (rich_tree_at(current, i)->kind == WEFT_NODE_LINE)
+            append(edit, &shown, &rich_tree_at(current, i)->index, sizeof(uint64_t));
+    weft_rich_tree_destroy(current);
+    size_t lines = shown.size / sizeof(uint64_t);
+    if (lines > 1)
+        qsort(shown.data, lines, sizeof(uint64_t), compare_indexes);
+    status = edit->failed ? WEFT_NO_MEMORY : WEFT_OK;
+    while (count-- > 0 && status == WEFT_OK)
+        if (lines == 0 ||
+            !bsearch(&empty[count], shown.data, lines, sizeof(uint64_t), compare_indexes))
+            status = weft_rich_delete(edit->doc, WEFT_UTF8, empty[count] - 1, 1);
+    weft_buffer_finish(&shown);
+    return status;
+}
+
 // ------------------------------------------------------------------------ removed and joined lines
 
 static bool note_line(void *context, const struct weft_rich_line *line)
@@ -401,6 +454,8 @@ static enum weft_status write_later(const struct edit *edit, struct weft_rich_wr
 static enum weft_status run(struct edit *edit, struct weft_rich_writer *writer)
 {
     enum weft_status status = weft_rich_mend(edit->doc);
+    if (status == WEFT_OK && !SIZE_FIRST) // the WebAssembly module has no room for that
+        status = remove_hidden(edit);
     if (status != WEFT_OK)
         return status;
     if (weft_doc_text(&edit->old, edit->doc) != WEFT_OK)
@@ -421,8 +476,8 @@ enum weft_status rich_edit_text(struct weft_doc *doc, struct weft_rich_writer *w
                                 struct rich_align_side wanted)
 {
     struct edit edit = {.doc = doc, .wanted = wanted, .texts[NEW] = wanted.text};
-    struct weft_buffer *buffers[] = {&edit.old, &edit.masked, &edit.edits, &edit.changed,
-                                     &edit.later};
+    struct weft_buffer *buffers[] = {&edit.old,     &edit.masked, &edit.edits,
+                                     &edit.changed, &edit.later,  &edit.empty};
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_init(buffers[i], &doc_rga(doc)->allocator);
     enum weft_status status = run(&edit, writer);
