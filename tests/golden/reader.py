@@ -443,11 +443,12 @@ class Tree:
             if note.form == CANCEL and note.id not in self.cancelled:
                 self.cancelled |= {each.id for each in notes
                                    if each.form != NEW and note.refs[0] <= each.id <= note.refs[1]}
-        self.values, self.gone_by, self.added = defaultdict(dict), {}, set()
+        self.values, self.gone_by, self.added, self.once_typed = defaultdict(dict), {}, set(), set()
         for note in (note for note in notes if note.form <= SET):
             subject = note.refs[0] if note.refs else note.id
             adds = note.pairs.get("$gone") == "false" and subject in self.place
             self.added |= {subject} if adds else set()
+            self.once_typed |= {subject} if "$type" in note.pairs else set()
             if note.id not in self.cancelled or (adds and self.mistake != "cancelled $gone: false"):
                 self.values[subject].update(note.pairs)
                 self.gone_by.update({subject: note.id} if "$gone" in note.pairs else {})
@@ -472,7 +473,7 @@ class Tree:
         at = start - 1
         while at >= 0 and order[at] in deleted and self.mistake != "no $gone":
             name, gone = order[at], self.values[order[at]].get("$gone")
-            if atoms[name].character != "\n" or (gone is None and not self.is_typed(name)):
+            if atoms[name].character != "\n" or (not self.is_typed(name) and (not gone or name in self.once_typed)):
                 at -= 1
             elif gone is None or (isinstance(gone, tuple) and self.place.get(gone, at) >= at):
                 return None

@@ -270,6 +270,19 @@ static const struct model_note *find_note(struct weft_id id)
     return NULL;
 }
 
+// Returns whether any note has set an element's $type, even one that is not in force.
+static bool was_typed(struct weft_id element)
+{
+    for (size_t i = 0; i < model.note_count; i++) {
+        const struct model_note *kept = &model.notes[i];
+        struct weft_rich_values values = {kept->values, kept->note.values.count};
+        if (kept->note.form == WEFT_NOTE_SET && same_id(kept->note.from.id, element) &&
+            weft_rich_values_find(values, "$type"))
+            return true;
+    }
+    return false;
+}
+
 // Returns the deleted "\n" that begins a line at a visible element, or NULL.
 static const struct element *model_gone(size_t place)
 {
@@ -287,6 +300,8 @@ static const struct element *model_gone(size_t place)
             continue;
         struct winners values = model_values(element->id, -1);
         const struct weft_rich_value *gone = value_of(&values, "$gone");
+        if (!has(&values, "$type", NULL) && was_typed(element->id))
+            continue;
         if (!gone && has(&values, "$type", NULL))
             return NULL;
         if (gone && gone->type == WEFT_RICH_REF) {

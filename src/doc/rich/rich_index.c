@@ -191,13 +191,17 @@ bool rich_index_take_change(struct weft_rich_value *value_out, struct rich_index
     return true;
 }
 
+uint32_t rich_index_register(const struct rich_index *index, uint64_t subject, enum notes_word key)
+{
+    uint32_t number = ordmap_find(&index->subjects, subject);
+    return number == ORDMAP_NONE ? ORDMAP_NONE
+                                 : ordmap_find(&index->by_key, (uint64_t)number << 32 | key);
+}
+
 const struct rich_pair *rich_index_pair(struct rich_index *index, uint64_t subject,
                                         enum notes_word key)
 {
-    uint32_t number = ordmap_find(&index->subjects, subject);
-    if (number == ORDMAP_NONE)
-        return NULL;
-    uint32_t reg = ordmap_find(&index->by_key, (uint64_t)number << 32 | key);
+    uint32_t reg = rich_index_register(index, subject, key);
     uint32_t pair = reg == ORDMAP_NONE ? RICH_NONE : winner_of(index, reg);
     return pair == RICH_NONE ? NULL : rich_pair_at(index, pair);
 }

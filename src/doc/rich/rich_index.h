@@ -172,6 +172,9 @@ struct weft_rich_value rich_index_value(const struct rich_index *index, uint32_t
 bool rich_index_take_change(struct weft_rich_value *value_out, struct rich_index *index,
                             uint32_t pair);
 
+/// Returns the register of a subject's key; ORDMAP_NONE if no note has ever set that key.
+uint32_t rich_index_register(const struct rich_index *index, uint64_t subject, enum notes_word key);
+
 /// Returns the pair that gives a subject its value for a key, or NULL.
 const struct rich_pair *rich_index_pair(struct rich_index *index, uint64_t subject,
                                         enum notes_word key);

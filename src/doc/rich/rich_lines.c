@@ -146,10 +146,11 @@ static bool skip_joined(struct rich_index *index, struct tree_at *at, const stru
 // Returns the "\n" of the removed block that the text at a place was typed into, or RICH_NOTHING.
 // It looks at the deleted "\n" right before that text, from the last one backwards:
 //
+//   it has lost its $type, because splitting was undone                     pass it
 //   it was added as a block, in front of older text that was deleted then   pass it
 //   $gone is true, or false in a note that was undone                       this is the one
 //   $gone refers to the element that it was joined to                       go on there
-//   it has no $type: it is in a code block, or splitting was undone         pass it
+//   it has no $type, as in a code block                                     pass it
 //   anything else was joined by a plain edit                                there is none
 static uint64_t find_gone(struct rich_index *index, struct tree_at at)
 {
@@ -158,10 +159,12 @@ static uint64_t find_gone(struct rich_index *index, struct tree_at at)
     while (seek_backwards(rga, &at, &oldest)) {
         uint64_t atom = atom_at(rga, at);
         const struct rich_pair *gone = rich_index_pair(index, atom, NOTES_GONE);
-        if (!gone) {
-            if (rich_lines_is_typed(index, atom))
-                break;
-        } else if (gone->type == WEFT_RICH_REF) {
+        if (!rich_lines_is_typed(index, atom) &&
+            (!gone || rich_index_register(index, atom, NOTES_TYPE) != ORDMAP_NONE))
+            continue;
+        if (!gone)
+            break;
+        if (gone->type == WEFT_RICH_REF) {
             if (!skip_joined(index, &at, gone))
                 break;
             oldest = UINT32_MAX;
