@@ -67,7 +67,7 @@ class Record {
   moves = []; // { taken, left }: the names of the words that a move took, and of the others that its author saw
   mistakable = new Set(); // the blocks that were empty or hidden when a program sent an empty block without a key
   trace = [];
-  joined = new Set(); // the blocks that somebody has joined to the one before
+  joined = new Set(); // the blocks that somebody has joined to the one before, and their words
   #groups = new Map(); // blocks that were split or joined count as one
   #count = 0;
 
@@ -180,6 +180,7 @@ function join(state, record) {
   if (!before?.isTextblock || !before.attrs.key || before.content.size === 0 || $from.parent.content.size === 0) return;
   record.unite(before.attrs.key, $from.parent.attrs.key);
   record.joined.add($from.parent.attrs.key);
+  for (const { name } of wordsAround(state)) record.joined.add(name);
   return command(joinBackward, state.apply(state.tr.setSelection(TextSelection.create(state.doc, $from.start()))));
 }
 
@@ -394,7 +395,8 @@ function checkWords(words, record) {
 function checkPlaces(words, record) {
   for (const { name, block, item, cell } of words) {
     const meant = record.words.get(name);
-    if (record.joined.has(meant.block)) continue; // it may be joined to a block that somebody has put in between
+    // It may be joined to a block that somebody has put in between.
+    if (record.joined.has(meant.block) || record.joined.has(name)) continue;
     if (block === null && record.mistakable.has(meant.block)) continue;
     assert(!meant.block || record.groupOf(block) === record.groupOf(meant.block), `words keep their block: ${name}`);
     assert(!meant.item || record.reshaped.has(meant.item) || item === meant.item, `words keep their item: ${name}`);
@@ -519,8 +521,13 @@ const TYPING = [type, type, type, type, erase, add, remove, remove, enter, chang
 const SHAPING = [join, indent, quote, undo, undo], MOVING = [dragBlock, dragBlock, cutAndPaste, dragRow, comment];
 const MARKING = [embolden, embolden, suggest, suggest, decide, decide, decide];
 
-const textKeepsItsBlock = () =>
-  rounds({ actions: [...TYPING, ...SHAPING], overHttp: [type, erase, add, remove, changeTable, editMarkdown] });
+const WITH_SHAPES = {
+  actions: [...TYPING, ...SHAPING],
+  overHttp: [type, erase, add, remove, changeTable, editMarkdown],
+};
+const textKeepsItsBlock = () => rounds(WITH_SHAPES);
+const aSplitThatIsUndoneAndRemovedLeavesNoLine = () => rounds(WITH_SHAPES, 81879, 1);
+const aProgramsNewBlockIsNotAHiddenCell = () => rounds(WITH_SHAPES, 90068, 1);
 
 const marksAndSuggestionsStayWithTheirText = () =>
   rounds({ actions: [...TYPING, ...MARKING, join], overHttp: [type, add, embolden, editMarkdown] });
@@ -530,6 +537,8 @@ const editsAndCommentsFollowWhatIsMoved = () => rounds(WITH_MOVES);
 const threeMoversLeaveOneCopy = () => rounds(WITH_MOVES, 20190, 1);
 const aLineBreakThatComesBackIsMergedOnlyOnce = () => rounds(WITH_MOVES, 30370, 1);
 const aProgramMovesTextPastAnEmptyBlock = () => rounds(WITH_MOVES, 50196, 1);
+const aCopyThatIsMovedOnDuringAMergeIsNotLost = () => rounds(WITH_MOVES, 80375, 1);
+const aProgramSwapsTwoLinesOfAListThatHasMoved = () => rounds(WITH_MOVES, 81797, 1);
 
 const WITH_EVERYTHING = {
   actions: [...TYPING, ...TYPING, ...SHAPING, ...MARKING, ...MOVING],
@@ -537,10 +546,14 @@ const WITH_EVERYTHING = {
 };
 const allOfThatTogether = () => rounds(WITH_EVERYTHING);
 const textInALateBlockFollowsThatBlock = () => rounds(WITH_EVERYTHING, 61231, 1);
+const aProgramsTextStaysOutOfAHiddenCell = () => rounds(WITH_EVERYTHING, 81815, 1);
+const aMoveBehindLateTextIsNoDeletion = () => rounds(WITH_EVERYTHING, 90632, 1);
 
 await run([
   textKeepsItsBlock, marksAndSuggestionsStayWithTheirText, editsAndCommentsFollowWhatIsMoved, allOfThatTogether,
   threeMoversLeaveOneCopy, aLineBreakThatComesBackIsMergedOnlyOnce, aProgramMovesTextPastAnEmptyBlock,
-  textInALateBlockFollowsThatBlock,
+  textInALateBlockFollowsThatBlock, aSplitThatIsUndoneAndRemovedLeavesNoLine, aCopyThatIsMovedOnDuringAMergeIsNotLost,
+  aProgramSwapsTwoLinesOfAListThatHasMoved, aProgramsTextStaysOutOfAHiddenCell, aProgramsNewBlockIsNotAHiddenCell,
+  aMoveBehindLateTextIsNoDeletion,
 ], { eachMs: ROUNDS * 60000 });
 await cluster.stop();

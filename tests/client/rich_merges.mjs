@@ -265,6 +265,17 @@ async function aProgramsTextStaysOutOfABlockThatWasAddedSinceItsBase() {
   }
 }
 
+async function whatAMoverHasTypedGoesIntoTheCopyThatStays() {
+  for (const [place, result] of [["one |two", "one new two"], ["two|", "one twonew "]]) {
+    await Scene.play([p("one two"), p("end")], async (scene, ada, ben) => {
+      dragToEnd(ada.at(place).type("new "));
+      ben.at("end|").type(" of it all"); // so his copy is the newer one
+      dragToEnd(ben.at("one|"));
+      await scene.shows(p("end of it all"), p(result));
+    });
+  }
+}
+
 const aProgramDeletesTheRowThatWasMoved = () => Scene.play([table("|a", "|b", "|c")], async (scene, ada) => {
   moveTableRow({ from: 1, to: 0 })(ada.at("b|").view.state, ada.view.dispatch);
   await scene.sync();
@@ -388,6 +399,6 @@ await run([
   textAtTheEndOfABlockStaysOutOfNewBlocks, theDeletedEndOfABlockComesBackInThatBlock,
   aProgramTypesIntoAnEmptyCellBesideANewOne, aLineThatAProgramDeletesFromThePlainTextKeepsLateText,
   aProgramDeletesTheRowThatWasMoved, aDeletedEmptyCellIsNotMovedIntoAHole,
-  aProgramsTextStaysOutOfABlockThatWasAddedSinceItsBase,
+  aProgramsTextStaysOutOfABlockThatWasAddedSinceItsBase, whatAMoverHasTypedGoesIntoTheCopyThatStays,
 ], { eachMs: 60000 });
 await cluster.stop();

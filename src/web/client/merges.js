@@ -205,8 +205,11 @@ export class Merges {
       const document = this.#document;
       if (document.destroyed || this.#notes.core !== core || !this.#host.mayWrite()) return;
       if (document.pending.count > 0 || document.loading) return void holdLater(SECOND_LOOK_MS, look);
-      const places = new Set(runs.map(({ first }) => core.indexOf(first)));
-      const near = [...places].flatMap((index) => core.moves(index, index));
+      // Late text may have come between the ends of a run, and another move may have taken only what follows that.
+      const ranges = new Map(
+        runs.map((run) => [core.indexOf(run.first), core.indexOf(idAfter(run.first, run.length - 1))]),
+      );
+      const near = [...ranges].flatMap(([from, to]) => core.moves(from, to));
       const moves = groupRuns(new Map(near.map((run) => [run.note, run])));
       for (const move of moves) if (this.isOwn(move[0].note)) this.#settleMove(move, moves, true);
     };
@@ -274,9 +277,7 @@ export class Merges {
     const { core } = this.#notes;
     if (!move.every((run) => this.#isMoved(run))) return;
     const rivals = others.filter((other) => other !== move && other.every((run) => this.#isMoved(run)));
-    // Each element goes to its newest copy only. Otherwise two clients could each keep the copy that the other deletes.
-    const settled = new Set();
-    for (const rival of rivals) if (isNewer(rival[0], move[0])) this.#mergeCopies(move, rival, settled);
+    for (const rival of rivals) this.#mergeCopies(move, rival);
     if (forAll || !this.isOwn(move[0].note)) {
       const moved = (forAll ? rivals : rivals.filter(([{ note }]) => this.isOwn(note))).flat();
       const deletes = core.deletes(move).filter(({ atom }) => this.isOwn(atom) !== forAll);
@@ -313,6 +314,12 @@ export class Merges {
     for (const { from, to } of ranges) this.#document.text.delete(from, to - from);
   }
 
+  // Compares two elements or notes.
+  #isNewer(a, b) {
+    const [x, y] = [a, b].map((note) => ({ note, lamport: this.#notes.core.lamportOf(note) }));
+    return isNewer(x, y);
+  }
+
   // Whether two copies of an element are one by now. follow() does not see that if mending has given a "\n" back.
   #isMerged(first, copy) {
     const { core } = this.#notes;
@@ -324,27 +331,31 @@ export class Merges {
   }
 
   /**
+   * Moves the latest copy of one move onto that of another, if it is the older one. The age of the moves would not do:
+   * two clients can come to the same copies through different moves, and would each keep what the other deletes.
    * @param {RecordedMove[]} loser
    * @param {RecordedMove[]} winner
-   * @param {Set<string>} settled the moved elements to skip; it adds those of the winner
    */
-  #mergeCopies(loser, winner, settled) {
+  #mergeCopies(loser, winner) {
     const { core } = this.#notes;
     const pairs = loser.flatMap((run) => {
       const found = winner.flatMap((other) =>
         sharedOffsets(run, other).map((offset) => {
           const own = idAfter(run.copy, offset);
-          const copy = core.follow(idAfter(other.copy, seqOf(run.first) + offset - seqOf(other.first)));
-          return { source: idAfter(run.first, offset), own, first: core.follow(own), copy, offset };
+          const at = seqOf(run.first) + offset - seqOf(other.first);
+          const theirs = idAfter(other.copy, at);
+          const endsLine = at + 1 === other.length && other.until === "line";
+          const [first, copy] = [own, theirs].map((id) => core.follow(id));
+          return { source: idAfter(run.first, offset), own, theirs, first, copy, offset, endsLine };
         }),
       );
       const untilOf = (offset) => (offset + 1 < run.length ? "next" : run.until);
       return found.sort((a, b) => a.offset - b.offset).map((pair) => ({ ...pair, until: untilOf(pair.offset) }));
     });
-    let open = pairs.filter(({ source, first, copy }) => !settled.has(source) && !this.#isMerged(first, copy));
-    for (const { source } of pairs) settled.add(source);
+    let open = pairs.filter(({ first, copy }) => !this.#isMerged(first, copy));
     const deleted = ["first", "copy"].filter((side) => !open.some((pair) => core.isVisible(pair[side])));
     if (deleted.length === 2) return;
+    if (this.#isNewer(open[0].first, open[0].copy)) return;
     for (const side of deleted) {
       // Only the user's own deletes count. A node may have dropped this copy because there is another one.
       const deletes = core.deletes(open.map((pair) => ({ first: pair[side], length: 1 })));
@@ -353,14 +364,16 @@ export class Merges {
     }
     const isOurs = deleted.length > 0 || this.isOwn(loser[0].note) || this.isOwn(winner[0].note);
     if (!isOurs || open.length === 0) return;
-    const moves = open.map(({ own, first, copy, until }, i) => {
-      const isCut = until === "next" && open[i + 1]?.first !== idAfter(first, 1);
-      return { first, length: 1, copy, until: first !== own || isCut ? null : until };
+    // What only the loser has moved is late text, if it is between the winner's elements or at the end of their line.
+    const moves = open.map(({ own, first, copy, until, endsLine }, i) => {
+      if (until === "next" && open[i + 1]?.first !== idAfter(first, 1) && open[i + 1]?.copy !== idAfter(copy, 1))
+        until = endsLine ? loser[loser.length - 1].until : null;
+      return { first, length: 1, copy, until: first === own ? until : null };
     });
     const sources = open.map(({ source }) => ({ first: source, length: 1, copy: source, until: "next" }));
     this.#edit(() => {
-      // The originals must come back if the winner undoes the move.
-      if (agentOf(loser[0].note) !== agentOf(winner[0].note))
+      // The originals must come back if the winner undoes the move. The deletes of whoever copied them last stay.
+      if (agentOf(loser[0].note) !== agentOf(winner[0].note) && this.#isNewer(open[0].theirs, open[0].own))
         this.#undelete(joinMoves(sources), agentOf(loser[0].note));
       this.#remove(open.map(({ first, copy }) => (core.isVisible(first) ? first : copy)));
       for (const move of joinMoves(moves)) this.#notes.move(move);

@@ -312,6 +312,22 @@ enum weft_status rich_follow(const struct weft_doc *doc, uint64_t agent, uint64_
     return give_id(weft_rich_follow(&first, &last, doc), &first);
 }
 
+static bool find_lamport(void *context, const struct weft_run *run)
+{
+    const struct weft_id *id = context;
+    core_answer.numbers[0] = run->lamport + id->seq - run->seq;
+    return run->agent != id->agent || id->seq - run->seq >= run->length;
+}
+
+/// Answer: the Lamport time of an atom that the document has, as a number.
+enum weft_status CORE_EXPORT(rich_lamport)(const struct weft_doc *doc, uint64_t agent,
+                                           uint64_t seq);
+enum weft_status rich_lamport(const struct weft_doc *doc, uint64_t agent, uint64_t seq)
+{
+    weft_doc_visit_runs(doc, find_lamport, &(struct weft_id){agent, seq});
+    return WEFT_OK;
+}
+
 static bool put_move(void *context, const struct weft_rich_move *move)
 {
     put_bytes(context, move, sizeof(*move));

@@ -366,6 +366,15 @@ export class RichDocument {
   }
 
   /**
+   * The Lamport time of an element or a note. It reads the whole log.
+   * @param {string} id
+   */
+  lamportOf(id) {
+    this.#call("rich_lamport", ...parseId(id));
+    return this.core.count(0);
+  }
+
+  /**
    * What has been moved away from a range, or from its ends.
    * @param {number} from
    * @param {number} to
