@@ -249,6 +249,8 @@ enum weft_status chains_take(struct node *node, struct fetch *fetch, struct room
         return WEFT_NOT_FOUND; // the epochs differ, which is not repaired here
     if (message->cuts.size > 0)
         status = heal_learn(node, room, message->cuts);
+    if (status == WEFT_OK && searching && list.count == 0)
+        status = WEFT_CONFLICT; // it no longer has those agents; asking again would never end
     while (status == WEFT_OK && peer_next_chain(&item, &list)) {
         uint8_t chain[32];
         if (weft_doc_chain_at(chain, room->doc, item.agent, item.next)) {

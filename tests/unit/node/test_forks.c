@@ -84,6 +84,26 @@ Test(forks, chains_are_fetched_only_once_for_a_document_without_authors)
     cr_assert_leq(node_metrics(a->node)->pulls_sent, before + 2);
 }
 
+// The other node may hand its replica over to another shard, and delete it, between two requests.
+Test(forks, the_search_for_a_fork_ends_when_the_other_node_no_longer_has_the_author)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    rig_mesh(2000);
+    rig_submit(a, &(struct request_params){.endpoint = &endpoint_create_document,
+                                           .document = rig_text(document),
+                                           .body = rig_text("text")});
+    rig_mesh(2000);
+    cr_assert_eq(
+        fetch_add(a->node, FETCH_CHAINS, b->node->storage.incarnation, rig_text(document), NULL),
+        FETCH_ADDED);
+    struct fetch *fetch = fetch_of(a->node->cluster.fetches.first);
+    struct fork_search search = {.agent = 7, .high = 8, .middle = 4};
+    cr_assert_eq(weft_buffer_append(&fetch->forks, &search, sizeof(search)), WEFT_OK);
+    rig_mesh(5000);
+    cr_assert_eq(a->node->cluster.fetch_count, 0, "it asks for ever");
+}
+
 Test(forks, a_client_on_another_branch_is_notified_and_its_branch_is_saved)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
