@@ -45,6 +45,10 @@ export class Margin {
         iconButton("Close", () => review.open(null), x),
       ),
     );
+    // If the text lost the focus, a phone would hide its toolbar, and the card would move in the middle of a tap.
+    this.element.addEventListener("mousedown", (event) => {
+      if (this.view.hasFocus() && closest(event, "button")) event.preventDefault();
+    });
     this.#wide.onchange = () => {
       this.#attach();
       review.refresh();
