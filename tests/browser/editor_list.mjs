@@ -27,7 +27,7 @@ async function twoWordsOfTheLastParagraphFindADocumentAmong300() {
   await write("party", "Summer party", `${FILLER}Dana confirms the **caterer** by Friday. Mrs Müller needs 会议室.`);
   await send("party", "/comments", "POST", { from: 1, to: 3, body: "Who?" });
   const page = await colleague("Anna", "manage"), search = page.getByRole("searchbox");
-  await page.waitForSelector("#list_count >> text=More than 50 documents");
+  await page.waitForSelector("#list_count >> text=More than 50 documents", { state: "attached" }); // hidden on phones
   await search.fill("CATERER mull");
   await becomes(() => titles(page), ["Caterer shortlist", "Board meeting, February", "Summer party"]);
   await becomes(() => page.textContent("#list_note"), "");

@@ -3,8 +3,8 @@
 import { withInputMethod } from "./support/browser.mjs";
 import { expect } from "./support/tap.mjs";
 import {
-  becomes, colleague, create, inspect, inspectBoth, leave, node, otherNode, PHONE, ready, request, runWithTeam, select,
-  TEXT, visit, weft,
+  becomes, colleague, create, inspect, inspectBoth, IS_PHONE, leave, node, openFromBar, otherNode, PHONE, ready, request,
+  runWithTeam, select, TEXT, visit, weft,
 } from "./support/team.mjs";
 
 const texts = (page, selector) => page.locator(selector).allTextContents();
@@ -20,6 +20,7 @@ async function isColleague(person) {
 const open = async (person, name, options) => ready(await colleague(person, "write", name, options));
 
 async function suggest(page) {
+  await page.$eval(TEXT, ({ editor }) => editor.view.focus()); // only then does a phone show the toolbar
   await page.click("#mode");
   await press(page, "Suggesting", "dialog[open]");
 }
@@ -87,6 +88,7 @@ async function editingACommentChangesWhomItMentions() {
   await fay.keyboard.type("Oil it");
   await fay.keyboard.press("Control+Enter");
   async function edit() {
+    await fay.click(`${TEXT} .commented`); // a phone shows the card only then
     await press(fay, "More", "#cards");
     await press(fay, "Edit", "dialog[open]");
     await fay.waitForSelector("#cards .editing textarea:focus");
@@ -198,6 +200,7 @@ async function aReloadKeepsTheModeTheDraftsAndThePlace() {
   await page.reload();
   await ready(page);
   await becomes(async () => [await shownAt(), await page.inputValue("#cards .open textarea")], [top, "Half a thou"]);
+  if (IS_PHONE) await page.$eval(TEXT, ({ editor }) => editor.view.focus()); // a phone waits for a tap
   await page.waitForSelector(`${TEXT}:focus`);
   await page.keyboard.type("!");
   await becomes(() => texts(page, `${TEXT} p:has(ins)`), ["Line 80! of the notes."]);
@@ -268,8 +271,11 @@ Between\n\n${tableOf(["Room", ...months], ["Hall", ...months.map(() => "1,234,56
     return left < 0 || right > innerWidth || isBroken ? [part.textContent] : [];
   }));
   const [number, words, cost] = await page.$$eval(`${TEXT} th`, (cells) => cells.map((cell) => cell.offsetWidth));
-  expect(words > 4 * number && words > 3 * cost, `the columns have ${number}, ${words} and ${cost} px`);
-  await becomes(faults, []);
+  // A phone has no room to spare, and without calc-size() a browser shares it among all columns.
+  const getsTheRest = !IS_PHONE && await page.evaluate(() => CSS.supports("width: calc-size(max-content, size)"));
+  expect(getsTheRest ? words > 4 * number && words > 3 * cost : words > 3 * number && words > 1.5 * cost,
+    `the columns have ${number}, ${words} and ${cost} px`);
+  if (!IS_PHONE) await becomes(faults, []); // there, the wide table scrolls
   await inspectBoth(page, "tables");
   await create("Rooms", tableOf(["Room", "Seats", "Good for", "Price a day"],
     ["Garden", "6", "Talks and parties", "€120"]));
@@ -327,7 +333,7 @@ async function linksToDocumentsOpenInTheSameTabAndShareOffersTheAddress() {
   await page.waitForSelector(".link-card :text-is('Travel rules')");
   await page.click(".link-card a");
   await page.waitForSelector("#name:text-is('Travel rules')", { state: "attached" });
-  await page.click("#share");
+  await openFromBar(page, "share");
   await becomes(async () => (await page.inputValue("#link_write")).includes("#k="), true);
   await becomes(() => page.locator("#share_links input").first().inputValue(), `${node.origin}/?doc=Target`);
   await inspectBoth(page, "share");
