@@ -3,8 +3,8 @@
 import { withInputMethod } from "./support/browser.mjs";
 import { expect } from "./support/tap.mjs";
 import {
-  becomes, colleague, create, inspect, inspectBoth, IS_PHONE, leave, node, openFromBar, otherNode, PHONE, ready, request,
-  runWithTeam, select, TEXT, visit, weft,
+  becomes, colleague, create, inspect, inspectBoth, IS_PHONE, leave, node, openFromBar, otherNode, PHONE, ready,
+  request, runWithTeam, select, TEXT, visit, weft,
 } from "./support/team.mjs";
 
 const texts = (page, selector) => page.locator(selector).allTextContents();
