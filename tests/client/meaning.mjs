@@ -313,6 +313,11 @@ function undo(writer, record) {
   const { doc } = writer.view.state;
   binding[record.pick(["undo", "undo", "redo"])](writer.view.state, writer.view.dispatch);
   writer.deleted.push(...record.compare(doc, writer.view.state.doc));
+  // Undoing a split joins two blocks.
+  const blocks = new Map(wordsOf(doc).map(({ name, block }) => [name, block]));
+  for (const { name, block } of wordsOf(writer.view.state.doc))
+    if (blocks.has(name) && blocks.get(name) !== block && record.groupOf(blocks.get(name)) === record.groupOf(block))
+      record.joined.add(name);
   // If somebody else has deleted a word too, it comes back only when both have undone that.
   for (const name of writer.deleted) if (record.words.has(name)) record.words.get(name).unsure = true;
   for (const replacement of record.replacements.values()) replacement.unsure = true;
