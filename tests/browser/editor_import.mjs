@@ -25,7 +25,8 @@ async function importFiles(...files) {
   const page = await colleague("Anna", "write");
   await page.waitForSelector("#import");
   await page.setInputFiles("#import_files", files);
-  return [page, await page.textContent(".notice:has-text('mported') p")];
+  // A folder takes as long as it has files, so only the time limit of the whole test applies.
+  return [page, await page.textContent(".notice:has-text('mported') p", { timeout: 0 })];
 }
 
 async function download(page, format) {
