@@ -93,7 +93,7 @@ used = set()  # the parts that the current block has read
 
 
 def matching(rows, wanted):
-    return [row for row in rows if all(row[key] == wanted[key] for key in wanted)]
+    return [row for row in rows if all(row.get(key) == wanted[key] for key in wanted)]
 
 
 def rows_of(part, **wanted):
@@ -271,7 +271,15 @@ def compare():
 
 def editors():
     return table(["", "in", *RICH.values()], [[BINDINGS[row["peer"]], row["shape"], *(get(row, key) for key in RICH)]
-                                              for row in rows_of("editors") if row["peer"] != "none"], 2)
+                                              for row in rows_of("editors")
+                                              if "shape" in row and row["peer"] != "none"], 2)
+
+
+def bindings():
+    columns = {"key": "a key", "enter": "Enter", "open": "open", "addRow": "add a row", "paste": "paste all"}
+    return table(["ms", "paragraphs", *columns.values()],
+                 [[BINDINGS[row["peer"]], int(row["size"]), *(row[key] for key in columns)]
+                  for row in rows_of("editors") if "size" in row])
 
 
 def core():
@@ -307,7 +315,7 @@ def search():
 
 
 BLOCKS = {block.__name__: block for block in [summary, node, readme, sizing, shards, model, gossip, scaling, compare,
-                                              editors, core, worst, crowd, web, search]}
+                                              editors, bindings, core, worst, crowd, web, search]}
 
 # ----------------------------------------------------------------------------------------------------------- files
 
