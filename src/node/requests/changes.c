@@ -34,18 +34,24 @@ struct follower {
     struct slot_set known;    // LISTING: it has the names in these slots already
 };
 
+/// Followers that are served in turn. A round looks at each of them once. There is one after each
+/// tick, and another as long as somebody has more to get.
+struct round_robin {
+    struct list list; // in the order in which they are served
+    uint32_t count;
+    uint32_t left;    // to look at in this round
+    bool again;       // another round is due
+    uint64_t next_ms; // when they get time again
+};
+
 /// What all followers share. It exists while there are any.
 struct shared_changes {
     struct change_log older; // ends where `newer` begins
     struct change_log newer;
     struct weft_buffer position; // of the end of `newer`; empty while the scan is behind
     struct slot_set slots;       // that this shard served when the followers came
-    struct list current; // followers in PHASE_CURRENT, in the order in which they are served
-    struct list others;
-    bool current_due; // some of them may have something to get
-    bool others_due;
-    uint64_t current_ms; // when they get time again
-    uint64_t others_ms;
+    struct round_robin current;  // followers in PHASE_CURRENT
+    struct round_robin others;
 };
 
 // --------------------------------------------------------------------------------------- positions
@@ -349,14 +355,19 @@ static bool send_older_changes(struct node *node, struct request *request)
 
 // --------------------------------------------------------------------------------------- followers
 
-static struct list *list_of(struct node *node, const struct follower *follower)
+static struct round_robin *group_of(struct node *node, const struct follower *follower)
 {
     struct shared_changes *shared = node->requests.changes;
     return follower->phase == PHASE_CURRENT ? &shared->current : &shared->others;
 }
 
+static bool is_due(const struct round_robin *group)
+{
+    return group->left > 0 || group->again;
+}
+
 /// Does the next step for a follower.
-/// @return Whether it may have more to get right now.
+/// @return Whether it made progress.
 static bool serve(struct node *node, struct request *request)
 {
     struct shared_changes *shared = node->requests.changes;
@@ -385,29 +396,28 @@ static bool serve(struct node *node, struct request *request)
     return send_changes(node, request, &shared->newer, &shared->position, CHANGES_EVENT_NAMES);
 }
 
-/// Serves the followers of a list in turn, until none has more to get or the time is up.
-/// @return Whether some may have more to get.
-static bool serve_list(struct node *node, struct list *list, uint32_t time_ms)
+/// Continues a group's rounds, until none is due or the time is up.
+static void serve_group(struct node *node, struct round_robin *group, uint32_t time_ms)
 {
-    struct shared_changes *shared = node->requests.changes;
     uint64_t end_ms = node->clock->now_ms(node->clock) + time_ms;
-    const struct list_node *first_idle = NULL; // of those in a row that had nothing to get
-    for (uint32_t steps = 0; list->first && list->first != first_idle;) {
-        if (steps == CHANGES_STEPS || node->clock->now_ms(node->clock) >= end_ms)
-            return true;
-        struct request *request = LIST_ITEM(list_pop(list), struct request, stream);
-        bool busy = serve(node, request);
-        struct list *next = list_of(node, request->follower);
-        list_append(next, &request->stream);
-        steps += busy;
-        if (next != list)
-            *(next == &shared->current ? &shared->current_due : &shared->others_due) = true;
-        else if (busy)
-            first_idle = NULL;
-        else if (!first_idle)
-            first_idle = &request->stream;
+    for (uint32_t steps = 0; is_due(group) && steps < CHANGES_STEPS;) {
+        if (group->left == 0) {
+            group->left = group->count;
+            group->again = false;
+            continue;
+        }
+        struct request *request = LIST_ITEM(list_pop(&group->list), struct request, stream);
+        group->count--;
+        group->left--;
+        bool progressed = serve(node, request);
+        struct round_robin *next = group_of(node, request->follower);
+        list_append(&next->list, &request->stream);
+        next->count++;
+        next->again |= progressed && node->now_ms >= request->follower->next_ms;
+        steps += progressed;
+        if (node->clock->now_ms(node->clock) >= end_ms)
+            return;
     }
-    return false;
 }
 
 /// Extends the shared logs, and drops their older half if they are full.
@@ -433,7 +443,7 @@ static bool scan(struct node *node, struct shared_changes *shared)
 void changes_tick(struct node *node)
 {
     if (node->requests.changes)
-        node->requests.changes->current_due = node->requests.changes->others_due = true;
+        node->requests.changes->current.again = node->requests.changes->others.again = true;
 }
 
 uint32_t changes_turn(struct node *node)
@@ -441,18 +451,18 @@ uint32_t changes_turn(struct node *node)
     struct shared_changes *shared = node->requests.changes;
     if (!shared)
         return 0;
-    if (shared->current_due && node->now_ms >= shared->current_ms) {
-        shared->current_due =
-            scan(node, shared) || serve_list(node, &shared->current, CHANGES_CURRENT_MS);
-        shared->current_ms = node->clock->now_ms(node->clock) + CHANGES_CURRENT_PAUSE_MS;
+    if (is_due(&shared->current) && node->now_ms >= shared->current.next_ms) {
+        if (!scan(node, shared))
+            serve_group(node, &shared->current, CHANGES_CURRENT_MS);
+        shared->current.next_ms = node->clock->now_ms(node->clock) + CHANGES_CURRENT_PAUSE_MS;
     }
-    if (shared->others_due && node->now_ms >= shared->others_ms) {
-        shared->others_due = serve_list(node, &shared->others, CHANGES_OTHERS_MS);
-        shared->others_ms = node->clock->now_ms(node->clock) + CHANGES_OTHERS_PAUSE_MS;
+    if (is_due(&shared->others) && node->now_ms >= shared->others.next_ms) {
+        serve_group(node, &shared->others, CHANGES_OTHERS_MS);
+        shared->others.next_ms = node->clock->now_ms(node->clock) + CHANGES_OTHERS_PAUSE_MS;
     }
-    if (shared->current_due)
+    if (is_due(&shared->current))
         return CHANGES_CURRENT_PAUSE_MS;
-    return shared->others_due ? CHANGES_OTHERS_PAUSE_MS : 0;
+    return is_due(&shared->others) ? CHANGES_OTHERS_PAUSE_MS : 0;
 }
 
 // ----------------------------------------------------------------------------------------- streams
@@ -474,7 +484,7 @@ static enum weft_status create_shared(struct node *node)
 static void release_shared(struct node *node)
 {
     struct shared_changes *shared = node->requests.changes;
-    if (!shared || !list_is_empty(&shared->current) || !list_is_empty(&shared->others))
+    if (!shared || shared->current.count > 0 || shared->others.count > 0)
         return;
     change_log_finish(&shared->older, node);
     change_log_finish(&shared->newer, node);
@@ -521,7 +531,10 @@ void handle_watch_changes(struct node *node, struct request_id id,
         follower->next_ms = 0;
     request->follower = follower;
     request->state = REQUEST_FOLLOWING;
-    list_prepend(list_of(node, follower), &request->stream);
+    struct round_robin *group = group_of(node, follower);
+    list_prepend(&group->list, &request->stream);
+    group->count++;
+    group->left += group->left > 0; // a round that has begun still reaches its last follower
     node->metrics.watchers++;
     struct node_response response = {
         .status = 200,
@@ -539,7 +552,10 @@ bool changes_have_moved(const struct node *node)
 
 void changes_end(struct node *node, struct request *request)
 {
-    list_remove(list_of(node, request->follower), &request->stream);
+    struct round_robin *group = group_of(node, request->follower);
+    list_remove(&group->list, &request->stream);
+    group->count--;
+    group->left -= group->left > group->count;
     node->metrics.watchers--;
     destroy_follower(node, request->follower);
     request_destroy(node, request);

@@ -51,7 +51,9 @@ static void copy_text(char *out, size_t size, struct span text)
 
 static uint64_t now_ms(struct clock *self)
 {
-    return RIG_OF(self, clock)->now_ms;
+    struct rig *rig = RIG_OF(self, clock);
+    rig->now_ms += rig->reading_ms;
+    return rig->now_ms;
 }
 
 static bool send_frame(struct transport *self, struct client_id client, struct frame *frame)

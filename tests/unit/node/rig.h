@@ -57,6 +57,7 @@ struct rig {
     struct node_limits limits;
     struct search_index *search; // for its next life; NULL: none
     uint64_t now_ms;
+    uint32_t reading_ms; // how much time passes whenever the node reads the clock
     char name[16];
     char gossip[32];
     char pull[32];

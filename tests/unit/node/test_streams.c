@@ -186,6 +186,25 @@ Test(streams, a_round_for_many_followers_is_spread_over_several_turns)
     }
 }
 
+Test(streams, a_round_without_news_ends_even_if_it_takes_many_turns)
+{
+    enum { followers = 150 };
+    struct rig *rig = rig_start("a", NULL, NULL);
+    for (int i = 0; i < followers; i++)
+        rig_submit(rig, &(struct request_params){.endpoint = &endpoint_watch_changes,
+                                                 .since = rig_text("now")});
+    for (int i = 0; i < 10; i++)
+        rig_wait(rig, 100);
+    rig->reading_ms = 1; // so a turn has time for only two followers
+    rig_wait(rig, 100);
+    cr_assert_gt(node_turn_delay_ms(rig->node), 0);
+    for (int turns = 0; node_turn_delay_ms(rig->node) > 0; turns++) {
+        cr_assert_leq(turns, followers, "each follower is looked at once");
+        rig->now_ms += node_turn_delay_ms(rig->node);
+        rig_step(rig, &(struct node_event){.kind = NODE_TURN});
+    }
+}
+
 Test(streams, a_first_read_of_all_documents_can_be_resumed)
 {
     enum { rest = 10 };
