@@ -17,7 +17,7 @@ MISTAKES = ("outer left siblings by time", "outer right siblings by time", "no f
             "hidden marks are shown", "forged receipts count", "no second owner", "anybody changes a comment",
             "only authors resolve", "$author counts everywhere", "no moves", "the oldest move counts",
             "the greater heir wins", "comments can lose a fork", "heirs that lose stay", "no XOR in an heir",
-            "dropped names drop their run", "no name before a cut")
+            "dropped names drop their run", "no name before a cut", "an undone split begins a line")
 INSERT, DELETE, UNDELETE, NOTES, NOP, LABEL, AUTHOR, RECEIPT, COMMENTS = range(9)
 ROOT = (0, 2**64 - 1)
 Run = namedtuple("Run", "kind agent seq lamport length target flag behind data")  # flag: left, or descending
@@ -473,7 +473,8 @@ class Tree:
         at = start - 1
         while at >= 0 and order[at] in deleted and self.mistake != "no $gone":
             name, gone = order[at], self.values[order[at]].get("$gone")
-            if atoms[name].character != "\n" or (not self.is_typed(name) and (not gone or name in self.once_typed)):
+            was_split = name in self.once_typed and self.mistake != "an undone split begins a line"
+            if atoms[name].character != "\n" or (not self.is_typed(name) and (not gone or was_split)):
                 at -= 1
             elif gone is None or (isinstance(gone, tuple) and self.place.get(gone, at) >= at):
                 return None
