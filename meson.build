@@ -116,7 +116,7 @@ endif
 
 
 # `meson test` leaves the long ones out; `meson test --setup long` does not.
-add_test_setup('default', is_default: true, exclude_suites: ['torture', 'new_seeds', 'release'])
+add_test_setup('default', is_default: true, exclude_suites: ['attack', 'torture', 'new_seeds', 'release'])
 add_test_setup('long', timeout_multiplier: 10)
 if get_option('tests').allowed()
   subdir('tests')

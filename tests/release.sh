@@ -137,7 +137,8 @@ need_kubernetes() {
 # Each part has a function release_NAME. What continuous integration never runs comes first, because it is the most
 # likely to fail.
 release_parts=(
-  'torture   the long tests of crashes, partitions and attacks'
+  'attack    how long acks take during an attack; needs a machine that does nothing else'
+  'torture   the long tests of crashes, partitions and damage'
   'seeds     10,000 new seeds in the simulator'
   'upgrade   upgrade a running cluster of the last release'
   'packages  build the packages, install them, and deploy on Kubernetes'
@@ -157,6 +158,12 @@ build_everything() {
   build_tests
   phase "building (optimised)"
   ninja_in build "${everything[@]}"
+}
+
+release_attack() {
+  build_everything
+  phase "attacking a cluster"
+  run_suites build --setup long --suite attack
 }
 
 release_seeds() {

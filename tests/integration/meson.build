@@ -92,8 +92,8 @@ foreach scenario : scenarios
       suite: 'torture', timeout: 3600, protocol: 'tap', is_parallel: false)
   endif
 endforeach
-# It measures time, so malloc and free must not fill every block, as meson would have them do. It runs first, so
-# that a machine that is too busy for it fails a release test after minutes, not after an hour.
-test('torture_attack', python, args: files('attack.py'), env: scenario_env + {'MALLOC_PERTURB_': '0'},
+# It measures time, so malloc and free must not fill every block, as meson would have them do. It has a suite of
+# its own, because it alone needs a machine that does nothing else.
+test('attack', python, args: files('attack.py'), env: scenario_env + {'MALLOC_PERTURB_': '0'},
   depends: [weft_binary, libweft],
-  suite: 'torture', timeout: 3600, protocol: 'tap', is_parallel: false, priority: 10)
+  suite: 'attack', timeout: 3600, protocol: 'tap', is_parallel: false)
