@@ -160,11 +160,14 @@ static void pipe_is_gone(nng_pipe nng, nng_pipe_ev event, void *context)
             break;
         }
     }
-    if (bus->pipe_count == 0)
-        pthread_cond_signal(&bus->emptied);
+    bus->leaving++;
     pthread_mutex_unlock(&bus->lock);
     if (ending)
         nng_dialer_close(nng_pipe_dialer(nng)); // before nng dials again
+    pthread_mutex_lock(&bus->lock);
+    bus->leaving--;
+    pthread_cond_signal(&bus->emptied);
+    pthread_mutex_unlock(&bus->lock);
 }
 
 /// Closes the pipes that `chosen` selects. With `ending`, first marks them so that their dialers
@@ -421,7 +424,7 @@ int peers_bus_open(struct peers_bus *bus, struct peers_base *base, struct peers_
     return 0;
 }
 
-/// Closes all pipes, and waits a moment until nng has released them.
+/// Like peers_pipes_empty().
 static void empty_pipes(struct peers_bus *bus)
 {
     struct timespec until;
@@ -433,7 +436,7 @@ static void empty_pipes(struct peers_bus *bus)
     until.tv_sec += PEERS_CLOSE_SECONDS;
     pthread_mutex_lock(&bus->lock);
     int expired = 0;
-    while (bus->pipe_count > 0 && expired == 0)
+    while (bus->pipe_count + bus->leaving > 0 && expired == 0)
         expired = pthread_cond_timedwait(&bus->emptied, &bus->lock, &until);
     pthread_mutex_unlock(&bus->lock);
 }

@@ -28,13 +28,14 @@ struct peers_bus {
     nng_socket socket;
     bool opened;
     nng_aio *receive;
-    pthread_mutex_t lock; // protects the next six fields, which nng's threads use too
+    pthread_mutex_t lock; // protects the next seven fields, which nng's threads use too
     struct bus_pipe *pipes[PEERS_PIPES_MAX];
     uint32_t pipe_count;
+    uint32_t leaving;       // pipes that are gone, but whose dialers may still be closing
     size_t held_bytes;      // size of the messages in the mailbox
     bool paused;            // nothing is received until most of these are delivered
     bool closing;           // no new pipes are accepted
-    pthread_cond_t emptied; // signals that the last pipe closed
+    pthread_cond_t emptied; // signals that a pipe has left
     // The other fields belong to the loop's thread.
     struct peers_outbox outbox;
     struct dialings dialings;

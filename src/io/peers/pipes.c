@@ -36,11 +36,14 @@ static void counted_pipe_is_gone(nng_pipe pipe, nng_pipe_ev event, void *context
             break;
         }
     }
-    if (pipes->count == 0)
-        pthread_cond_signal(&pipes->emptied);
+    pipes->leaving++;
     pthread_mutex_unlock(&pipes->lock);
     if (ending)
         nng_dialer_close(nng_pipe_dialer(pipe)); // before nng dials again
+    pthread_mutex_lock(&pipes->lock);
+    pipes->leaving--;
+    pthread_cond_signal(&pipes->emptied);
+    pthread_mutex_unlock(&pipes->lock);
 }
 
 void peers_pipes_init(struct peers_pipes *pipes, struct peers_relay *relay)
@@ -48,7 +51,7 @@ void peers_pipes_init(struct peers_pipes *pipes, struct peers_relay *relay)
     pipes->relay = relay;
     pthread_mutex_init(&pipes->lock, NULL);
     pthread_cond_init(&pipes->emptied, NULL);
-    pipes->count = 0;
+    pipes->count = pipes->leaving = 0;
     pipes->closing = false;
 }
 
@@ -101,7 +104,7 @@ void peers_pipes_empty(struct peers_pipes *pipes)
     until.tv_sec += PEERS_CLOSE_SECONDS;
     pthread_mutex_lock(&pipes->lock);
     int expired = 0;
-    while (pipes->count > 0 && expired == 0)
+    while (pipes->count + pipes->leaving > 0 && expired == 0)
         expired = pthread_cond_timedwait(&pipes->emptied, &pipes->lock, &until);
     pthread_mutex_unlock(&pipes->lock);
 }

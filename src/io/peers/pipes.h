@@ -16,7 +16,8 @@ struct peers_pipes {
     pthread_mutex_t lock; // protects all other fields; nng's threads use them too
     pthread_cond_t emptied;
     uint32_t count;
-    bool closing; // no new pipes are accepted
+    uint32_t leaving; // pipes that are gone, but whose dialers may still be closing
+    bool closing;     // no new pipes are accepted
     struct peers_relay *relay;
     struct {
         nng_pipe pipe;
@@ -35,8 +36,8 @@ void peers_pipes_watch(struct peers_pipes *pipes, nng_socket socket);
 uint32_t peers_pipes_cut(struct peers_pipes *pipes, bool ending);
 /// Like peers_relay_progress(), for all pipes.
 uint64_t peers_pipes_progress(struct peers_pipes *pipes);
-/// Accepts no more pipes, closes all, and waits a moment until nng has released them. Then the
-/// socket can be closed.
+/// Accepts no more pipes, closes all, and waits a moment until nng has released them and their
+/// dialers. Then the socket can be closed: nng 1.10 aborts if another thread closes a dialer of it.
 void peers_pipes_empty(struct peers_pipes *pipes);
 /// Frees the list. The socket must be closed.
 void peers_pipes_finish(struct peers_pipes *pipes);

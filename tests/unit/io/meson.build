@@ -4,9 +4,9 @@ test('seal',
   executable('test_seal', 'test_seal.c', dependencies: [io_dep, criterion], kwargs: quick_build),
   suite: 'unit', timeout: 300, protocol: 'tap', args: ['--tap=/dev/stdout', '--quiet'])
 # Criterion drives nng itself, so these are plain programs; see tests/support/tap.h.
-foreach name : ['peers', 'pull', 'relay']
+foreach name, link_args : {'peers': [], 'pull': ['-Wl,--wrap=nng_close,--wrap=nng_dialer_close'], 'relay': []}
   test(name,
-    executable('test_' + name, 'test_' + name + '.c',
+    executable('test_' + name, 'test_' + name + '.c', link_args: link_args,
       include_directories: include_directories('../..'), dependencies: io_dep, kwargs: quick_build),
     suite: 'unit', timeout: 300, protocol: 'tap')
 endforeach

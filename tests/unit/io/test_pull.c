@@ -4,8 +4,11 @@
 
 #include <fcntl.h>
 #include <netinet/tcp.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/socket.h>
+
+#include <nng/nng.h>
 
 #define LINK_STEP_MS 10
 
@@ -291,6 +294,50 @@ static void a_peer_on_a_slow_link_does_not_block_answers_to_others(void)
     end(s, 3);
 }
 
+static atomic_uint dialer_delay_ms; // how much longer it takes to close a dialer
+static atomic_uint dialers_closing, dialers_closed, overlaps;
+
+int __real_nng_dialer_close(nng_dialer dialer);
+int __wrap_nng_dialer_close(nng_dialer dialer);
+int __wrap_nng_dialer_close(nng_dialer dialer)
+{
+    dialers_closing++;
+    uv_sleep(dialer_delay_ms);
+    int result = __real_nng_dialer_close(dialer);
+    dialers_closing--;
+    dialers_closed++;
+    return result;
+}
+
+int __real_nng_close(nng_socket socket);
+int __wrap_nng_close(nng_socket socket);
+int __wrap_nng_close(nng_socket socket)
+{
+    uv_sleep(dialer_delay_ms / 4); // for a dialer that is about to be closed
+    overlaps += dialers_closing;
+    return __real_nng_close(socket);
+}
+
+/// nng 1.10 aborts the process if it is.
+static void no_socket_is_closed_while_its_dialer_is_being_closed(void)
+{
+    begin();
+    struct station s[2] = {0};
+    open_station(&s[0], &key);
+    open_station(&s[1], &key);
+    dial(&s[0], &s[1]);
+    check_reaches(s[0].ups, 1);
+    s[1].answer = text("a");
+    peers_pull(s[0].peers, 1, text(peers_pull_address(s[1].peers)), text("q"));
+    check_reaches(s[0].replies, 1);
+    dialers_closed = overlaps = 0;
+    dialer_delay_ms = 40;
+    end(s, 2);
+    dialer_delay_ms = 0;
+    tap_check(dialers_closed >= 2); // that of the bus, and that of the question
+    tap_checks(overlaps == 0, "%u times", overlaps);
+}
+
 int main(int argc, char **argv)
 {
 #define NAMED(test)                                                                                \
@@ -306,6 +353,7 @@ int main(int argc, char **argv)
         NAMED(a_stalled_link_is_abandoned),
         NAMED(a_peer_that_never_answers_is_abandoned),
         NAMED(a_peer_on_a_slow_link_does_not_block_answers_to_others),
+        NAMED(no_socket_is_closed_while_its_dialer_is_being_closed),
     };
     return tap_main(tests, sizeof tests / sizeof *tests, argc, argv);
 }
