@@ -226,6 +226,19 @@ static void digest_hex(char *out, struct weft_doc *doc)
         snprintf(out + 2 * i, 3, "%02x", digest.bytes[i]);
 }
 
+/// Returns whether a replica has the text of a view. An equal digest does not say so: text and
+/// digest are two reads, and an edit that was under way may have arrived between them.
+static bool shows_text(const struct weft_doc *doc, const struct view *view)
+{
+    struct weft_buffer text;
+    weft_buffer_init(&text, NULL);
+    if (weft_doc_text(&text, doc) != WEFT_OK)
+        abort(); // memory of the simulator itself
+    bool equal = span_equal(span_of_buffer(&text), span_of_buffer(&view->text));
+    weft_buffer_finish(&text);
+    return equal;
+}
+
 static bool room_agrees(const struct sim_room *room, const struct view *view, char *why,
                         size_t why_size)
 {
@@ -239,7 +252,8 @@ static bool room_agrees(const struct sim_room *room, const struct view *view, ch
     snprintf(why, why_size, "client %u document %u: epoch %llu digest %s length %u, nodes %llu %s",
              room->client->index, room->document, (unsigned long long)room->epoch.counter, hex,
              room->mirror.count, (unsigned long long)view->epoch.counter, view->digest);
-    return strcmp(hex, view->digest) == 0 && weft_epoch_compare(&room->epoch, &view->epoch) == 0;
+    return strcmp(hex, view->digest) == 0 && weft_epoch_compare(&room->epoch, &view->epoch) == 0 &&
+           shows_text(room->doc, view);
 }
 
 /// Returns the first node that does not redirect for a document; the last one if all do.
