@@ -71,7 +71,7 @@ class Site:
             self.edges[name].prefix, self.edges[name].options = nodes[0].prefix, ["--trust-proxy", "10.77.0.0/16"]
         self.start("a")
         self.manager = self.link("*", "manage", "--name", "Anna")
-        self.operator = None  # a link that may also move slots, but only for 15 minutes
+        self.operator = None  # a link that may also move slots, but only for 15 minutes: each step makes a new one
 
     def env_for(self, command):
         token = self.operator if command == "shard" else self.manager
@@ -147,6 +147,7 @@ class Site:
 
     def update_proxy(self):
         """Gives HAProxy the current map. It must then send each request straight to the right shard."""
+        self.operator = self.link()
         rows = self.retry("shard", "ls", self.proxy.url, "--haproxy")
         with open(self.map_file, "w", encoding="ascii") as file:
             file.write(rows)
@@ -327,6 +328,7 @@ def interrupt(delay, duration, begin, end):
 def move_with_faults(site, people, rng, targets, *options):
     """Spreads the slots over the shards in `targets`. Meanwhile one node is cut off from all others, one is killed,
     one is stopped or frozen, an edge is killed, and so is the command."""
+    site.operator = site.link()
     command = ("shard", "move", site.proxy.url, "--even", *options)
     isolated, killed, stopped = rng.sample(site.nodes(), 3)
     edge = site.edges[rng.choice(site.active)]
@@ -386,7 +388,6 @@ def check_revocation(site):
 
 
 def grow_and_shrink(site, people, rng):
-    site.operator = site.link()
     for name in "bc":
         site.name_shard(name)
         site.start(name)
