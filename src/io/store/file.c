@@ -35,6 +35,8 @@ enum {
 static const uint32_t meta_magic = 0xBEEFC0DE;
 static const uint32_t meta_version = 1;
 static const uint16_t page_flag_meta = 8;
+static const uint16_t tree_flags_mask = 0x7F; // the free tree also has flags of the environment
+static const uint16_t tree_flag_integer_keys = 8;
 
 /// Reads exactly `size` bytes with pread.
 /// @return 0, an errno, or -1 at the end of the file.
@@ -115,6 +117,10 @@ static enum weft_status meta_decode(struct store_lmdb_root *root_out, uint32_t *
     if (!what && (store_lmdb_tree_decode(&root.free_tree, free_tree) != WEFT_OK ||
                   store_lmdb_tree_decode(&root.main_tree, main_tree) != WEFT_OK))
         what = "has an impossible root";
+    // With other flags, LMDB would compare keys in another way, and miss tables.
+    if (!what && (root.main_tree.flags != 0 ||
+                  (root.free_tree.flags & tree_flags_mask) != tree_flag_integer_keys))
+        what = "has impossible flags";
     // A page number multiplied by the page size must be a valid file offset.
     if (!what && root.last_page > (uint64_t)INT64_MAX / PAGE_BYTES_MAX)
         what = "has an impossible last page";
