@@ -205,6 +205,45 @@ def verify_names_damage():
         expect(len(set(said.splitlines())), len(said.splitlines()), said)
 
 
+def verify_names_damaged_files():
+    """a damaged file equals nothing, not even one with the same damage"""
+    with replicas() as folder:
+        good, bad = folder / "all.weft", folder / "bad.weft"
+        bad.write_bytes(flipped(good.read_bytes(), good.read_bytes().index(IMAGE) + 100))
+        for first, second in ((bad, bad), (good, bad), (bad, good)):
+            code, table, said = outcome("verify", "--all", "--nodes", f"{first},{second}")
+            expect((code, f"damaged at {bad}" in table.decode()), (DAMAGED, True), said)
+
+
+def damaged_tree_flags():
+    """a flipped flag in a meta page is damage, and does not make the store look empty"""
+    with replicas() as folder:
+        file = folder / "directory/data.mdb"
+        good = file.read_bytes()
+        for at in (page + flags for page in (0, 4096) for flags in (44, 92)):
+            for bit in range(7):
+                file.write_bytes(flipped(good, at, bit))
+                for command in ("ls", "check"):
+                    expect(outcome(command, folder / "directory")[0], DAMAGED, f"{command}: byte {at}, bit {bit}")
+
+
+def quarantined_documents():
+    """a document in quarantine is damaged, and does not keep the others from being copied"""
+    with Cluster(1).start() as cluster:
+        node, target = cluster[0], pathlib.Path(cluster.folder, "all.weft")
+        for name in "abc":
+            weft("put", node.url, name, stdin=f"The text of {name}".encode())
+        node.stop()
+        data = pathlib.Path(node.data, "data.mdb")
+        data.write_bytes(data.read_bytes().replace(b"text of b", b"test of b"))
+        node.start()
+        code, _, said = outcome("cat", node.url, "b")
+        expect((code, "quarantined" in said), (DAMAGED, True), said)
+        code, _, said = outcome("copy", node.url, "--prefix", "", target)
+        expect((code, "2 new, 0 merged, 0 already up to date, 1 failed" in said), (DAMAGED, True), said)
+        expect(weft("cat", target, "c").stdout, b"The text of c", "the document after the damaged one")
+
+
 def rights_and_shards():
     """the access list and the shards are listed without a running node, but the members are not"""
     with Cluster(0) as cluster:
@@ -236,4 +275,4 @@ def rights_and_shards():
 
 
 run(every_source, flipped_bits, damaged_pages, damaged_archives, trees_and_epochs, verify_names_damage,
-    rights_and_shards)
+    verify_names_damaged_files, damaged_tree_flags, quarantined_documents, rights_and_shards)

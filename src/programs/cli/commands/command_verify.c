@@ -307,36 +307,34 @@ static int verify_copy(struct verification *verification, const char *key)
 
 // ------------------------------------------------------------------------------------------- files
 
-/// Returns how much of a file is stored. Its name is its hash, so nothing else can differ.
-static uint64_t stored_bytes(const struct source_document *file)
-{
-    return file->damaged ? 0 : file->length;
-}
-
 static void note_file(void *context, const struct source_document *file)
 {
-    *(uint64_t *)context = stored_bytes(file);
+    *(struct source_document *)context = *file;
 }
 
+/// Compares how much of a file is stored. Its name is its hash, so nothing else can differ.
 static int verify_file(struct verification *verification, const char *name)
 {
+    const char *hash = strstr(name, RECORD_FILE_SEPARATOR) + 1;
     uint64_t sizes[NODES_MAX] = {0};
     char difference[900];
     for (size_t i = 0; i < verification->count;) {
-        sizes[i] = 0;
-        int code = source_files(&verification->nodes[i], name, note_file, &sizes[i]);
+        struct source_document file = {0};
+        int code = source_files(&verification->nodes[i], name, note_file, &file);
         if (code != EXIT_FINE)
             return code;
-        if (sizes[i] == sizes[0]) {
+        sizes[i] = file.damaged ? 0 : file.length;
+        if (!file.damaged && sizes[i] == sizes[0]) {
             i++;
         } else if (clock_monotonic_ms() < verification->copies_until_ms) {
             nanosleep(&(struct timespec){.tv_nsec = RETRY_MS * 1000000L}, NULL);
             i = 0;
         } else {
+            const char *where = verification->nodes[sizes[i] <= sizes[0] ? i : 0].text;
+            if (file.damaged)
+                print_damage("%s: the file %s is damaged", where, hash);
             snprintf(difference, sizeof(difference),
-                     "file %s: missing, incomplete or damaged at %s",
-                     strstr(name, RECORD_FILE_SEPARATOR) + 1,
-                     verification->nodes[sizes[i] < sizes[0] ? i : 0].text);
+                     "file %s: missing, incomplete or damaged at %s", hash, where);
             report(verification, name, difference);
             break;
         }
@@ -377,8 +375,8 @@ static void add_document(void *context, const struct source_document *document)
 static void add_file(void *context, const struct source_document *file)
 {
     char size[24];
-    snprintf(size, sizeof(size), "%" PRIu64, stored_bytes(file));
-    add_entry(context, file->name, size);
+    snprintf(size, sizeof(size), "%" PRIu64, file->length);
+    add_entry(context, file->name, file->damaged ? "" : size);
 }
 
 static void add_copy(void *context, const struct source_recovery *copy)

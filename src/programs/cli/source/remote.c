@@ -438,8 +438,10 @@ int remote_refusal(const struct remote *remote, const struct remote_request *req
         return print_error(EXIT_REFUSED,
                            "%s: ask the shard at %s; use one of its data directories, or --token",
                            subject, where);
-    return print_error(status >= 502 && status <= 504 ? EXIT_UNREACHABLE : EXIT_REFUSED,
-                       "%s: %s: %ld %s%s%s", where, subject, status, reason,
+    int code = remote_is(remote, 503, "quarantined") ? EXIT_DAMAGED // only this document is
+               : status >= 502 && status <= 504      ? EXIT_UNREACHABLE
+                                                     : EXIT_REFUSED;
+    return print_error(code, "%s: %s: %ld %s%s%s", where, subject, status, reason,
                        detail[0] != '\0' ? ": " : "", detail);
 }
 
