@@ -248,6 +248,9 @@ def refusals():
                                 ("twin", "different edits under one id")):
                 refused(words, ship.url, name, home.url, *extra)
                 refused("another name", ship.url, name, home.url, *extra)
+            refused("different edits under one id", home.url, "forked", ship.url, *extra)  # it seems to be ahead
+        copy(ship.url, "forked", f"{folder}/x.weft")
+        refused("different edits under one id", home.url, "forked", f"{folder}/x.weft")
         refused("no common operation", ship.url, "unrelated", f"{folder}/x.weft")
         refused("no common operation", home.url, "renewed", ship.url)
         expect(weft("ls", home.url).stdout, before, "the target")
@@ -302,6 +305,11 @@ def archives_merge():
             with counting_proxy(home, on_connect=lambda: copy(home.url, "team/a", both, "quick")) as (url, _):
                 refused("another command", url, "team/a", both, "slow")
             expect([row.split()[0] for row in weft("ls", both).stdout.splitlines()], [b"quick"], what)
+        with counting_proxy(home, on_connect=lambda: copy(home.url, "team/a", both, "quick")) as (url, _):
+            refused("both.weft was not saved", url, "team/a", both, "slow")
+        os.symlink("both.weft", f"{folder}/link.weft")
+        copy(home.url, "other", f"{folder}/link.weft")
+        expect(weft("cat", both, "other").stdout, b"other\n", "what was copied through a symbolic link")
         found = weft("put", file, "team/a", check=False)
         expect((found.returncode, b"needs a running node" in found.stderr), (2, True), found.stderr)
         refused("no document begins", home.url, "--prefix", "none/", file, code=1)

@@ -165,15 +165,18 @@ static int read_delta(struct weft_buffer *delta_out, struct copying *copying, co
 }
 
 /// Reads what the target lacks, unless that is only receipts. A node answers receipts from
-/// elsewhere with its own, so copying them back and forth would never end.
+/// elsewhere with its own, so copying them back and forth would never end. A target that seems to
+/// be ahead gets just the overlap, since it may have other operations under the source's ids.
 static int find_missing(struct weft_buffer *delta_out, struct copying *copying, struct job *job,
                         const struct weft_buffer *shared)
 {
     struct weft_delta_extent extent = {0};
     int code = read_delta(delta_out, copying, job, &job->there.version);
-    if (code != EXIT_FINE || delta_out->size == 0 || job->there.version.size == 0)
+    if (code != EXIT_FINE || job->there.version.size == 0 ||
+        strcmp(job->here.digest, job->there.digest) == 0)
         return code;
-    code = print_status_error(weft_delta_measure(&extent, delta_out->data, delta_out->size));
+    if (delta_out->size > 0)
+        code = print_status_error(weft_delta_measure(&extent, delta_out->data, delta_out->size));
     delta_out->size = 0;
     if (code != EXIT_FINE || extent.kinds == 1U << WEFT_RUN_RECEIPT)
         return code;
@@ -355,7 +358,10 @@ static int run_copy(const struct arguments *arguments)
         code = prefix ? copy_all(&copying, prefix, new_name)
                       : copy_document(&copying, name, "", new_name);
     bool discards = must_stop(&copying, code) || json_object_size(copying.target.written) == 0;
+    bool has_written = json_object_size(copying.target.written) > 0 && strcmp(target, "-") != 0;
     int close_code = copy_target_close(&copying.target, discards);
+    if (has_written && (discards || close_code != EXIT_FINE))
+        remark("%s was not saved, so none of these documents were copied", target);
     source_close(&copying.source);
     return close_code != EXIT_FINE ? close_code : code;
 }

@@ -8,13 +8,15 @@
 #ifndef WEFT_PROGRAMS_CLI_COPY_H
 #define WEFT_PROGRAMS_CLI_COPY_H
 
+#include <limits.h>
 #include <sys/types.h>
 
 #include "programs/cli/credential.h"
 #include "programs/cli/source/source.h"
 
 struct copy_target {
-    const char *text; // as given; borrowed
+    const char *text;      // as given and borrowed, or `linked`
+    char linked[PATH_MAX]; // the archive that a symbolic link leads to
     bool is_archive;
     bool is_dry_run;      // nothing is written
     bool has_failed;      // it will accept nothing more, for example because its disk is full

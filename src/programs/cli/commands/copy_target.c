@@ -221,6 +221,9 @@ int copy_target_open(struct copy_target *target, const char *text,
     if (exists && target->is_archive && !S_ISREG(info.st_mode))
         return print_error(EXIT_USAGE, "%s is not a regular file; - is standard output", text);
     target->replaces = exists ? info.st_ino : 0;
+    if (exists && target->is_archive && lstat(text, &info) == 0 && S_ISLNK(info.st_mode) &&
+        realpath(text, target->linked))
+        target->text = target->linked; // so that the archive is replaced, and not the link
     if (target->is_archive)
         return open_archive(target, exists);
     if (!exists && !source_is_url(text))
