@@ -34,7 +34,8 @@ static void read_archive(struct span bytes)
     struct weft_buffer again;
     weft_buffer_init(&again, NULL);
     bool is_intact = archive_reader_init(&reader, bytes) == WEFT_OK;
-    REQUIRE(archive_put_header(&again, reader.level) == WEFT_OK, "memory");
+    uint32_t level = is_intact ? reader.level : 1; // no writer uses a level that readers refuse
+    REQUIRE(archive_put_header(&again, level) == WEFT_OK, "memory");
     for (;;) {
         size_t offset = reader.offset;
         enum weft_status status = archive_reader_next(&reader, &record);
