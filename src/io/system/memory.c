@@ -4,10 +4,14 @@
 
 #include <inttypes.h>
 #include <limits.h>
+#include <malloc.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
+
+#define RETAINED_BYTES (32 << 20)
+#define TRIM_GROWTH_BYTES (128U << 20)
 
 /// Reads a number from a file.
 /// @return UINT64_MAX if there is none ("max", or no file).
@@ -70,4 +74,32 @@ uint64_t memory_system_limit_in(const char *proc, const char *sys)
 uint64_t memory_system_limit(void)
 {
     return memory_system_limit_in("/proc", "/sys");
+}
+
+void memory_retain(void)
+{
+    mallopt(M_MMAP_THRESHOLD, RETAINED_BYTES);
+    mallopt(M_TRIM_THRESHOLD, RETAINED_BYTES);
+}
+
+/// Returns the resident memory without mapped files, or 0 if that is unknown.
+static uint64_t heap_bytes(void)
+{
+    uint64_t resident;
+    uint64_t mapped;
+    FILE *file = fopen("/proc/self/statm", "re");
+    if (!file)
+        return 0;
+    bool is_known = fscanf(file, "%*u %" SCNu64 " %" SCNu64, &resident, &mapped) == 2;
+    fclose(file);
+    return is_known ? (resident - mapped) * (uint64_t)sysconf(_SC_PAGESIZE) : 0;
+}
+
+void memory_trim(uint64_t *base_bytes)
+{
+    uint64_t bytes = heap_bytes();
+    if (bytes < *base_bytes + TRIM_GROWTH_BYTES || bytes < *base_bytes + *base_bytes / 4)
+        return;
+    malloc_trim(RETAINED_BYTES);
+    *base_bytes = heap_bytes();
 }

@@ -3,7 +3,6 @@
 // everything.
 #include "programs/serve/serve_impl.h"
 
-#include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -423,6 +422,7 @@ static void ticked(uv_timer_t *timer)
     if (!serve->announced && node_unready(serve->node) == 0)
         announce(serve);
     serve_drain_tick(serve);
+    memory_trim(&serve->heap_bytes);
 }
 
 static void run(struct serve *serve)
@@ -477,14 +477,6 @@ static void close_all(struct serve *serve, int code)
     audit_close(serve->audit);
 }
 
-/// Keeps up to 32 MiB of free memory in each thread's arena. Getting memory from the system takes
-/// far longer than copying a large text into it.
-static void retain_memory(void)
-{
-    mallopt(M_MMAP_THRESHOLD, 32 << 20);
-    mallopt(M_TRIM_THRESHOLD, 32 << 20);
-}
-
 int serve_run(const struct serve_options *options)
 {
     struct serve serve = {.options = options, .backup.lock = PTHREAD_MUTEX_INITIALIZER};
@@ -498,7 +490,7 @@ int serve_run(const struct serve_options *options)
         log_open(&serve.log, STDERR_FILENO, options->log_format, options->log_level) != WEFT_OK)
         return refuse(SERVE_REFUSED, "the system provides no random numbers, thread or memory", "");
     signal(SIGPIPE, SIG_IGN);
-    retain_memory();
+    memory_retain();
     allow_descriptors();
     if (options->edge) {
         code = serve_run_edge(options, serve.log, error);

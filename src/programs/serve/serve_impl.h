@@ -61,7 +61,8 @@ struct serve {
     struct edges *edges;
     struct peers *peers;
     struct node *node;
-    uv_timer_t watch; // prints the announcement, and completes the shutdown
+    uv_timer_t watch;    // prints the announcement, trims memory, and completes the shutdown
+    uint64_t heap_bytes; // for memory_trim()
     uv_async_t store_wake;
     uv_async_t backup_wake;
     uv_signal_t signals[SERVE_SIGNALS];

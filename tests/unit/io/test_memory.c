@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 // How much memory a container leaves to a process, read from files as the kernel writes them.
+// How much freed memory the process keeps.
 #include <criterion/criterion.h>
 #include <ftw.h>
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -73,4 +75,30 @@ Test(memory, a_container_limit_is_found_wherever_it_is_mounted)
     cr_expect_eq(
         limit(first, "fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n", NULL, NULL),
         machine, "no limit");
+}
+
+Test(memory, freed_memory_between_live_blocks_is_given_back_after_much_growth)
+{
+    enum { BLOCK_BYTES = 64 << 10, BLOCK_COUNT = 2400 }; // 150 MiB
+    static char *volatile blocks[BLOCK_COUNT];
+    uint64_t base_bytes = 0;
+    memory_retain();
+    for (size_t i = 0; i < BLOCK_COUNT; i++) {
+        blocks[i] = malloc(BLOCK_BYTES);
+        cr_assert_not_null(blocks[i]);
+        memset(blocks[i], 1, BLOCK_BYTES);
+    }
+    bool is_glibc = mallinfo2().uordblks >= (size_t)BLOCK_COUNT * BLOCK_BYTES;
+    for (size_t i = 0; i < BLOCK_COUNT; i++)
+        if (i % 16 != 15)
+            free(blocks[i]);
+    uint64_t nearly_as_much = 100 << 20;
+    memory_trim(&nearly_as_much);
+    memory_trim(&base_bytes);
+    for (size_t i = 15; i < BLOCK_COUNT; i += 16)
+        free(blocks[i]);
+    if (!is_glibc)
+        cr_skip_test("a sanitizer has replaced malloc");
+    cr_expect_eq(nearly_as_much, 100 << 20, "it has not grown enough");
+    cr_expect(base_bytes > 0 && base_bytes < 50 << 20, "%zu bytes stay", (size_t)base_bytes);
 }
