@@ -266,10 +266,45 @@ static struct rga_place place_last(struct rga *rga, struct tree_at end)
     return rga_place_child(rga, top_row, top_seq, OP_BEHIND, op_key(rga->lamport + 1, rga->local));
 }
 
+// Returns whether the element before `end` is the one after `top`, or descends from an inner child
+// of it through right children only. So this looks at nothing outside the text between them.
+static bool is_in_inner_subtree(struct rga *rga, struct tree_at end, struct tree_at top)
+{
+    uint32_t top_offset;
+    uint32_t offset;
+    const struct op *top_op = row_at(rga, top, &top_offset);
+    const struct op *op =
+        row_at(rga, (struct tree_at){end.leaf, end.slot, end.offset - 1}, &offset);
+    bool outer = false;
+    while (op != top_op) {
+        if (op_flag(op) || op->lamport <= top_op->lamport + top_offset ||
+            op->target_agent == AGENT_NONE)
+            return false;
+        uint32_t seq = op->target_seq;
+        outer = op_behind(op);
+        op = oplog_at(&rga->log, oplog_find(&rga->log, op->target_agent, seq));
+        offset = seq - op->seq;
+    }
+    return offset > top_offset || (offset == top_offset && !outer);
+}
+
+// Returns whether the element after `at` descends from a right child of the one after `top`, given
+// that all elements between them do.
+static bool is_in_subtree(const struct rga *rga, struct tree_at at, struct tree_at top)
+{
+    uint32_t offset;
+    const struct op *op = row_at(rga, top, &offset);
+    struct op_key key = op_key(op->lamport + offset, op->agent);
+    op = row_at(rga, at, &offset);
+    return op_key_greater(&rga->agents, op_right_key(op, offset), key);
+}
+
 // A line must not be attached to the text before it: what others type at the end of that text could
 // then follow the line. It becomes a child of one of the two "\n" around that text instead. The
 // first is better, because then the lines that one person adds in a row form one subtree, and do
 // not interleave with other people's. But it leads here only if its subtree ends with the line.
+// And it must have no outer child yet. Those are sorted by agents' ids, which change when a fork is
+// healed, so their order must not stand for anything that a person chose.
 struct rga_place rga_place_line(struct rga *rga, struct tree_at at)
 {
     struct tree_at start = at;
@@ -278,20 +313,9 @@ struct rga_place rga_place_line(struct rga *rga, struct tree_at at)
     while ((has_next = successor(rga, at, &next)) && !is_newline(rga, next) &&
            leaf_visible_length(tree_leaf(&rga->tree, next.leaf), next.slot) == 0)
         at = (struct tree_at){next.leaf, next.slot, next.offset + 1};
-    if (seek_line_start(rga, &start)) {
-        uint32_t offset;
-        const struct op *op = row_at(rga, start, &offset);
-        struct op_key line = op_key(op->lamport + offset, op->agent);
-        struct rga_place place = place_below(rga, start, OP_BEHIND);
-        if (!has_next && place.at.slot == tree_leaf(&rga->tree, place.at.leaf)->count)
-            return place;
-        if (has_next && place.at.leaf == next.leaf && place.at.slot == next.slot &&
-            place.at.offset == next.offset) {
-            op = row_at(rga, next, &offset);
-            if (!op_key_greater(&rga->agents, op_right_key(op, offset), line))
-                return place;
-        }
-    }
+    if (seek_line_start(rga, &start) && is_in_inner_subtree(rga, at, start) &&
+        !(has_next && is_in_subtree(rga, next, start)))
+        return place_below(rga, start, OP_BEHIND);
     if (has_next)
         return place_below(rga, next, OP_FLAG | OP_BEHIND);
     return at.leaf == TREE_NONE ? rga_place_after(rga, at, true) : place_last(rga, at);

@@ -265,3 +265,48 @@ Test(interleaving, in_rich_text_a_line_keeps_its_end_and_new_lines_do_not_interl
     for (struct property p = property_start("lines of rich text", 3000); property_next(&p);)
         run_rich_round(&p);
 }
+
+static bool append_side(void *context, const struct weft_run *run)
+{
+    uint8_t side = (uint8_t)(run->left + 2 * run->behind);
+    return weft_buffer_append(context, &side, 1) == WEFT_OK;
+}
+
+/// Lets two writers edit in turns. Returns how each run is attached to its parent.
+static struct weft_buffer write_in_turns(struct property property, uint64_t first, uint64_t second)
+{
+    static const char *const texts[] = {".", "\n", "\n."};
+    struct replica writers[2];
+    struct weft_buffer sides;
+    replica_init(&property, &writers[0], first, NULL);
+    replica_init(&property, &writers[1], second, NULL);
+    write_common_lines(&property, writers[0].doc);
+    for (int turn = 1; turn <= 60; turn++) {
+        struct weft_doc *doc = writers[turn % 2].doc;
+        replica_pull(&property, doc, writers[1 - turn % 2].doc);
+        uint64_t length = weft_doc_length(doc, WEFT_UTF8);
+        uint64_t index = random_between(&property.random, 1, length);
+        if (index < length && random_permille(&property.random, 650))
+            CHECK_OK(&property, weft_doc_delete(doc, WEFT_UTF8, index, 1));
+        else
+            insert_rich(&property, doc, index, texts[random_below(&property.random, 3)]);
+    }
+    weft_buffer_init(&sides, NULL);
+    weft_doc_visit_runs(writers[0].doc, append_side, &sides);
+    replica_finish(&writers[0]);
+    replica_finish(&writers[1]);
+    return sides;
+}
+
+// Healing a fork gives agents new ids. That must not move what they wrote one after the other.
+Test(interleaving, in_rich_text_edits_in_turns_do_not_depend_on_the_ids_of_agents)
+{
+    for (struct property p = property_start("rich text in turns", 3000); property_next(&p);) {
+        struct weft_buffer one = write_in_turns(p, 2, 3);
+        struct weft_buffer other = write_in_turns(p, 3, 2);
+        CHECK(&p, one.size == other.size && memcmp(one.data, other.data, one.size) == 0,
+              "an insert got another parent");
+        weft_buffer_finish(&one);
+        weft_buffer_finish(&other);
+    }
+}
