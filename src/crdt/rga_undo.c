@@ -90,8 +90,11 @@ static void invert(struct rga *rga, const struct op *row, uint32_t first, uint32
     if (op_kind(&op) == WEFT_RUN_INSERT)
         rga_hide(rga, (struct covers_range){op.agent, first, end});
     if (op_kind(&op) == WEFT_RUN_UNDELETE) {
-        uint32_t from = op.target_seq + (first - op.seq);
-        hide_again(rga, (struct covers_range){op.target_agent, from, from + (end - first)});
+        struct covers_range deletes = {op.target_agent, op.target_seq + (first - op.seq),
+                                       op.target_seq + (end - op.seq)};
+        if (deletes.agent == op.agent && deletes.end > start) // those are undone too
+            deletes.end = start;
+        hide_again(rga, deletes);
     }
     if (op_kind(&op) != WEFT_RUN_DELETE)
         return;
