@@ -303,13 +303,24 @@ static const char *without_empty_lines(char *text)
     return text;
 }
 
+/// Returns whether a text has a word twice. If both sides add the same line among empty ones, git
+/// may take that for two changes.
+static bool repeats_a_word(const char *text)
+{
+    for (const char *word = strchr(text, 'w'); word; word = strchr(word + 1, 'w'))
+        for (const char *other = strchr(word + 1, 'w'); other; other = strchr(other + 1, 'w'))
+            if (strtoul(word + 1, NULL, 10) == strtoul(other + 1, NULL, 10))
+                return true;
+    return false;
+}
+
 Test(merge, what_git_merges_without_a_conflict_has_the_same_result)
 {
     static struct round round;
     char wanted[TEXT_BYTES];
     for (struct property p = property_start("merges equal git's", 200); property_next(&p);) {
         make_round(&round, &p, 30);
-        if (!merge_with_git(wanted, &round))
+        if (!merge_with_git(wanted, &round) || repeats_a_word(wanted))
             continue;
         struct result result = merge_documents(&p, round.texts, p.seed % 8);
         if (has_empty_line(round.texts.base)) {
