@@ -95,12 +95,13 @@ weft_doc_visit_blame_at(const struct weft_doc *doc, const uint8_t *version, size
 /// Restores the text and the notes of a version, but not its comments.
 /// The document's agent deletes what was not there and undeletes
 /// what was, so the text keeps its ids and authors. These are ordinary edits: other replicas merge
-/// them, weft_doc_delta_own() returns them, and after weft_undo_note() they can be undone.
+/// them, weft_doc_delta_own() returns them, and after weft_undo_note() they can be undone. A line
+/// that lacked its "\n" in the version gets it back, as with weft_rich_mend().
 /// @param version Untrusted.
 /// @return WEFT_OK, or with the document unchanged: WEFT_MALFORMED, WEFT_BEHIND, WEFT_INVALID (no
 /// agent set), WEFT_LIMIT (also if the text was deleted so many times over that undeleting it would
 /// far exceed the document's size) or WEFT_NO_MEMORY. Cost: as above, plus O(log n) for each piece
-/// that changes.
+/// that changes; for a document with notes, also that of weft_doc_checkout().
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_restore(struct weft_doc *doc,
                                                          const uint8_t *version, size_t size);
 

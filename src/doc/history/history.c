@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: MIT
-// Reads a document at an earlier version: text, differences, authors. Also restores versions.
+// Reads a document at an earlier version: text, differences, authors.
 #include <weft/history.h>
 
 #include "codec/version.h"
 #include "crdt/filter.h"
 #include "doc/doc_impl.h"
-#include "doc/rich/rich_edit.h"
 
 enum weft_status history_admit(struct filter *filter, const struct weft_doc *doc,
                                struct span version)
@@ -98,19 +97,6 @@ enum weft_status weft_doc_length_at(uint64_t *length_out, const struct weft_doc 
     *length_out = length_at(&filter, unit);
     filter_finish(&filter);
     return WEFT_OK;
-}
-
-enum weft_status weft_doc_restore(struct weft_doc *doc, const uint8_t *version, size_t size)
-{
-    struct filter filter;
-    enum weft_status status = open_version(&filter, doc, (struct span){version, size});
-    if (status != WEFT_OK)
-        return status;
-    status = rga_restore(doc_rga(doc), &filter);
-    if (status == WEFT_OK)
-        status = rich_edit_restored(doc, &filter);
-    filter_finish(&filter);
-    return status;
 }
 
 // ---------------------------------------------------------------------------- between two versions

@@ -6,7 +6,6 @@
 
 #include <weft/history.h>
 
-#include "crdt/filter.h"
 #include "doc/rich/rich_index.h"
 #include "doc/rich/rich_tree.h"
 #include "doc/rich/rich_values.h"
@@ -50,53 +49,52 @@ static enum weft_status undelete_all(struct rga *rga, const uint64_t *lines, siz
     return status;
 }
 
+// Undeletes the "\n" of each line that is gone in `shown`, which is `doc` or a version of it.
 // $gone stays as it is: somebody else may have removed the line too, with a delete that is still to
 // come.
-enum weft_status weft_rich_mend(struct weft_doc *doc)
+static enum weft_status mend(struct weft_doc *doc, const struct weft_doc *shown)
 {
-    struct weft_buffer lines;
-    if (doc_rga(doc)->local == AGENT_NONE)
-        return WEFT_INVALID;
-    weft_buffer_init(&lines, &doc_rga(doc)->allocator);
-    enum weft_status status = rich_lines_gone(&lines, doc);
-    if (status == WEFT_OK && lines.size > 0)
-        status =
-            undelete_all(doc_rga(doc), (const void *)lines.data, lines.size / sizeof(uint64_t));
-    weft_buffer_finish(&lines);
+    struct weft_buffer found;
+    weft_buffer_init(&found, &doc_rga(doc)->allocator);
+    enum weft_status status = rich_lines_gone(&found, shown);
+    uint64_t *lines = (void *)found.data;
+    size_t count = found.size / sizeof(*lines);
+    for (size_t i = 0; i < count; i++)
+        lines[i] = rich_index_atom(doc_rga(doc), rich_index_id(shown->rich->index, lines[i]));
+    if (status == WEFT_OK && count > 0)
+        status = undelete_all(doc_rga(doc), lines, count);
+    weft_buffer_finish(&found);
     return status;
 }
 
-// Sets $gone on the lines that are gone.
-// @param version If not NULL, the lines that it has are left alone.
-static enum weft_status set_gone(struct weft_doc *doc, struct weft_rich_writer *writer,
-                                 struct weft_rich_value gone, const struct filter *version)
+enum weft_status weft_rich_mend(struct weft_doc *doc)
 {
+    return doc_rga(doc)->local == AGENT_NONE ? WEFT_INVALID : mend(doc, doc);
+}
+
+enum weft_status rich_edit_join_gone(struct weft_doc *doc, struct weft_rich_writer *writer)
+{
+    struct weft_rich_value gone = rich_values_make_ref(NOTES_GONE, WEFT_ID_ROOT);
     struct weft_buffer found;
     weft_buffer_init(&found, &doc_rga(doc)->allocator);
     enum weft_status status = rich_lines_gone(&found, doc);
     const uint64_t *lines = (const void *)found.data;
     for (size_t i = 0; i < found.size / sizeof(*lines) && status == WEFT_OK; i++)
-        if (!version || (uint32_t)lines[i] >= version->next[lines[i] >> 32])
-            status = weft_rich_set(writer, rich_index_id(doc->rich->index, lines[i]),
-                                   (struct weft_rich_values){&gone, 1});
+        status = weft_rich_set(writer, rich_index_id(doc->rich->index, lines[i]),
+                               (struct weft_rich_values){&gone, 1});
     weft_buffer_finish(&found);
     return status;
 }
 
-enum weft_status rich_edit_join_gone(struct weft_doc *doc, struct weft_rich_writer *writer)
-{
-    return set_gone(doc, writer, rich_values_make_ref(NOTES_GONE, WEFT_ID_ROOT), NULL);
-}
-
-enum weft_status rich_edit_restored(struct weft_doc *doc, const struct filter *version)
+enum weft_status rich_edit_restored(struct weft_doc *doc, const struct weft_doc *version)
 {
     struct weft_rich_writer *writer;
-    if (!(doc_rga(doc)->log.payload_kinds & 1U << WEFT_RUN_NOTES) || version->now)
-        return WEFT_OK;
-    enum weft_status status = weft_rich_writer_create(&writer, doc, WEFT_RUN_NOTES);
+    enum weft_status status = mend(doc, version);
+    if (status == WEFT_OK)
+        status = weft_rich_writer_create(&writer, doc, WEFT_RUN_NOTES);
     if (status != WEFT_OK)
         return status;
-    status = set_gone(doc, writer, rich_values_make(NOTES_GONE, (struct span){NULL, 0}), version);
+    status = rich_edit_join_gone(doc, writer);
     if (status == WEFT_OK)
         status = weft_rich_commit(writer);
     weft_rich_writer_destroy(writer);

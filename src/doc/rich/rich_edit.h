@@ -19,10 +19,11 @@ enum weft_status rich_edit_text(struct weft_doc *doc, struct weft_rich_writer *w
 /// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY.
 enum weft_status rich_edit_join_gone(struct weft_doc *doc, struct weft_rich_writer *writer);
 
-struct filter;
-/// Call this after restoring a version. Undoing a later line can leave text of that version behind
-/// its "\n", if both were inserted at one place at once. This joins such text again.
+/// Call this after restoring a version. Whether a deleted "\n" begins a line also depends on later
+/// operations, even if they are undone. So this gives each line of the version its "\n", and joins
+/// all other lines that lack one.
+/// @param version From weft_doc_checkout().
 /// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY.
-enum weft_status rich_edit_restored(struct weft_doc *doc, const struct filter *version);
+enum weft_status rich_edit_restored(struct weft_doc *doc, const struct weft_doc *version);
 
 #endif

@@ -517,6 +517,33 @@ Test(rich, text_typed_into_a_removed_row_keeps_its_cell_and_any_number_may_mend_
     expect_text(ada, "\n900\n250");
 }
 
+Test(rich, restoring_keeps_a_removed_line_that_got_its_type_later_and_can_be_undone)
+{
+    struct weft_undo *undo;
+    struct weft_buffer version;
+    struct weft_buffer delta;
+    weft_buffer_init(&version, NULL);
+    weft_buffer_init(&delta, NULL);
+    put(ada, DOC(P("900")));
+    type(ada, 4, "\n");
+    sync_both();
+    set(ada, id_at(ada, 4), VALUES(JSON("$gone", "true")));
+    OK(weft_doc_delete(ada, WEFT_UTF8, 4, 1));
+    type(bob, 5, "250");
+    expect_merged("paragraph('900')('250')");
+    OK(weft_doc_version(&version, ada));
+    put(ada, DOC(P("900") "," NODE("heading", TEXT("250"))));
+    OK(weft_undo_create(&undo, ada, 1, NULL));
+    OK(weft_doc_restore(ada, version.data, version.size));
+    expect_merged("paragraph('900')('250')");
+    OK(weft_undo_undo(&delta, undo, ada));
+    expect_merged("paragraph('900')heading('250')");
+    expect_text(ada, "\n900\n250");
+    weft_undo_destroy(undo);
+    weft_buffer_finish(&delta);
+    weft_buffer_finish(&version);
+}
+
 Test(rich, a_line_that_was_mended_stays_when_a_second_removal_arrives)
 {
     struct weft_doc *cem;
