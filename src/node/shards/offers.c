@@ -139,6 +139,8 @@ void offers_touch(struct node *node, struct slot_set slots)
     for (uint32_t i = 0; i < node->cluster.contact_count; i++) {
         for (struct recipient *each = node->cluster.contacts[i]->recipients; each;
              each = each->next) {
+            if (!each->has_passed && each->stage == PASS_IDLE)
+                continue; // as all are between moves
             each->confirmed = slot_set_difference(each->confirmed, slots);
             each->untouched = slot_set_difference(each->untouched, slots);
         }
