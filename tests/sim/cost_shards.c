@@ -41,7 +41,7 @@ static void start(uint32_t shard_count, uint32_t node_count)
 {
     struct fault_plan plan = {
         .shard_count = shard_count, .node_count = node_count, .document_count = node_count};
-    cluster_init(&cluster, 1, false, &plan);
+    cluster_init(&cluster, 2, false, &plan); // an odd seed would give the worker small documents
     for (uint32_t i = 0; i < node_count; i++) {
         struct sim_client *client = cluster_add_client(&cluster);
         sim_client_drop_rooms(client);
