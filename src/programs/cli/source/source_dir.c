@@ -476,6 +476,9 @@ static bool list_one(void *context, struct span name, const struct doc_store_hea
         epoch_hex(row.epoch, &head->epoch);
         hex_format(row.digest, head->digest.bytes, sizeof(head->digest.bytes));
         row.length = head->length;
+        row.trashed = head->trashed;
+        snprintf(row.title, sizeof(row.title), "%.*s", (int)head->title.size,
+                 head->title.size > 0 ? (const char *)head->title.data : "");
     } else if (head) {
         there = look_at(&row, listing, name, numbers, count);
     }
