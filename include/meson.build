@@ -2,7 +2,6 @@
 public_headers = files(
   'weft/cursor.h',
   'weft/doc.h',
-  'weft/fork.h',
   'weft/history.h',
   'weft/labels.h',
   'weft/memory.h',

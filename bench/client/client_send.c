@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 #include <weft/version.h>
 
 #include "codec/format_level.h"

@@ -5,7 +5,6 @@
 
 #include <weft/cursor.h>
 #include <weft/doc.h>
-#include <weft/fork.h>
 #include <weft/history.h>
 #include <weft/labels.h>
 #include <weft/memory.h>

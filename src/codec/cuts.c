@@ -2,7 +2,7 @@
 // Finds and merges cuts in a set.
 #include <string.h>
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 #include <weft/version.h>
 
 #include "base/endian.h"

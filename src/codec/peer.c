@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 
 #include "base/spans.h"
 #include "codec/record.h"

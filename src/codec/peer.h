@@ -180,7 +180,7 @@ struct peer_message {
     struct span document;      // PULL_DOCUMENT, PULL_CHAINS, PRESENCE; PULL_COPIES: or empty
     struct weft_epoch epoch;   // PULL_DOCUMENT, DOCUMENT, PULL_CHAINS, CHAINS, PULL_ACCESS
     struct span version;       // PULL_DOCUMENT, PULL_ACCESS; PULL_CHAINS: where each chain ends
-    struct span cuts;          // PULL_CHAINS, CHAINS (weft/fork.h)
+    struct span cuts;          // PULL_CHAINS, CHAINS (codec/forks.h)
     struct span delta;         // PART; empty: the document ends here
     struct span shard;         // ENTRIES, HEARTBEAT, SHARD, PULL_OFFER; empty: none was given
     uint64_t stamp;            // HEARTBEAT, SHARD, PULL_OFFER: of the sender's map; 0: it has none

@@ -6,7 +6,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 
 #include "base/endian.h"
 #include "base/utf8.h"

@@ -167,7 +167,7 @@ WEFT_MUST_USE enum weft_status record_snapshot_decode(struct record_snapshot *sn
 /// The current epoch of a document.
 struct record_epoch {
     struct weft_epoch epoch;
-    struct span cuts; // the cuts of this epoch (weft/fork.h)
+    struct span cuts; // the cuts of this epoch (codec/forks.h)
 };
 WEFT_MUST_USE enum weft_status record_epoch_encode(struct weft_buffer *out,
                                                    const struct record_epoch *epoch);

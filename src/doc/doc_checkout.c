@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: MIT
-// Copies a document as it was at a version, by applying the operations of that version again. Also
-// restores versions.
+// Copies a document as it was at a version, by applying the operations of that version again.
 #include <weft/history.h>
 #include <weft/rich.h>
 
 #include "crdt/filter.h"
 #include "doc/fork.h"
-#include "doc/rich/rich_edit.h"
 
 // Applies as much of a run as belongs to the version.
 static enum weft_status apply_part(struct weft_doc *copy, const struct filter *version,
@@ -64,24 +62,4 @@ enum weft_status weft_doc_checkout(struct weft_doc **doc_out, const struct weft_
     }
     *doc_out = copy;
     return WEFT_OK;
-}
-
-enum weft_status weft_doc_restore(struct weft_doc *doc, const uint8_t *version, size_t size)
-{
-    struct filter filter;
-    struct weft_doc *past = NULL;
-    enum weft_status status = history_admit(&filter, doc, (struct span){version, size});
-    if (status != WEFT_OK)
-        return status;
-    if (!filter_build(&filter))
-        status = WEFT_NO_MEMORY;
-    else if (!filter.now && doc_rga(doc)->log.payload_kinds & 1U << WEFT_RUN_NOTES)
-        status = weft_doc_checkout(&past, doc, version, size);
-    if (status == WEFT_OK)
-        status = rga_restore(doc_rga(doc), &filter);
-    if (status == WEFT_OK && past)
-        status = rich_edit_restored(doc, past);
-    weft_doc_destroy(past);
-    filter_finish(&filter);
-    return status;
 }

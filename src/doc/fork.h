@@ -4,7 +4,7 @@
 #ifndef WEFT_DOC_FORK_H
 #define WEFT_DOC_FORK_H
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 
 #include "doc/doc_impl.h"
 

@@ -2,7 +2,6 @@
 # From the lowest layer to the highest one: calls only go down, which tests/tidy checks.
 node_sources = []
 subdir('basics')
-subdir('formats')
 subdir('storage')
 subdir('rooms')
 subdir('access')
@@ -20,9 +19,9 @@ node_sources += custom_target('openapi', input: ['../tools/openapi.py', 'endpoin
   command: [import('python').find_installation('python3'), '@INPUT@', meson.project_version(), '@OUTPUT@'])
 node_lib = static_library('weft_node', node_sources,
   include_directories: root_inc,
-  dependencies: [doc_dep, message_dep, xxhash, zlib, cmark],
+  dependencies: [format_dep, message_dep, xxhash, zlib],
   gnu_symbol_visibility: 'hidden')
 node_dep = declare_dependency(
   link_with: node_lib,
   include_directories: root_inc,
-  dependencies: [doc_dep, message_dep, xxhash, zlib, cmark])
+  dependencies: [format_dep, message_dep, xxhash, zlib])

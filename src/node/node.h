@@ -10,7 +10,7 @@
 //   tick           -->    heartbeats, timeouts, checkpointing, eviction
 //
 // docs/internals/architecture.md follows an edit through the node. May include: base/, codec/,
-// weft/, node/formats/format.h, node/ports.h.
+// weft/, rich/formats/format.h, node/ports.h.
 #ifndef WEFT_NODE_NODE_H
 #define WEFT_NODE_NODE_H
 
@@ -22,8 +22,8 @@
 #include <weft/status.h>
 
 #include "base/bytes.h"
-#include "node/formats/format.h"
 #include "node/ports.h"
+#include "rich/formats/format.h"
 
 struct endpoint;
 struct node;

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "codec/forks.h"
 #include <weft/doc.h>
-#include <weft/fork.h>
 #include <weft/history.h>
 
 static void must(enum weft_status status)

@@ -3,7 +3,7 @@
 #include "rich_target.h"
 
 #include "base/utf8.h"
-#include "node/formats/format.h"
+#include "rich/formats/format.h"
 
 #define OUTPUT_BYTES_MAX (16U << 20)
 

@@ -25,7 +25,7 @@ endif
 # once more, instrumented.
 if get_option('fuzz')
   fuzz_lib = static_library('weft_fuzzed',
-    base_sources, crdt_sources, codec_sources, message_sources, doc_sources, format_sources,
+    base_sources, crdt_sources, codec_sources, message_sources, doc_sources, rich_sources, format_sources,
     files('../support/allocator.c', '../support/deltas.c'),
     include_directories: root_inc,
     c_args: '-fsanitize=fuzzer-no-link',

@@ -4,7 +4,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 #include <weft/version.h>
 
 #include "tests/support/documents.h"

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Merges of whole texts, in strings and in documents: examples, git as an oracle where the two
-// sides change different lines, and the rules of doc/merge/merge.h where they do not.
+// sides change different lines, and the rules of rich/merge/merge.h where they do not.
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "doc/merge/merge.h"
-#include "doc/merge/merge_doc.h"
+#include "rich/merge/merge.h"
+#include "rich/merge/merge_doc.h"
 #include "tests/support/allocator.h"
 #include "tests/support/documents.h"
 

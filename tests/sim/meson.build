@@ -44,7 +44,8 @@ if get_option('b_sanitize') == 'none' and cc.has_argument('-fsanitize-coverage=t
   sim_counts = true
   sim_node = declare_dependency(
     link_with: static_library('sim_counted',
-      base_sources, crdt_sources, codec_sources, message_sources, doc_sources, node_sources,
+      base_sources, crdt_sources, codec_sources, message_sources, doc_sources, rich_sources, format_sources,
+      node_sources,
       include_directories: root_inc,
       c_args: '-fsanitize-coverage=trace-pc',
       dependencies: [sodium, xxhash, msgpack, zlib, cmark],

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 
 #include "base/memory.h"
 #include "codec/delta.h"

@@ -8,17 +8,17 @@ test_support_sources = files('allocator.c', 'deltas.c', 'documents.c', 'guard.c'
   'property.c', 'rich.c', 'texts.c')
 test_support_lib = static_library('test_support', test_support_sources,
   include_directories: root_inc,
-  dependencies: [doc_dep, criterion],
+  dependencies: [rich_dep, criterion],
   override_options: hot)
 test_support_dep = declare_dependency(
   link_with: test_support_lib,
   include_directories: root_inc,
-  dependencies: [doc_dep, criterion])
+  dependencies: [rich_dep, criterion])
 
 # A second build of libweft, with leaves of 8 slots, nodes of 6 and text pages of 256 elements, so that small documents
 # have deep trees and split runs. It is optimised less than the first, because it takes longer to compile than to run.
 test_small_lib = static_library('test_small',
-  base_sources, crdt_sources, codec_sources, doc_sources, test_support_sources,
+  base_sources, crdt_sources, codec_sources, doc_sources, rich_sources, test_support_sources,
   include_directories: root_inc,
   c_args: '-DWEFT_SMALL_NODES',
   dependencies: [sodium, xxhash, msgpack, criterion],

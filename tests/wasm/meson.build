@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # Checks data from other platforms against the native library: the WebAssembly core in Node.js, and a big-endian machine
 # in qemu. Skipped if these are missing.
-native_history = executable('native_history', 'history.c', dependencies: doc_dep)
+native_history = executable('native_history', 'history.c', dependencies: rich_dep)
 
 wasm_node = find_program('node', 'nodejs', required: core_needs)
 if core_found and wasm_node.found()
@@ -15,7 +15,7 @@ big_endian_gcc = find_program('s390x-linux-gnu-gcc', required: false)
 big_endian_run = find_program('qemu-s390x', required: false)
 if big_endian_gcc.found() and big_endian_run.found()
   big_endian_history = custom_target('big_endian_history',
-    input: base_sources + crdt_sources + codec_sources + doc_sources +
+    input: base_sources + crdt_sources + codec_sources + doc_sources + rich_sources +
            files('../../src/web/core/blake2b.c', 'history.c'),
     output: 'big_endian_history',
     command: [big_endian_gcc, '-static', '-std=c11', '-D_GNU_SOURCE', '-O1',

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Implements node/clients/client_recovery.h.
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 
 #include "node/access/principal.h"
 #include "node/access/sender.h"

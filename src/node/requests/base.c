@@ -5,14 +5,13 @@
 #include <assert.h>
 #include <string.h>
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 #include <weft/rich.h>
 
 #include "base/endian.h"
 #include "base/hash.h"
 #include "base/hex.h"
 #include "doc/history/past.h"
-#include "doc/merge/merge_doc.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/basics/erasure.h"
@@ -22,6 +21,7 @@
 #include "node/rooms/heal.h"
 #include "node/storage/documents.h"
 #include "node/sync/catch_up.h"
+#include "rich/merge/merge_doc.h"
 
 enum {
     AGENTS_MAX = 32, // in a token

@@ -54,11 +54,11 @@ struct base_edit {
     uint64_t corrector;
     // Results:
     uint64_t end;       // the agent's next seq after the edit
-    uint32_t conflicts; // as in doc/merge/merge.h; a retry has none
+    uint32_t conflicts; // as in rich/merge/merge.h; a retry has none
 };
 
 /// Makes the edit of a PUT or PATCH on a version, and merges it into the room's document. A PUT,
-/// and a PATCH that only finds and replaces, merge as doc/merge/merge_doc.h says. Others merge like
+/// and a PATCH that only finds and replaces, merge as rich/merge/merge_doc.h says. Others merge like
 /// typed keys.
 /// @return As the request's handler, and WEFT_CONFLICT: the agent has made another edit there.
 /// Cost: as weft_doc_checkout(), unless the version is the current one.

@@ -5,12 +5,12 @@
 //   export_respond() -> requests.exports -> its edits are on disk -> the worker -> export_finish()
 //
 // If the document was replaced or the requester's right has changed by then, the request starts
-// over. Private to node/. May include: node/formats/export.h, node/requests/request.h.
+// over. Private to node/. May include: rich/formats/export.h, node/requests/request.h.
 #ifndef WEFT_NODE_REQUESTS_EXPORT_H
 #define WEFT_NODE_REQUESTS_EXPORT_H
 
-#include "node/formats/export.h"
 #include "node/requests/request.h"
+#include "rich/formats/export.h"
 
 /// Returns the Content-Type of a response, as a static string.
 const char *export_content_type(const struct export_options *options);

@@ -14,9 +14,9 @@
 #include "base/spans.h"
 #include "base/utf8.h"
 #include "codec/notes.h"
-#include "doc/rich/rich_comments.h"
-#include "doc/rich/rich_mentions.h"
 #include "node/limits.h"
+#include "rich/rich_comments.h"
+#include "rich/rich_mentions.h"
 
 #define THREAD_PEOPLE_MAX 64U
 

@@ -5,8 +5,8 @@
 #include "base/endian.h"
 #include "base/ordmap.h"
 #include "codec/notes.h"
-#include "doc/rich/rich_comments.h"
 #include "node/basics/basics.h"
+#include "rich/rich_comments.h"
 
 /// What a document has used. It is counted from the log when somebody first comments.
 struct comment_quota {

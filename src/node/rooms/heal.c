@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 #include <weft/history.h>
 
 #include <xxhash.h>

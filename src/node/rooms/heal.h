@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Heals forks: removes the operations beyond a document's cuts, and keeps them readable in recovery
-// copies (weft/fork.h). A document's cuts are stored in its epoch record, merged whenever two nodes
+// copies (codec/forks.h). A document's cuts are stored in its epoch record, merged whenever two nodes
 // compare chains (chains.h), and end with the epoch. Private to node/. May include: node/state.h.
 #ifndef WEFT_NODE_HEAL_H
 #define WEFT_NODE_HEAL_H
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 
 #include "node/state.h"
 

@@ -7,12 +7,12 @@
 // There is one task at a time, and no queue: whoever finds the worker busy tries again later. The
 // worker never touches a room, so nothing waits for it. Instead, whoever uses a result first checks
 // that it still fits. See docs/decisions/0166-one-worker-for-large-documents.md.
-// Private to node/. May include: node/formats/export.h, node/state.h.
+// Private to node/. May include: rich/formats/export.h, node/state.h.
 #ifndef WEFT_NODE_TASK_H
 #define WEFT_NODE_TASK_H
 
-#include "node/formats/export.h"
 #include "node/state.h"
+#include "rich/formats/export.h"
 
 enum task_kind {
     TASK_LOAD,       // the copy becomes the document of a room

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 
 #include "base/spans.h"
 #include "node/storage/summary.h"

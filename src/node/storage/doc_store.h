@@ -59,7 +59,7 @@ struct doc_store_head {
 WEFT_MUST_USE enum weft_status doc_store_epoch(struct weft_epoch *epoch_out,
                                                const struct doc_store *doc_store, struct span name);
 
-/// Reads the cuts of a document: which operations are not part of it any more (weft/fork.h).
+/// Reads the cuts of a document: which operations are not part of it any more (codec/forks.h).
 /// @param cuts_out Replaced.
 /// @return as doc_store_epoch(), or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status doc_store_cuts(struct weft_buffer *cuts_out,

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 
 #include <xxhash.h>
 

@@ -9,7 +9,7 @@
 #include "base/json_scan.h"
 #include "base/spans.h"
 #include "base/utf8.h"
-#include "node/formats/format.h"
+#include "rich/formats/format.h"
 
 // ------------------------------------------------------------------------------------------ author
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Computes what a list shows about a document besides its name and time: who changed it last, its
 // first line, its title, its kind and its open comments. May include: base/, codec/, weft/,
-// node/limits.h, node/formats/.
+// node/limits.h, rich/formats/.
 #ifndef WEFT_NODE_SUMMARY_H
 #define WEFT_NODE_SUMMARY_H
 

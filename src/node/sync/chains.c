@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 
 #include "codec/version.h"
 #include "node/basics/basics.h"

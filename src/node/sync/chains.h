@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Compares the chains of a document with a member whose digest differs although neither lacks any
-// entry. Then an agent id has two different histories (weft/fork.h). Each request includes the
+// entry. Then an agent id has two different histories (codec/forks.h). Each request includes the
 // cuts known here, each response those known there. Private to node/. May include: node/state.h.
 //
 //   all agents, as far as both have them     ->  which ones differ

@@ -5,7 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 
 #include "base/spans.h"
 #include "node/access/shard_map.h"

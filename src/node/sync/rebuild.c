@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 #include <weft/rich.h>
 
 #include "node/access/shard_map.h"
@@ -168,7 +168,7 @@ static bool follow_epoch(struct node *node, struct fetch *fetch, const struct do
     return held ? begin(node, fetch, &epoch) == WEFT_OK : begin_behind(node, fetch, &epoch);
 }
 
-/// Reads the known cuts of the document's epoch (weft/fork.h). If they are unreadable, the node
+/// Reads the known cuts of the document's epoch (codec/forks.h). If they are unreadable, the node
 /// learns them again when it compares chains.
 static void read_cuts(struct node *node, struct fetch *fetch, struct room *room)
 {

@@ -2,7 +2,7 @@
 // Sends the access list to members; see spread.h.
 #include <string.h>
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 
 #include "base/spans.h"
 #include "node/basics/basics.h"

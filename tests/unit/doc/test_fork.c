@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 #include <weft/history.h>
 
 enum { FORKED = 7, OTHER = 8, THIRD = 9 };

@@ -3,7 +3,7 @@
 // document. These tests count the rows that the core visits.
 #include <criterion/criterion.h>
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 #include <weft/history.h>
 
 #include "doc/doc_impl.h"

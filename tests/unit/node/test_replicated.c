@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 
 #include "codec/peer.h"
 #include "node/limits.h"

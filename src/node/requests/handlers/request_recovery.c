@@ -6,7 +6,7 @@
 // same (docs/decisions/0017). Importing operations from another replica works in a similar way.
 #include <string.h>
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 #include <weft/version.h>
 
 #include "base/endian.h"

@@ -12,15 +12,15 @@
 #include "base/json_scan.h"
 #include "base/spans.h"
 #include "codec/notes.h"
-#include "doc/rich/rich_comments.h"
 #include "node/access/principal.h"
 #include "node/access/sender.h"
 #include "node/basics/json.h"
-#include "node/formats/format.h"
 #include "node/requests/export.h"
 #include "node/requests/request.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
+#include "rich/formats/format.h"
+#include "rich/rich_comments.h"
 
 #define QUOTE_LENGTH_MAX 1000U // characters; many comments may cover the same long text
 #define COMMENT_TEXTS_BYTES_MAX (16U << 20) // beyond this, a list has no bodies and quotes

@@ -4,7 +4,6 @@
 #include <weft/rich.h>
 
 #include "codec/format_level.h"
-#include "doc/merge/merge_doc.h"
 #include "node/access/list.h"
 #include "node/requests/request.h"
 #include "node/rooms/authors.h"
@@ -15,6 +14,7 @@
 #include "node/storage/doc_store.h"
 #include "node/storage/journal.h"
 #include "node/sync/spread.h"
+#include "rich/merge/merge_doc.h"
 
 /// Creates an empty document. A document exists only if it has an operation, so this adds a
 /// character and deletes it again.

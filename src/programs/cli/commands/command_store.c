@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 
 #include "base/endian.h"
 #include "node/storage/file.h"

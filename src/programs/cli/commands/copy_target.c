@@ -12,7 +12,7 @@
 
 #include <sodium.h>
 
-#include <weft/fork.h>
+#include "codec/forks.h"
 
 #include "base/hex.h"
 #include "base/spans.h"

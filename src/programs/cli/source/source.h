@@ -4,7 +4,7 @@
 //
 // Every function returns an exit code, and has printed the reason unless that is EXIT_FINE. Damage
 // that does not stop it goes to print_damage(). May include: codec/archive.h,
-// io/store/store_lmdb.h, node/formats/format.h, node/storage/, programs/cli.
+// io/store/store_lmdb.h, rich/formats/format.h, node/storage/, programs/cli.
 #ifndef WEFT_PROGRAMS_CLI_SOURCE_H
 #define WEFT_PROGRAMS_CLI_SOURCE_H
 
@@ -15,12 +15,12 @@
 
 #include "codec/archive.h"
 #include "io/store/store_lmdb.h"
-#include "node/formats/format.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/summary.h"
 #include "programs/cli/command.h"
 #include "programs/cli/output.h"
 #include "programs/cli/source/remote.h"
+#include "rich/formats/format.h"
 
 struct source {
     const char *text; // as given; borrowed

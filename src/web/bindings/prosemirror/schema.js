@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Tells nodes an editor's schema, so that their JSON can fit it too. src/node/formats/schema.c has the format.
+// Tells nodes an editor's schema, so that their JSON can fit it too. src/rich/formats/schema.c has the format.
 import { sameValue } from "./common.js";
 
 /** @import { Schema } from "prosemirror-model" */

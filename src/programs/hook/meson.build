@@ -1,0 +1,5 @@
+# SPDX-License-Identifier: MIT
+hook_sources = files(
+  'command_hook.c',
+  'hook_events.c',
+)

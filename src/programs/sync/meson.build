@@ -1,0 +1,11 @@
+# SPDX-License-Identifier: MIT
+sync_sources = files(
+  'command_sync.c',
+  'sync_file.c',
+  'sync_folder.c',
+  'sync_images.c',
+  'sync_merge.c',
+  'sync_pairs.c',
+  'sync_pass.c',
+  'sync_scan.c',
+)

@@ -1,0 +1,560 @@
+// SPDX-License-Identifier: MIT
+// Makes one file equal to its document. programs/sync/sync_job.h describes its record.
+//
+// An edit is recorded before it is sent, and sent again until a node answers. Each try has the same
+// base and agent, so it counts only once.
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <xxhash.h>
+
+#include <weft/doc.h>
+
+#include "programs/sync/sync_images.h"
+#include "programs/sync/sync_job.h"
+#include "programs/sync/sync_merge.h"
+
+#define ROUNDS_MAX 8 // while the file keeps changing
+#define RACE_S 30    // a renewal may have missed an edit that was made this much earlier
+#define PAUSE_US 100000
+
+enum outcome {
+    CONTINUE, // with the next step
+    AGAIN,    // from reading the file
+    FINISHED, // any error has been reported
+};
+
+static json_t *get(const struct sync_job *job, const char *key)
+{
+    return json_object_get(job->record, key);
+}
+
+/// Sets a member of the record, or removes it if the value is empty.
+static void set_string(struct sync_job *job, const char *key, const char *value)
+{
+    if (value[0] == '\0' || json_object_set_new(job->record, key, json_string(value)) != 0)
+        json_object_del(job->record, key);
+}
+
+static enum outcome finish(struct sync_job *job, enum exit_code code, const char *message)
+{
+    sync_report(job->sync, code, job->pair->path, message);
+    job->pair->has_failed |= code != EXIT_FINE;
+    return FINISHED;
+}
+
+static void report_conflicts(const struct sync_job *job, unsigned long count)
+{
+    char message[120];
+    snprintf(message, sizeof(message),
+             "conflict: somebody else changed the same words in %lu place%s; kept both changes",
+             count, count == 1 ? "" : "s");
+    if (count > 0)
+        sync_print(job->sync, job->pair->path, message);
+}
+
+/// Handles the result of a function of sync_folder.h.
+static enum outcome check(struct sync_job *job, int error)
+{
+    switch (error) {
+    case 0:
+        return CONTINUE;
+    case EAGAIN:
+        usleep(PAUSE_US);
+        return AGAIN;
+    case EILSEQ:
+        return finish(job, get(job, "text") ? EXIT_REFUSED : EXIT_FINE, "skipped: not UTF-8 text");
+    case EINVAL:
+    case ELOOP:
+    case ENOTDIR:
+        return finish(job, EXIT_FINE, "skipped: a folder, a link or another file is in the way");
+    default:
+        return finish(job, EXIT_REFUSED, strerror(error));
+    }
+}
+
+// ---------------------------------------------------------------------------------------- requests
+
+/// Sends a request about the document.
+/// @param base A token, or NULL.
+/// @return false if there was no response.
+static bool call(struct sync_job *job, struct remote_request request, const json_t *base)
+{
+    request.path[0] = "/v1/docs/";
+    request.path[1] = job->pair->name;
+    request.path[2] = base ? "?base=" : NULL;
+    request.path[3] = json_string_value(base);
+    request.author = job->sync->author;
+    return sync_call(job->sync, job->remote, &request);
+}
+
+static enum outcome refused(struct sync_job *job)
+{
+    sync_report_refusal(job->sync, job->remote, job->pair->path);
+    job->pair->has_failed = true;
+    return FINISHED;
+}
+
+/// Returns whether the document's epoch began so early that it may lack the last upload. If it
+/// began later and lacks it, somebody has deleted those words, and they must not come back.
+static bool has_raced_renewal(struct sync_job *job)
+{
+    struct remote_request request = {.path = {"/v1/docs/", job->pair->name, "/times"}};
+    json_t *response = NULL;
+    json_t *steps;
+    const char *agent;
+    json_int_t last_s = json_integer_value(get(job, "uploaded")) + RACE_S;
+    bool has_raced = false;
+    if (!get(job, "previous") || remote_json(job->remote, &response, &request) != EXIT_FINE)
+        return false;
+    json_object_foreach(json_object_get(response, "times"), agent, steps)
+    {
+        json_int_t second = json_integer_value(json_array_get(json_array_get(steps, 0), 1));
+        has_raced |= second > 0 && second <= last_s;
+    }
+    json_decref(response);
+    return has_raced;
+}
+
+/// Continues without the version, which the node has refused.
+static void drop_version(struct sync_job *job)
+{
+    // The node may have lost edits, so what it lacks must not count as deleted.
+    if (remote_is(job->remote, 410, "unknown_base"))
+        json_object_del(job->record, "text");
+    if (!remote_is(job->remote, 410, "renewed") || !has_raced_renewal(job))
+        json_object_del(job->record, "previous");
+    if (remote_is(job->remote, 410, "erased")) {
+        job->is_erased = true;
+        json_object_del(job->record, "before");
+        sync_folder_drop_rescued(&job->sync->folder, job->pair->name);
+    }
+    json_decref(job->last_version);
+    job->last_version = json_incref(get(job, "version"));
+    json_object_del(job->record, "version");
+}
+
+/// Returns whether the last response is a node's success, and not one of a proxy or a login page.
+static bool has_succeeded(const struct sync_job *job)
+{
+    return job->remote->status / 100 == 2 && job->remote->epoch[0] != '\0';
+}
+
+/// Returns whether a node has said that the document does not exist. A proxy may answer 404, too,
+/// for example if it has no route to a shard.
+static bool is_absent(const struct sync_job *job)
+{
+    return remote_is(job->remote, 404, "no_document");
+}
+
+/// Returns whether a status is about an edit itself. After any other, an earlier try may count.
+static bool is_verdict(long status)
+{
+    return status == 400 || status == 409 || status == 410 || status == 412 || status == 413 ||
+           status == 415 || status == 422 || status == 423;
+}
+
+bool sync_job_set_data(struct sync_job *job, const char *key, const char *value)
+{
+    json_t *change = json_pack("{ss}", key, value);
+    char *body = json_dumps(change, JSON_COMPACT);
+    struct remote_request request = {.method = "PATCH",
+                                     .path = {"/v1/docs/", job->pair->name, "/data"},
+                                     .author = job->sync->author,
+                                     .body = span_of_text(body ? body : "")};
+    bool has_response = sync_call(job->sync, job->remote, &request);
+    bool is_set = has_response && has_succeeded(job);
+    if (is_set) {
+        json_t *data = get(job, "data") ? json_copy(get(job, "data")) : json_object();
+        json_object_update(data, change);
+        json_object_set(job->pair->row, "data", data);
+        json_object_del(job->pair->row, "data_digest");
+        json_object_set_new(job->record, "data", data);
+        json_object_del(job->record, "data_digest");
+        job->is_unsaved = true;
+    } else if (has_response) {
+        refused(job);
+    }
+    free(body);
+    json_decref(change);
+    return is_set;
+}
+
+// --------------------------------------------------------------------------------- forms of a text
+
+/// Converts a file's text to what its document should have, or the other way round.
+/// @return Owned by the caller; NULL if memory runs out.
+static json_t *convert(struct sync_job *job, json_t *text, bool is_for_file)
+{
+    const json_t *crlf = get(job, "crlf");
+    json_t *converted = !job->pair->is_rich ? json_incref(text)
+                        : is_for_file       ? sync_images_to_file(job, text)
+                                            : sync_images_to_document(job, text);
+    if (!converted || !crlf)
+        return converted;
+    text = sync_merge_convert(converted, json_is_true(crlf) == is_for_file ? SYNC_CRLF : SYNC_LF);
+    json_decref(converted);
+    return text;
+}
+
+/// Lets a file that meets its document for the first time keep its own line ends.
+static void compare_line_ends(struct sync_job *job, const json_t *remote)
+{
+    enum sync_line_ends own = sync_merge_line_ends(span_of_json(job->file));
+    enum sync_line_ends other = sync_merge_line_ends(span_of_json(remote));
+    json_object_del(job->record, "crlf");
+    if (own != SYNC_NO_ENDS && own != SYNC_MIXED_ENDS && (own ^ other) == SYNC_MIXED_ENDS)
+        json_object_set_new(job->record, "crlf", json_boolean(own == SYNC_CRLF));
+}
+
+// ------------------------------------------------------------------------------------------- steps
+
+/// Sends the pending edit. Without a version, it creates the document.
+/// @param is_first Whether it has never been sent before.
+static enum outcome send_pending(struct sync_job *job, bool is_first)
+{
+    json_t *text = json_object_get(get(job, "pending"), "text");
+    const json_t *body = json_object_get(get(job, "pending"), "body");
+    const char *agent = sync_string(get(job, "pending"), "agent");
+    const json_t *base = get(job, "version");
+    char id[64];
+    snprintf(id, sizeof(id), "X-Weft-Id: %s", agent ? agent : "");
+    struct remote_request request = {
+        .method = "PUT",
+        .fields = {"Content-Type: text/markdown", base ? id : "If-None-Match: *"},
+        .body = span_of_json(body ? body : text)};
+    if (!call(job, request, base))
+        return FINISHED;
+    long status = job->remote->status;
+    if (!has_succeeded(job) && !is_verdict(status) && !(is_first && status / 100 == 4))
+        return refused(job); // it stays pending, because a node may have it
+    if (has_succeeded(job)) {
+        if (job->pair->is_rich && get(job, "text") && !get(job, "before"))
+            json_object_set(job->record, "before", get(job, "text"));
+        if (json_object_set(job->record, "previous", get(job, "text")) != 0)
+            json_object_del(job->record, "previous");
+        json_object_set_new(job->record, "uploaded", json_integer(time(NULL)));
+        json_object_set(job->record, "text", text);
+        set_string(job, "version", job->remote->version);
+        json_object_del(job->record, "digest");
+        json_object_del(job->record, "hash");
+        if (is_first)
+            json_object_del(job->record, "reupload");
+        job->sync->uploaded++;
+        report_conflicts(job, strtoul(job->remote->conflicts, NULL, 10));
+    }
+    json_object_del(job->record, "pending");
+    job->is_unsaved = true;
+    if (status == 409 || status == 410)
+        drop_version(job);
+    else if (status >= 300 && status != 412)
+        return refused(job);
+    job->exists = true;
+    return CONTINUE;
+}
+
+static enum outcome upload(struct sync_job *job)
+{
+    char agent[17];
+    uint64_t hash =
+        XXH3_64bits_withSeed(job->pair->name, strlen(job->pair->name), job->sync->session);
+    snprintf(agent, sizeof(agent), "%016" PRIx64, (hash & ~WEFT_AGENT_RESERVED_BIT) | 1);
+    json_t *body = convert(job, job->file, false);
+    if (!body)
+        return finish(job, EXIT_REFUSED, strerror(ENOMEM));
+    json_object_set_new(job->record, "pending",
+                        json_pack("{ss sO sO*}", "agent", agent, "text", job->file, "body",
+                                  json_equal(body, job->file) ? NULL : body));
+    json_decref(body);
+    enum outcome outcome = check(job, sync_folder_save(&job->sync->folder, job->record));
+    return outcome == CONTINUE ? send_pending(job, true) : FINISHED;
+}
+
+/// Prepares the record for a document that does not exist yet. It has no data and no images.
+static void start_document(struct sync_job *job)
+{
+    const char *address;
+    json_t *hash;
+    json_object_foreach(get(job, "images"), address, hash)
+    {
+        json_string_set(hash, "");
+    }
+    json_object_del(job->record, "data");
+    json_object_del(job->record, "data_digest");
+    if (strcmp(job->pair->name + strlen(job->sync->prefix), job->pair->path) != 0)
+        json_object_set_new(job->record, "moved", json_true());
+}
+
+/// Keeps a file whose document is gone, but none of its texts in the record. The version stays, so
+/// that the node can still say whether the document was erased.
+static enum outcome keep_file(struct sync_job *job, const char *message)
+{
+    json_object_del(sync_folder_summarize(job->record), "digest");
+    if (job->last_version)
+        json_object_set(job->record, "version", job->last_version);
+    json_t *saved = sync_folder_load(&job->sync->folder, job->pair->name);
+    job->is_unsaved = !json_equal(saved, job->record);
+    json_decref(saved);
+    return finish(job, EXIT_FINE, message);
+}
+
+static enum outcome forget(struct sync_job *job)
+{
+    job->is_unsaved = false;
+    check(job, sync_folder_forget(&job->sync->folder, job->pair->name));
+    return FINISHED;
+}
+
+/// Handles a document that was deleted or moved to the trash.
+static enum outcome follow_deletion(struct sync_job *job, const char *message)
+{
+    if (!job->file)
+        return forget(job);
+    if (!job->sync->deletes || !json_equal(job->file, get(job, "text")))
+        return json_is_true(json_object_get(job->pair->row, "trashed"))
+                   ? finish(job, EXIT_FINE, message)
+                   : keep_file(job, message);
+    enum outcome outcome =
+        check(job, sync_folder_remove(&job->sync->folder, job->pair->path, job->file));
+    if (outcome != CONTINUE)
+        return outcome;
+    job->sync->deleted++;
+    return forget(job);
+}
+
+/// Deletes the document of a file that was removed, unless somebody has changed it.
+static enum outcome delete_document(struct sync_job *job)
+{
+    char condition[80];
+    snprintf(condition, sizeof(condition), "If-Match: \"%s\"",
+             json_string_value(get(job, "digest")));
+    if (!call(job, (struct remote_request){.method = "DELETE", .fields = {condition}}, NULL))
+        return FINISHED;
+    if (job->remote->status == 412)
+        return CONTINUE;
+    if (job->remote->status >= 300 && !is_absent(job))
+        return refused(job);
+    job->sync->deleted++;
+    return forget(job);
+}
+
+/// Returns the text that the file should have, with its changes that the node lacks; NULL if memory
+/// runs out.
+static json_t *merged_with(const struct sync_job *job, json_t *remote)
+{
+    const json_t *base = get(job, "text");
+    const json_t *previous = get(job, "version") ? NULL : get(job, "previous");
+    if (base && previous &&
+        sync_merge_distance(span_of_json(previous), span_of_json(remote)) <
+            sync_merge_distance(span_of_json(base), span_of_json(remote)))
+        base = previous; // the renewal has missed the last upload
+    if (!job->file || json_equal(job->file, base) || json_equal(job->file, remote))
+        return json_incref(remote);
+    uint32_t conflicts;
+    json_t *merged = sync_merge(&conflicts, base, job->file, remote);
+    if (merged && !base && !json_equal(merged, remote))
+        sync_print(
+            job->sync, job->pair->path,
+            "it differs from its document, and no common version is known; kept the lines of both");
+    else if (merged && base)
+        report_conflicts(job, conflicts);
+    return merged;
+}
+
+/// Saves the uploaded Markdown if the document has not taken all of its new words.
+static int rescue_dropped(struct sync_job *job, const json_t *remote)
+{
+    char name[SYNC_FOLDER_RESCUED_SIZE];
+    char message[200];
+    if (!get(job, "before") ||
+        !sync_merge_has_own_words(span_of_json(get(job, "text")), span_of_json(get(job, "before")),
+                                  span_of_json(remote)))
+        return 0;
+    int error = sync_folder_rescue(name, &job->sync->folder, job->pair->name, get(job, "text"));
+    snprintf(message, sizeof(message),
+             "the rich document cannot hold all of this Markdown; your text is in .weft/%s", name);
+    if (!error)
+        sync_report(job->sync, EXIT_FINE, job->pair->path, message);
+    return error;
+}
+
+/// Writes a text into the file, and makes it the base.
+/// @param source The `version` and the `digest` of that text.
+static enum outcome accept_text(struct sync_job *job, json_t *text, json_t *source)
+{
+    if (check(job, rescue_dropped(job, text)) != CONTINUE)
+        return FINISHED;
+    json_t *merged = merged_with(job, text);
+    if (!merged)
+        return finish(job, EXIT_REFUSED, strerror(ENOMEM));
+    json_t *before = job->record;
+    job->record = json_copy(before);
+    json_object_del(job->record, "before");
+    json_object_del(job->record, "hash");
+    bool had_version = get(job, "version") != NULL;
+    if (!had_version)
+        json_object_del(job->record, "previous");
+    json_object_set(job->record, "text", text);
+    set_string(job, "version", sync_string(source, "version"));
+    set_string(job, "digest", sync_string(source, "digest"));
+    bool changes = !json_equal(merged, job->file);
+    bool is_ahead = !json_equal(merged, text);
+    int error = changes ? sync_folder_replace(&job->sync->folder, job->record, job->file, merged)
+                        : sync_folder_save(&job->sync->folder, job->record);
+    json_decref(merged);
+    if (error) {
+        json_decref(job->record);
+        job->record = before;
+        return check(job, error);
+    }
+    json_decref(before);
+    job->is_unsaved = job->is_erased = false;
+    job->is_equal = !is_ahead;
+    job->sync->downloaded += changes;
+    if (is_ahead && !get(job, "version"))
+        return finish(job, EXIT_REFUSED, "not synced: you may only view this document");
+    bool is_first = !had_version && get(job, "version") && job->pair->is_rich && job->file;
+    return is_ahead || is_first ? AGAIN : FINISHED; // the file may have images to upload
+}
+
+static enum outcome accept_response(struct sync_job *job)
+{
+    struct remote *remote = job->remote;
+    remote->etag[strcspn(remote->etag, "-")] = '\0';
+    json_t *source = json_pack("{ss ss}", "version", remote->version, "digest", remote->etag);
+    json_t *received = json_of_span(span_of_buffer(&remote->body));
+    if (!get(job, "text"))
+        compare_line_ends(job, received);
+    json_t *text = source && received ? convert(job, received, true) : NULL; // may send requests
+    enum outcome outcome =
+        text ? accept_text(job, text, source)
+             : finish(job, EXIT_REFUSED, "not synced: the node's text is unusable");
+    json_decref(source);
+    json_decref(received);
+    json_decref(text);
+    return outcome;
+}
+
+static enum outcome download(struct sync_job *job)
+{
+    struct remote_request request = {.accept = "text/markdown"};
+    if (get(job, "version")) {
+        if (!call(job, request, get(job, "version")))
+            return FINISHED;
+        if (job->remote->status == 410 || job->remote->status == 403)
+            drop_version(job);
+    }
+    if (job->is_erased && job->file && !json_equal(job->file, get(job, "text")))
+        return keep_file(job, "skipped: its document was erased; rename the file to upload it");
+    if (!get(job, "version")) {
+        sync_new_session(job->sync); // this text may lack earlier edits of the current agent
+        if (!call(job, request, NULL))
+            return FINISHED;
+    }
+    if (has_succeeded(job))
+        return accept_response(job);
+    if (!is_absent(job) || get(job, "version"))
+        return refused(job);
+    if (!job->file || json_equal(job->file, get(job, "text")))
+        return follow_deletion(job, "its document was deleted; --delete removes the file, too");
+    json_object_del(job->record, "text"); // the file has changed, so it becomes a new document
+    job->exists = false;
+    return AGAIN;
+}
+
+/// Reads the file, and brings the record up to date with it.
+static enum outcome read_file(struct sync_job *job)
+{
+    char hash[SYNC_FOLDER_HASH_SIZE];
+    json_decref(job->file);
+    int error = sync_folder_read(&job->file, &job->sync->folder, job->pair->path, get(job, "text"));
+    if (error)
+        return check(job, error);
+    if (job->file && !get(job, "text") && json_is_string(get(job, "hash"))) {
+        sync_folder_hash(hash, job->file);
+        if (strcmp(hash, json_string_value(get(job, "hash"))) == 0)
+            json_object_set(job->record, "text", job->file);
+    }
+    if (job->pair->is_rich && !get(job, "images"))
+        json_object_del(job->record, "digest"); // 0.10 has not downloaded its images
+    sync_images_collect(job);
+    return CONTINUE;
+}
+
+static enum outcome run_round(struct sync_job *job)
+{
+    const struct sync_pair *pair = job->pair;
+    enum outcome outcome = read_file(job);
+    const json_t *base = get(job, "text");
+    if (outcome != CONTINUE)
+        return outcome;
+    if (job->file && !base && !pair->has_file) // it is new, or the file system ignores case
+        return finish(job, EXIT_DIFFERENT, "not synced: another file is in the way");
+    if (json_is_true(json_object_get(pair->row, "trashed")))
+        return follow_deletion(job, "skipped: its document is in the trash");
+    if (!job->file && !job->exists)
+        return forget(job);
+    if (job->file && pair->is_rich && get(job, "version") && !get(job, "hash"))
+        sync_images_upload(job);
+    if (!job->file) {
+        if (job->sync->deletes && !pair->has_file && json_is_string(get(job, "digest")))
+            outcome = delete_document(job);
+    } else if (json_equal(job->file, base) && !(get(job, "reupload") && get(job, "version"))) {
+        job->is_equal = json_equal(get(job, "digest"), json_object_get(pair->row, "digest"));
+        if (job->is_equal)
+            return FINISHED;
+    } else if (get(job, "version")) {
+        outcome = upload(job);
+    } else if (!base && !job->exists) {
+        start_document(job);
+        outcome = upload(job);
+    }
+    return outcome == CONTINUE ? download(job) : outcome;
+}
+
+/// Syncs the path and the images of a file whose text is synced.
+static void sync_rest(struct sync_job *job)
+{
+    char path[SYNC_NAME_BYTES];
+    snprintf(path, sizeof(path), "%s%s", job->sync->prefix, job->pair->path);
+    if (get(job, "moved") && get(job, "version") && sync_job_set_data(job, "path", path))
+        json_object_del(job->record, "moved");
+    if (get(job, "version") && !job->pair->is_rich)
+        sync_images_upload(job);
+    sync_images_download(job);
+}
+
+void sync_file(struct sync *sync, struct remote *remote, struct sync_pair *pair)
+{
+    struct sync_job job = {
+        .sync = sync, .remote = remote, .pair = pair, .exists = pair->row != NULL};
+    job.record = sync_folder_load(&sync->folder, pair->name);
+    if (!job.record)
+        job.record = json_pack("{ss ss}", "name", pair->name, "path", pair->path);
+    json_t *digest = json_object_get(pair->row, "data_digest");
+    if (digest && !json_equal(digest, get(&job, "data_digest"))) {
+        if (sync_string(get(&job, "data"), "path") &&
+            !sync_string(json_object_get(pair->row, "data"), "path"))
+            json_object_set_new(job.record, "moved", json_true()); // the node has lost it
+        json_object_set(job.record, "data", json_object_get(pair->row, "data"));
+        json_object_set(job.record, "data_digest", digest);
+        job.is_unsaved = get(&job, "text") != NULL;
+    }
+    enum outcome outcome = get(&job, "pending") ? send_pending(&job, false) : CONTINUE;
+    for (int i = 0; i < ROUNDS_MAX && outcome != FINISHED; i++)
+        outcome = run_round(&job);
+    if (outcome != FINISHED)
+        finish(&job, EXIT_DIFFERENT, "not synced yet: another program keeps writing to it");
+    if (job.is_equal)
+        sync_rest(&job);
+    if (job.is_unsaved)
+        check(&job, sync_folder_save(&sync->folder, job.record));
+    json_decref(job.record);
+    json_decref(job.file);
+    json_decref(job.last_version);
+}

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: MIT
+// The work on one file and its document. The file's record has these members:
+//
+//   name, path   of the document and of the file
+//   text         what the file had when it was last read or written; missing at first
+//   hash         of that text, instead of it, once the document has been deleted or erased
+//   version      the token of that text; without one, changes are merged by comparing texts
+//   digest       the document's ETag, if `text` was its whole text
+//   before       of a rich document: `text` before our edits, until their result has been read
+//   previous     `text` before the last upload, in case a renewal at another node has missed that
+//   uploaded     when that was, in Unix seconds
+//   pending      {agent, text, body}: an edit of `version` that the node may or may not have
+//                received. `body` is the text as it is sent, if that differs
+//   crlf         whether the file's lines end with CRLF; only if the document's end the other way
+//   moved        the document's data lacks `path`
+//   data         the values of that data that are about files, as of `data_digest`
+//   images       address in the text -> hash of that file when it was last synced, or ""
+//   reupload     the rich document lacks the hash of an image
+//
+// May include: programs/cli/.
+#ifndef WEFT_PROGRAMS_CLI_SYNC_JOB_H
+#define WEFT_PROGRAMS_CLI_SYNC_JOB_H
+
+#include "programs/sync/sync.h"
+
+/// The members of type json_t are owned.
+struct sync_job {
+    struct sync *sync;
+    struct remote *remote;
+    struct sync_pair *pair;
+    json_t *record;
+    json_t *file;         // its text; NULL: there is no file
+    json_t *last_version; // that the node has refused, or NULL
+    bool is_unsaved;      // the record has changed
+    bool exists;          // the document, as far as is known
+    bool is_erased;       // since that version
+    bool is_equal;        // the file and the document have the same text
+};
+
+/// Sets a value of the document's data.
+/// @return false after reporting why that has failed.
+bool sync_job_set_data(struct sync_job *job, const char *key, const char *value);
+
+#endif

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: MIT
+// Implements programs/sync/sync_merge.h.
+#include "programs/sync/sync_merge.h"
+
+#include <ctype.h>
+
+#include "base/spans.h"
+#include "doc/diff/diff_words.h"
+#include "rich/merge/merge.h"
+
+static bool lacks_last_break(struct span text)
+{
+    return text.size > 0 && text.data[text.size - 1] != '\n';
+}
+
+/// Keeps all lines of both texts. Their last lines may be the same except for a line break.
+static enum weft_status merge_lines(struct merge *merge, struct merge_input input)
+{
+    struct weft_buffer copies[MERGE_SIDES];
+    struct span remote = input.texts[MERGE_REMOTE];
+    bool lacks_break = lacks_last_break(remote.size > 0 ? remote : input.texts[MERGE_LOCAL]);
+    struct span line_end = span_of_text(sync_merge_line_ends(remote) == SYNC_CRLF ? "\r\n" : "\n");
+    enum weft_status status = WEFT_OK;
+    for (size_t i = 0; i < MERGE_SIDES; i++) {
+        weft_buffer_init(&copies[i], NULL);
+        if (!lacks_last_break(input.texts[i]))
+            continue;
+        if (weft_buffer_append(&copies[i], input.texts[i].data, input.texts[i].size) ||
+            weft_buffer_append(&copies[i], line_end.data, line_end.size))
+            status = WEFT_NO_MEMORY;
+        input.texts[i] = span_of_buffer(&copies[i]);
+    }
+    if (status == WEFT_OK)
+        status = merge_texts(merge, &input);
+    if (status == WEFT_OK && lacks_break && span_ends(span_of_buffer(&merge->text), line_end))
+        merge->text.size -= line_end.size;
+    weft_buffer_finish(&copies[0]);
+    weft_buffer_finish(&copies[1]);
+    return status;
+}
+
+json_t *sync_merge(uint32_t *conflicts_out, const json_t *base, const json_t *local,
+                   const json_t *remote)
+{
+    struct merge merge;
+    struct merge_input input = {
+        span_of_json(base), {span_of_json(local), span_of_json(remote)}, .lacks_base = !base};
+    merge_init(&merge, NULL);
+    enum weft_status status = base ? merge_texts(&merge, &input) : merge_lines(&merge, input);
+    json_t *text = status ? NULL : json_of_span(span_of_buffer(&merge.text));
+    *conflicts_out = merge.conflicts;
+    merge_finish(&merge);
+    return text;
+}
+
+size_t sync_merge_distance(struct span from, struct span to)
+{
+    struct weft_buffer edits;
+    size_t bytes = 0;
+    weft_buffer_init(&edits, NULL);
+    bool failed = from.size >= INT32_MAX || to.size >= INT32_MAX || diff_words(&edits, from, to);
+    const struct diff_words_edit *all = (const void *)edits.data;
+    for (size_t i = 0; i < edits.size / sizeof(*all); i++)
+        bytes += (size_t)(all[i].old_end - all[i].old_start + (all[i].new_end - all[i].new_start));
+    weft_buffer_finish(&edits);
+    return failed ? SIZE_MAX : bytes;
+}
+
+// --------------------------------------------------------------------------------------- line ends
+
+enum sync_line_ends sync_merge_line_ends(struct span text)
+{
+    unsigned found = 0;
+    for (size_t i = 0; i < text.size; i++)
+        if (text.data[i] == '\n')
+            found |= i > 0 && text.data[i - 1] == '\r' ? SYNC_CRLF : SYNC_LF;
+    return (enum sync_line_ends)found;
+}
+
+json_t *sync_merge_convert(const json_t *text, enum sync_line_ends ends)
+{
+    struct span from = span_of_json(text);
+    struct weft_buffer to;
+    weft_buffer_init(&to, NULL);
+    if (weft_buffer_reserve(&to, 2 * from.size))
+        return NULL;
+    for (size_t i = 0; i < from.size; i++) {
+        if (from.data[i] == '\n' && i > 0 && from.data[i - 1] == '\r')
+            to.size--;
+        if (from.data[i] == '\n' && ends == SYNC_CRLF)
+            to.data[to.size++] = '\r';
+        to.data[to.size++] = from.data[i];
+    }
+    json_t *converted = json_of_span(span_of_buffer(&to));
+    weft_buffer_finish(&to);
+    return converted;
+}
+
+// ------------------------------------------------------------------------------------------- words
+
+/// Adds the words of a text to an object, as keys.
+static void add_words(json_t *words, struct span text)
+{
+    for (size_t start = 0, end = 0; end <= text.size; end++) {
+        if (end < text.size && (isalpha(text.data[end]) || text.data[end] >= 0x80))
+            continue;
+        if (end - start >= 3)
+            json_object_setn_nocheck(words, (const char *)text.data + start, end - start,
+                                     json_true());
+        start = end + 1;
+    }
+}
+
+bool sync_merge_has_own_words(struct span text, struct span first, struct span second)
+{
+    json_t *words = json_object();
+    add_words(words, first);
+    add_words(words, second);
+    size_t count = json_object_size(words);
+    if (span_begins(text, span_of_text("\xef\xbb\xbf"))) // a byte order mark
+        text = (struct span){text.data + 3, text.size - 3};
+    add_words(words, text);
+    bool has_own = json_object_size(words) > count;
+    json_decref(words);
+    return has_own;
+}

@@ -1,0 +1,652 @@
+// SPDX-License-Identifier: MIT
+// Decides which file belongs to which document. A record binds the two. Without one, a document's
+// file is at the `path` in its data, or else at its name. So a file that moves keeps its document,
+// and other folders move their files too.
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "codec/record.h"
+#include "io/system/clock.h"
+#include "programs/sync/sync.h"
+#include "programs/sync/sync_images.h"
+#include "programs/sync/sync_merge.h"
+
+#define TITLE_BYTES_MAX 200
+#define RANDOM_LENGTH 22 // "d-" and 20 digits, as the editor page makes them
+// How long a file must be missing before it counts as removed or moved: in a single run with
+// --delete, with --watch, and with --watch but without inotify, which may miss that it was back.
+#define GONE_MS 1000
+#define WATCH_GONE_MS 3000
+#define POLL_GONE_MS 30000
+#define SPARE_PATH "weft is moving this file" // for a moment, so that files can swap their names
+#define COMPARISONS_MAX 2000 // of missing files with new ones that are not the same
+#define DELETIONS_MS 60000   // deletions with shorter pauses between them count together
+
+static const char *path_of(const struct sync *sync, const char *name)
+{
+    return sync_string(json_object_get(sync->entries, name), "path");
+}
+
+static bool has_file(const struct sync *sync, const char *path)
+{
+    return json_object_get(sync->scan.files, path) != NULL;
+}
+
+static bool is_trashed(const json_t *row)
+{
+    return json_is_true(json_object_get(row, "trashed"));
+}
+
+static bool is_rich(const json_t *row)
+{
+    const char *kind = sync_string(row, "kind");
+    return kind && strcmp(kind, "rich") == 0;
+}
+
+static const char *leaf_of(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash ? slash + 1 : path;
+}
+
+/// Writes the name that goes with a path.
+/// @return false if that is no valid name.
+static bool name_of(char name_out[SYNC_NAME_BYTES], const struct sync *sync, const char *path)
+{
+    return snprintf(name_out, SYNC_NAME_BYTES, "%s%s", sync->prefix, path) < SYNC_NAME_BYTES &&
+           record_name_valid(span_of_text(name_out));
+}
+
+/// Returns whether this pass must leave a document alone, because too little is known about it.
+static bool is_unknown(const struct sync *sync, const char *name)
+{
+    return slot_set_has(&sync->unlisted, slot_of(span_of_text(name))) ||
+           json_object_get(sync->failed, name);
+}
+
+/// Replaces a document's entry.
+/// @param entry Taken; NULL: none.
+static void set_entry(struct sync *sync, const char *name, json_t *entry)
+{
+    if (path_of(sync, name))
+        json_object_del(sync->owners, path_of(sync, name));
+    if (!entry) {
+        json_object_del(sync->entries, name);
+        return;
+    }
+    json_object_set_new(sync->owners, sync_string(entry, "path"), json_string(name));
+    json_object_set_new(sync->entries, name, entry);
+}
+
+void sync_pairs_reload(struct sync *sync, const char *name)
+{
+    set_entry(sync, name, sync_folder_summarize(sync_folder_load(&sync->folder, name)));
+}
+
+/// Says that a file is left out by default, and how to change that.
+static void report_skipped(struct sync *sync, const char *path)
+{
+    sync_report(sync, EXIT_FINE, path,
+                "skipped: this looks like a secret or like installed packages; to sync it, name "
+                "it in .gitignore after a \"!\"");
+}
+
+/// Writes the hash of a file's text; "" if it has none.
+static void hash_file(char hash_out[SYNC_FOLDER_HASH_SIZE], struct sync *sync, const char *path)
+{
+    json_t *text = NULL;
+    hash_out[0] = '\0';
+    if (sync_folder_read(&text, &sync->folder, path, NULL) == 0 && text)
+        sync_folder_hash(hash_out, text);
+    json_decref(text);
+}
+
+// ------------------------------------------------------------------------------------ what changed
+
+static uint64_t gone_ms(const struct sync *sync)
+{
+    if (!sync->watches)
+        return sync->deletes ? GONE_MS : 0;
+    return sync->scan.notify_fd >= 0 ? WATCH_GONE_MS : POLL_GONE_MS;
+}
+
+static void collect_missing(struct sync *sync)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+    const char *name;
+    json_t *value;
+    json_object_foreach(sync->missing, name, value)
+    {
+        sync_mark(sync->due, name);
+    }
+    sync->wake_ms = UINT64_MAX;
+    json_object_foreach(sync->due, name, value)
+    {
+        const char *path = path_of(sync, name);
+        if (!path || has_file(sync, path) || sync_scan_ignores(&sync->scan, path)) {
+            json_object_del(sync->missing, name);
+            continue;
+        }
+        if (!json_object_get(sync->missing, name) || json_object_get(sync->scan.changed, path))
+            json_object_set_new(sync->missing, name, json_integer((json_int_t)now_ms));
+        uint64_t end_ms =
+            (uint64_t)json_integer_value(json_object_get(sync->missing, name)) + gone_ms(sync);
+        if (end_ms > now_ms && (sync->wake_ms == UINT64_MAX || end_ms > sync->wake_ms))
+            sync->wake_ms = end_ms;
+    }
+}
+
+void sync_pairs_collect(struct sync *sync)
+{
+    const char *key;
+    json_t *value;
+    bool has_image = false;
+    json_object_foreach(sync->scan.changed, key, value)
+    {
+        const char *owner = sync_string(sync->owners, key);
+        sync_mark(owner ? sync->due : sync->fresh, owner ? owner : key);
+        has_image |= sync_images_is_image(span_of_text(key));
+    }
+    json_object_foreach(has_image ? sync->entries : NULL, key, value)
+    {
+        if (sync_images_any_in(sync->scan.changed, value))
+            sync_mark(sync->due, key);
+    }
+    json_object_foreach(sync->fresh, key, value)
+    {
+        char name[SYNC_NAME_BYTES];
+        if (name_of(name, sync, key) && json_object_get(sync->rows, name))
+            sync_mark(sync->due, name);
+    }
+    json_object_foreach(sync->scan.skipped, key, value)
+    {
+        report_skipped(sync, key);
+    }
+    collect_missing(sync);
+    json_object_clear(sync->scan.skipped);
+    json_object_clear(sync->scan.changed);
+}
+
+// ------------------------------------------------------------------------------------------- moves
+
+/// Returns the path in a document's data; NULL if it has none in this folder.
+static const char *wanted_path(const struct sync *sync, const char *name)
+{
+    const char *path =
+        sync_string(json_object_get(json_object_get(sync->rows, name), "data"), "path");
+    size_t length = strlen(sync->prefix);
+    return path && strncmp(path, sync->prefix, length) == 0 && sync_folder_allows(path + length) &&
+                   record_name_valid(span_of_text(path))
+               ? path + length
+               : NULL;
+}
+
+/// Records that a document's file is at another path.
+/// @param is_local Whether the document has yet to learn that.
+static bool record_move(struct sync *sync, const char *name, const char *path, bool is_local)
+{
+    json_t *record = sync_folder_load(&sync->folder, name);
+    json_object_set_new(record, "path", json_string(path));
+    if (is_local)
+        json_object_set_new(record, "moved", json_true());
+    int error = record ? sync_folder_save(&sync->folder, record) : 0;
+    if (error || !record) {
+        sync_report(sync, EXIT_REFUSED, path, error ? strerror(error) : "its record is damaged");
+        json_decref(record);
+        return false;
+    }
+    set_entry(sync, name, sync_folder_summarize(record));
+    json_object_del(sync->missing, name);
+    sync_mark(sync->due, name);
+    sync->moved += strcmp(path, SPARE_PATH) != 0;
+    return true;
+}
+
+/// Returns where a file has to move, because its document has got that path in another folder;
+/// otherwise NULL.
+static const char *destination_of(const struct sync *sync, const char *name)
+{
+    const char *from = path_of(sync, name);
+    const char *to = wanted_path(sync, name);
+    return !from || !to || strcmp(from, to) == 0 || sync_scan_ignores(&sync->scan, to) ||
+                   json_object_get(json_object_get(sync->entries, name), "moved") ||
+                   (!has_file(sync, from) && !has_file(sync, to))
+               ? NULL
+               : to;
+}
+
+/// Returns whether files are in each other's way, in a circle that includes this document's.
+static bool is_in_circle(const struct sync *sync, const char *name)
+{
+    const char *other = name;
+    for (size_t left = json_object_size(sync->due); other && left > 0; left--) {
+        const char *to = has_file(sync, path_of(sync, other)) ? destination_of(sync, other) : NULL;
+        other = to ? sync_string(sync->owners, to) : NULL;
+        if (other && strcmp(other, name) == 0)
+            return true;
+    }
+    return false;
+}
+
+/// Moves a file to the path that its document has got in another folder.
+/// @param is_last Whether to report what is in the way. It may still move.
+/// @return Whether the file has moved.
+static bool follow_document(struct sync *sync, const char *name, bool is_last)
+{
+    const char *from = path_of(sync, name);
+    const char *to = destination_of(sync, name);
+    if (!to)
+        return false;
+    size_t length = strlen(from);
+    bool becomes_folder = strncmp(to, from, length) == 0 && to[length] == '/';
+    if (becomes_folder ? has_file(sync, from) : is_in_circle(sync, name))
+        to = SPARE_PATH;
+    bool is_free = !json_object_get(sync->owners, to) &&
+                   (!has_file(sync, from) || sync_folder_move(&sync->folder, from, to) == 0);
+    if (!is_free) {
+        char message[400];
+        snprintf(message, sizeof(message), "not moved to %.300s: another file is in the way", to);
+        if (is_last) {
+            sync_report(sync, EXIT_FINE, from, message);
+            sync_mark(sync->blocked, name);
+        }
+        return false;
+    }
+    json_object_del(sync->scan.files, from);
+    json_object_set_new(sync->scan.files, to, json_integer(0));
+    return record_move(sync, name, to, false);
+}
+
+static void follow_documents(struct sync *sync)
+{
+    const char *name;
+    json_t *value;
+    json_object_update(sync->due, sync->blocked);
+    json_object_clear(sync->blocked);
+    for (bool is_last = false;;) {
+        bool has_moved = false;
+        json_object_foreach(sync->due, name, value)
+        {
+            has_moved |= follow_document(sync, name, is_last);
+        }
+        if (is_last)
+            return;
+        is_last = !has_moved;
+    }
+}
+
+/// Returns whether a document may be given another path.
+static bool may_move(const struct sync *sync, const char *name)
+{
+    const json_t *row = json_object_get(sync->rows, name);
+    return row ? !is_trashed(row) : is_unknown(sync, name);
+}
+
+/// Returns whether a file has no document, and could get one.
+static bool is_new_text(const struct sync *sync, const char *path)
+{
+    char name[SYNC_NAME_BYTES];
+    return !json_object_get(sync->owners, path) && name_of(name, sync, path) &&
+           !sync_images_is_image(span_of_text(path));
+}
+
+/// Returns a map from the path of each new text file to its text.
+/// @param paths_by_hash Gets the set of those paths for the hash of each text.
+static json_t *read_fresh_files(json_t *paths_by_hash, struct sync *sync)
+{
+    json_t *texts = json_object();
+    const char *path;
+    json_t *value;
+    json_object_foreach(sync->fresh, path, value)
+    {
+        char hash[SYNC_FOLDER_HASH_SIZE];
+        json_t *text;
+        if (!is_new_text(sync, path) || sync_folder_read(&text, &sync->folder, path, NULL) != 0 ||
+            !text)
+            continue;
+        sync_folder_hash(hash, text);
+        if (!json_object_get(paths_by_hash, hash))
+            json_object_set_new(paths_by_hash, hash, json_object());
+        sync_mark(json_object_get(paths_by_hash, hash), path);
+        json_object_set_new(texts, path, text);
+    }
+    return texts;
+}
+
+/// Returns the new file that is most like a missing one, or NULL. Less has to be the same if it has
+/// kept its name.
+/// @param candidates Its keys are paths in `texts`.
+/// @param comparisons How many are left; NULL: the candidates have the same text.
+static const char *find_moved(struct sync *sync, const char *name, json_t *candidates,
+                              const json_t *texts, size_t *comparisons)
+{
+    json_t *record = sync_folder_load(&sync->folder, name);
+    struct span old = span_of_json(json_object_get(record, "text"));
+    const char *best = NULL;
+    const char *path;
+    json_t *value;
+    double best_margin = 0;
+    json_object_foreach(json_object_get(record, "text") ? candidates : NULL, path, value)
+    {
+        struct span text = span_of_json(json_object_get(texts, path));
+        bool keeps_name = strcmp(leaf_of(path), leaf_of(path_of(sync, name))) == 0;
+        if (json_object_get(sync->owners, path) ||
+            (!keeps_name && (old.size == 0 || (comparisons && *comparisons == 0))))
+            continue;
+        size_t distance = comparisons ? sync_merge_distance(old, text) : 0;
+        if (comparisons && *comparisons > 0)
+            --*comparisons;
+        double margin =
+            (keeps_name ? 0.7 : 0.3) - (double)distance / (double)(old.size + text.size + 1);
+        if (margin > best_margin)
+            best = path, best_margin = margin;
+    }
+    json_decref(record);
+    return best;
+}
+
+/// Follows files that have taken each other's places, beginning with the one that is at `start`
+/// now. Either that path is new and the last of them has left its own empty, or they form a circle.
+/// @param names Of the documents whose files have changed, by the hashes of their former texts.
+/// @param hashes Of those files and of the new ones, by their paths.
+static void follow_chain(struct sync *sync, json_t *names, const json_t *hashes, const char *start)
+{
+    json_t *moves = json_object(); // name -> path, in an order in which each path is free
+    const char *path = start;
+    const char *name = NULL;
+    bool is_circle = false;
+    while (!is_circle && sync_string(hashes, path) &&
+           (name = sync_string(names, sync_string(hashes, path))) &&
+           !json_object_get(moves, name)) {
+        json_object_set_new(moves, name, json_string(path));
+        path = path_of(sync, name);
+        is_circle = strcmp(path, start) == 0;
+    }
+    bool follows = json_object_size(moves) > 1 &&
+                   (is_circle ? record_move(sync, name, SPARE_PATH, true)
+                              : !json_object_get(sync->owners, start) && !has_file(sync, path));
+    json_t *to;
+    json_object_foreach(follows ? moves : NULL, name, to)
+    {
+        json_object_del(names, sync_string(hashes, json_string_value(to)));
+        if (!record_move(sync, name, json_string_value(to), true))
+            break;
+    }
+    json_decref(moves);
+}
+
+/// Follows unchanged files that were renumbered, or have swapped their names.
+static void follow_chains(struct sync *sync)
+{
+    json_t *names = json_object();
+    json_t *hashes = json_object();
+    char hash[SYNC_FOLDER_HASH_SIZE];
+    const char *key;
+    json_t *value;
+    json_object_foreach(json_object_size(sync->due) > 1 ? sync->due : NULL, key, value)
+    {
+        const char *former = sync_string(json_object_get(sync->entries, key), "hash");
+        if (!former || !may_move(sync, key))
+            continue;
+        hash_file(hash, sync, path_of(sync, key));
+        if (strcmp(hash, former) == 0)
+            continue;
+        json_object_set_new(names, former, json_string(key));
+        if (hash[0] != '\0')
+            json_object_set_new(hashes, path_of(sync, key), json_string(hash));
+    }
+    json_object_foreach(json_object_size(hashes) > 0 ? sync->fresh : NULL, key, value)
+    {
+        if (!is_new_text(sync, key))
+            continue;
+        hash_file(hash, sync, key);
+        json_object_set_new(hashes, key, json_string(hash));
+    }
+    json_object_foreach(hashes, key, value)
+    {
+        follow_chain(sync, names, hashes, key);
+    }
+    json_decref(names);
+    json_decref(hashes);
+}
+
+/// Finds the missing files among the new ones: first those that are the same, then similar ones.
+static void follow_files(struct sync *sync)
+{
+    json_t *paths_by_hash = json_object();
+    json_t *texts = read_fresh_files(paths_by_hash, sync);
+    json_t *missing = json_copy(sync->missing);
+    size_t comparisons = COMPARISONS_MAX;
+    const char *name;
+    json_t *value;
+    for (int is_similar = 0; is_similar < 2 && json_object_size(texts) > 0; is_similar++) {
+        json_object_foreach(missing, name, value)
+        {
+            const char *hash = sync_string(json_object_get(sync->entries, name), "hash");
+            if (!hash || !json_object_get(sync->missing, name) || !may_move(sync, name))
+                continue;
+            const char *path =
+                is_similar
+                    ? find_moved(sync, name, texts, texts, &comparisons)
+                    : find_moved(sync, name, json_object_get(paths_by_hash, hash), texts, NULL);
+            if (path)
+                record_move(sync, name, path, true);
+        }
+    }
+    json_decref(paths_by_hash);
+    json_decref(texts);
+    json_decref(missing);
+}
+
+// --------------------------------------------------------------------------------------- new pairs
+
+static void add_pair(struct sync *sync, const char *name, const char *path)
+{
+    enum sync_ignored ignored = sync_scan_ignores(&sync->scan, path);
+    if (ignored == SYNC_IGNORED_BY_DEFAULT)
+        report_skipped(sync, path);
+    if (ignored)
+        return;
+    if (json_object_get(sync->owners, path)) {
+        sync_report(sync, EXIT_FINE, name, "skipped: another document's file has this name");
+        return;
+    }
+    set_entry(sync, name, json_pack("{ss}", "path", path));
+    sync_mark(sync->due, name);
+}
+
+/// Returns the random end of a name that the editor page has made up, or NULL.
+static const char *random_part(const char *name)
+{
+    size_t length = strlen(name);
+    const char *part = name + (length < RANDOM_LENGTH ? 0 : length - RANDOM_LENGTH);
+    return strncmp(part, "d-", 2) == 0 &&
+                   strspn(part + 2, "0123456789abcdefghjkmnpqrstvwxyz") == RANDOM_LENGTH - 2
+               ? part
+               : NULL;
+}
+
+/// Pairs a document that has a random name with the file TITLE.md, or "TITLE (RANDOM).md".
+/// @param own The path that goes with its name.
+static void add_titled_pair(struct sync *sync, const char *name, const char *own, const json_t *row)
+{
+    const char *random = random_part(own);
+    const char *given = sync_string(row, "title");
+    char title[TITLE_BYTES_MAX + 1];
+    char path[PATH_MAX];
+    char other[SYNC_NAME_BYTES];
+    given = given ? given + strspn(given, ". ") : "";
+    size_t size = strnlen(given, TITLE_BYTES_MAX);
+    while (size > 0 && (given[size] & 0xc0) == 0x80)
+        size--;
+    snprintf(title, sizeof(title), "%.*s", size > 0 ? (int)size : 8, size > 0 ? given : "Untitled");
+    for (char *c = title; *c != '\0'; c++)
+        *c = (unsigned char)*c < ' ' || *c == '/' || *c == 0x7f ? '-' : *c;
+    int folder = (int)(random - own);
+    snprintf(path, sizeof(path), "%.*s%s.md", folder, own, title);
+    if (json_object_get(sync->owners, path) || has_file(sync, path) ||
+        (name_of(other, sync, path) && json_object_get(sync->rows, other)))
+        snprintf(path, sizeof(path), "%.*s%s (%s).md", folder, own, title, random + 2);
+    add_pair(sync, name, sync_folder_allows(path) ? path : own);
+}
+
+/// Where a document's path comes from. If two want the same one, the earlier kind gets it.
+enum claim { BY_NAME, BY_DATA, BY_TITLE, CLAIMS };
+
+/// Pairs the documents of one kind that have no record.
+static void pair_documents(struct sync *sync, enum claim claim)
+{
+    const char *name;
+    json_t *value;
+    json_object_foreach(sync->due, name, value)
+    {
+        const json_t *row = json_object_get(sync->rows, name);
+        if (!row || path_of(sync, name) || is_trashed(row) || slot_is_shared(span_of_text(name)) ||
+            is_unknown(sync, name))
+            continue;
+        const char *wanted = wanted_path(sync, name);
+        const char *own = name + strlen(sync->prefix);
+        bool is_titled = random_part(own) && !has_file(sync, own) &&
+                         (json_object_get(row, "title") || is_rich(row));
+        if (claim != (wanted ? BY_DATA : is_titled ? BY_TITLE : BY_NAME))
+            continue;
+        if (wanted && !json_object_get(sync->owners, wanted))
+            add_pair(sync, name, wanted);
+        else if (!sync_folder_allows(own))
+            sync_report(sync, EXIT_FINE, name, "skipped: this is no name for a visible file");
+        else if (is_titled)
+            add_titled_pair(sync, name, own, row);
+        else
+            add_pair(sync, name, own);
+    }
+}
+
+/// Returns whether a name belongs to a document whose file is elsewhere.
+static bool is_taken(const struct sync *sync, const char *name)
+{
+    const json_t *row = json_object_get(sync->rows, name);
+    return path_of(sync, name) || (row && !is_trashed(row) && !is_unknown(sync, name));
+}
+
+/// Pairs a new file with its name, or with "NAME (2).md" if the file of that name has moved away.
+static void pair_file(struct sync *sync, const char *path)
+{
+    char name[SYNC_NAME_BYTES];
+    char numbered[PATH_MAX + 16];
+    const char *dot = strrchr(leaf_of(path), '.');
+    int stem = (int)(dot ? (size_t)(dot - path) : strlen(path));
+    bool is_valid = name_of(name, sync, path);
+    for (unsigned number = 2; is_valid && is_taken(sync, name); number++) {
+        snprintf(numbered, sizeof(numbered), "%.*s (%u)%s", stem, path, number, path + stem);
+        is_valid = name_of(name, sync, numbered);
+    }
+    if (!is_valid)
+        sync_report(sync, EXIT_FINE, path, "skipped: this is no name for a document");
+    else if (!is_unknown(sync, name))
+        add_pair(sync, name, path);
+}
+
+static void pair_files(struct sync *sync)
+{
+    const char *path;
+    json_t *value;
+    json_object_foreach(sync->fresh, path, value)
+    {
+        if (has_file(sync, path) && !json_object_get(sync->owners, path) &&
+            !sync_images_is_image(span_of_text(path)))
+            pair_file(sync, path);
+    }
+    json_object_clear(sync->fresh);
+}
+
+// ---------------------------------------------------------------------------------------- deleting
+
+/// Returns whether --delete would delete the document of a pair, or its file.
+static bool would_delete(struct sync *sync, const struct sync_pair *pair)
+{
+    const json_t *entry = json_object_get(sync->entries, pair->name);
+    bool has_document = pair->row && !is_trashed(pair->row);
+    char hash[SYNC_FOLDER_HASH_SIZE];
+    if (!sync_string(entry, "hash") || has_document == pair->has_file)
+        return false;
+    if (has_document) // the list may lack its digest
+        return !json_object_get(pair->row, "digest") ||
+               json_equal(json_object_get(pair->row, "digest"), json_object_get(entry, "digest"));
+    hash_file(hash, sync, pair->path);
+    return strcmp(hash, sync_string(entry, "hash")) == 0;
+}
+
+/// Takes out the pairs that would be deleted, if they are most of the folder.
+/// @param total The number of files that were synced before.
+/// @return How many pairs are left.
+static size_t hold_deletions(struct sync *sync, struct sync_pair *pairs, size_t count, size_t total)
+{
+    size_t kept = count;
+    for (size_t i = count; i-- > 0;) {
+        struct sync_pair pair = pairs[i];
+        if (would_delete(sync, &pair)) {
+            pairs[i] = pairs[--kept];
+            pairs[kept] = pair;
+        }
+    }
+    uint64_t now_ms = clock_monotonic_ms();
+    size_t recent = now_ms < sync->deletion_ms + DELETIONS_MS ? sync->recent_deletions : 0;
+    size_t files = 0;
+    for (size_t i = kept; i < count; i++)
+        files += pairs[i].has_file;
+    size_t most = recent + (files > count - kept - files ? files : count - kept - files);
+    if (kept == count)
+        return count;
+    if (2 * most <= total + recent || most < (most == total + recent ? 2 : 3)) {
+        sync->recent_deletions = most;
+        sync->deletion_ms = now_ms;
+        return count;
+    }
+    sync->deletion_ms = now_ms;
+    sync->recent_deletions = recent;
+    sync_report(sync, EXIT_REFUSED, sync->directory,
+                "stopped before deleting most of the files or documents; pass --delete-many to "
+                "delete them, or leave out --delete to keep them");
+    return kept;
+}
+
+size_t sync_pairs_make(struct sync_pair **pairs_out, struct sync *sync)
+{
+    bool is_waiting = sync->wake_ms != UINT64_MAX; // a new file may be an editor's backup
+    size_t total = json_object_size(sync->entries);
+    follow_chains(sync); // first, because another folder may have made the same moves
+    follow_documents(sync);
+    for (enum claim claim = BY_NAME; claim < CLAIMS; claim++)
+        pair_documents(sync, claim);
+    if (!is_waiting && json_object_size(sync->missing) > 0)
+        follow_files(sync);
+    if (!is_waiting)
+        pair_files(sync);
+    struct sync_pair *pairs =
+        sync_folder_allocate((json_object_size(sync->due) + 1) * sizeof(*pairs));
+    size_t count = 0;
+    const char *name;
+    json_t *value;
+    json_object_foreach(sync->due, name, value)
+    {
+        const char *path = path_of(sync, name);
+        json_t *row = json_object_get(sync->rows, name);
+        if (!path || is_unknown(sync, name) || (is_waiting && json_object_get(sync->missing, name)))
+            continue;
+        if (!sync_scan_ignores(&sync->scan, path))
+            pairs[count++] =
+                (struct sync_pair){json_object_iter_key(json_object_iter_at(sync->entries, name)),
+                                   path,
+                                   row,
+                                   has_file(sync, path),
+                                   is_rich(row),
+                                   false};
+        else if (!row && sync_folder_forget(&sync->folder, name) == 0)
+            set_entry(sync, name, NULL);
+    }
+    json_object_clear(sync->due);
+    *pairs_out = pairs;
+    return sync->deletes && !sync->deletes_many ? hold_deletions(sync, pairs, count, total) : count;
+}

@@ -1,0 +1,457 @@
+// SPDX-License-Identifier: MIT
+// One pass of `weft sync`. The first one looks at everything. With --watch, the later ones look
+// only at the documents that the node has named, and at the files that have changed.
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <sodium/randombytes.h>
+
+#include "io/system/clock.h"
+#include "programs/cli/interrupt.h"
+#include "programs/cli/source/shards.h"
+#include "programs/sync/sync.h"
+#include "programs/sync/sync_images.h"
+
+#define THREADS 16            // their edits share the node's writes to disk, and ours
+#define PASS_RETRIES_MAX 1000 // for all requests together
+#define RETRIES_MAX 60        // a node takes 3 s to find out that no other node has a version
+#define PAUSE_US 100000
+#define NOTICES_MAX 100 // beyond this, the whole list is cheaper than one row for each
+#define PROBES_MAX 8
+
+static void print_line(struct sync *sync, enum exit_code code, const char *subject,
+                       const char *message, bool once)
+{
+    char line[600];
+    snprintf(line, sizeof(line), "%.300s: %s", subject, message);
+    for (char *c = line; *c != '\0'; c++)
+        *c = (unsigned char)*c < ' ' ? '?' : *c;
+    pthread_mutex_lock(&sync->lock);
+    if (code != EXIT_FINE)
+        sync->code = code;
+    if (!json_object_get(sync->reported, line))
+        print_error(code, "%s", line);
+    if (once)
+        json_object_set_new_nocheck(sync->reported, line, json_true());
+    pthread_mutex_unlock(&sync->lock);
+}
+
+void sync_report(struct sync *sync, enum exit_code code, const char *subject, const char *message)
+{
+    print_line(sync, code, subject, message, true);
+}
+
+void sync_print(struct sync *sync, const char *subject, const char *message)
+{
+    print_line(sync, EXIT_FINE, subject, message, false);
+}
+
+void sync_new_session(struct sync *sync)
+{
+    uint64_t session;
+    randombytes_buf(&session, sizeof(session));
+    sync->session = session;
+}
+
+bool sync_call(struct sync *sync, struct remote *remote, const struct remote_request *request)
+{
+    for (int i = 0;; i++) {
+        int code = sync->stopped ? sync->code : remote_call(remote, request);
+        if (code != EXIT_FINE) {
+            sync->code = code;
+            sync->stopped = true;
+            return false;
+        }
+        if (remote->status != 503) {
+            sync->retries += i; // waiting has helped
+            return true;
+        }
+        if (i == RETRIES_MAX || sync->retries-- <= 0)
+            return true;
+        usleep(PAUSE_US);
+    }
+}
+
+void sync_report_refusal(struct sync *sync, const struct remote *remote, const char *subject)
+{
+    char detail[REMOTE_DETAIL_BYTES];
+    char message[240];
+    long status = remote->status;
+    remote_problem(detail, remote, "detail");
+    snprintf(message, sizeof(message), "not synced: %ld %s", status,
+             detail[0] != '\0' ? detail : "from something that is not a weft node");
+    sync_report(sync, status >= 502 && status <= 504 ? EXIT_UNREACHABLE : EXIT_REFUSED, subject,
+                message);
+    if (status == 401)
+        sync->stopped = true;
+}
+
+static json_t *json_of_response(const struct remote *remote)
+{
+    return json_loadb((const char *)remote->body.data, remote->body.size, JSON_ALLOW_NUL, NULL);
+}
+
+// ------------------------------------------------------------------------------------- the binding
+
+/// Takes the prefix from the binding, or from the options if there is none.
+static int choose_prefix(struct sync *sync, const json_t *binding)
+{
+    const char *given = sync->given_prefix ? sync->given_prefix : "";
+    const char *bound = sync_string(binding, "prefix");
+    size_t length = strlen(given);
+    if (length + 2 >= sizeof(sync->prefix))
+        return print_error(EXIT_USAGE, "--prefix is too long");
+    if (!bound && json_object_size(sync->entries) > 0)
+        bound = ""; // 0.10 has synced all documents
+    snprintf(sync->prefix, sizeof(sync->prefix), "%s%s", given,
+             length > 0 && given[length - 1] != '/' ? "/" : "");
+    if (bound && sync->given_prefix && strcmp(bound, sync->prefix) != 0)
+        return print_error(EXIT_REFUSED, "%.200s syncs the prefix \"%.200s\"; use another folder",
+                           sync->directory, bound);
+    if (bound)
+        snprintf(sync->prefix, sizeof(sync->prefix), "%s", bound);
+    return EXIT_FINE;
+}
+
+/// Returns whether the cluster knows a version that the folder has. 0.10 has not recorded an id.
+static bool knows_records(struct sync *sync, struct remote *remote)
+{
+    const char *name;
+    json_t *entry;
+    int probes = 0;
+    json_object_foreach(sync->entries, name, entry)
+    {
+        const char *version = sync_string(entry, "version");
+        struct remote_request request = {.path = {"/v1/docs/", name, "?base=", version}};
+        if (!version)
+            continue;
+        if (probes++ == PROBES_MAX || !sync_call(sync, remote, &request))
+            return false;
+        if (remote->status == 200 ||
+            (remote->status == 410 && !remote_is(remote, 410, "unknown_base")))
+            return true;
+    }
+    return probes == 0;
+}
+
+static bool has_id(const json_t *members, const json_t *id)
+{
+    const json_t *aliases = json_object_get(members, "aliases");
+    bool found = json_equal(json_object_get(members, "cluster"), id);
+    for (size_t i = 0; i < json_array_size(aliases); i++)
+        found |= json_equal(json_array_get(aliases, i), id);
+    return found;
+}
+
+/// Makes sure that the node belongs to the folder's cluster, and binds a new folder to it.
+static int bind_cluster(struct sync *sync, struct remote *remote, const json_t *binding,
+                        const json_t *members)
+{
+    const json_t *bound = json_object_get(binding, "cluster");
+    const json_t *id = json_object_get(members, "cluster");
+    bool is_same = !id || (bound ? has_id(members, bound) : knows_records(sync, remote));
+    if (sync->stopped)
+        return sync->code;
+    if (!is_same && !sync->changes_cluster)
+        return print_error(EXIT_REFUSED,
+                           "%.200s was synced with another cluster; check the URL, or pass "
+                           "--new-cluster to upload all files to this one",
+                           sync->directory);
+    const char *name;
+    json_t *entry;
+    int error = 0;
+    if (!is_same) {
+        json_object_foreach(sync->entries, name, entry)
+        {
+            error = error ? error : sync_folder_forget(&sync->folder, name);
+        }
+        json_object_clear(sync->entries);
+    }
+    sync->changes_cluster = false;
+    json_t *wanted =
+        json_pack("{sO* ss}", "cluster", is_same && bound ? bound : id, "prefix", sync->prefix);
+    if (!error && !json_equal(wanted, binding))
+        error = wanted ? sync_folder_save_binding(&sync->folder, wanted) : EILSEQ;
+    json_decref(wanted);
+    return error ? print_error(EXIT_REFUSED, "%.200s: %s", sync->directory, strerror(error))
+                 : EXIT_FINE;
+}
+
+static int check_binding(struct sync *sync, struct remote *remote)
+{
+    struct remote_request request = {.path = {"/v1/cluster/members"}, .subject = "the cluster"};
+    json_t *binding = sync_folder_load_binding(&sync->folder);
+    json_t *members = NULL;
+    int code = choose_prefix(sync, binding);
+    for (int i = 0; code == EXIT_FINE && !sync_string(members, "cluster"); i++) {
+        json_decref(members);
+        members = NULL;
+        if (i > 0)
+            usleep(PAUSE_US); // a new node asks the others for the id
+        if (!sync_call(sync, remote, &request))
+            code = sync->code;
+        else if (remote->status == 401 || remote->status == 403)
+            break; // whoever may not read this cannot write either
+        else if (remote->status != 200)
+            code = remote_refusal(remote, &request);
+        else if (!(members = json_of_response(remote)) || i == RETRIES_MAX)
+            code = print_error(EXIT_UNREACHABLE, "%s: the cluster has no id yet", remote->where);
+    }
+    if (code == EXIT_FINE)
+        code = bind_cluster(sync, remote, binding, members);
+    json_decref(binding);
+    json_decref(members);
+    return code;
+}
+
+// ---------------------------------------------------------------------------------------- the list
+
+struct listing {
+    struct sync *sync;
+    const char *only; // a name, or NULL
+};
+
+enum { LIST_ENDED = -1 };
+
+static int add_row(void *context, json_t *row)
+{
+    const struct listing *listing = context;
+    const char *name = sync_string(row, "name");
+    if (name && (!listing->only || strcmp(name, listing->only) == 0)) {
+        json_object_set(listing->sync->rows, name, row);
+        sync_mark(listing->sync->due, name);
+    }
+    return listing->only ? LIST_ENDED : EXIT_FINE;
+}
+
+/// Adds all rows, or only one. A shard that does not answer makes the pass fail, but not stop.
+static int list_documents(struct sync *sync, struct remote *remote, const char *only)
+{
+    struct listing listing = {sync, only};
+    struct shards_list list = {.path = only ? "/v1/docs?limit=1&prefix="
+                                            : "/v1/docs?limit=1000&prefix=",
+                               .value = only ? only : sync->prefix,
+                               .subject = "the list of documents",
+                               .rows = "documents",
+                               .name = "name",
+                               .only = only,
+                               .order = SHARDS_BY_CURSOR,
+                               .visit = add_row,
+                               .context = &listing};
+    int code = shards_list(&list, remote);
+    if (!list.is_partial || only)
+        return code == LIST_ENDED ? EXIT_FINE : code;
+    sync->unlisted = list.missing;
+    sync->code = code;
+    return EXIT_FINE;
+}
+
+/// Makes everything due.
+static int read_everything(struct sync *sync, struct remote *remote)
+{
+    json_t *maps[] = {sync->rows, sync->entries, sync->owners, sync->notices, sync->failed};
+    const char *key;
+    json_t *value;
+    for (size_t i = 0; i < sizeof(maps) / sizeof(maps[0]); i++)
+        json_object_clear(maps[i]);
+    sync->unlisted = (struct slot_set){0};
+    int error = sync_folder_list_records(&sync->folder, sync->entries);
+    if (error)
+        return print_error(EXIT_REFUSED, "%.200s: %s", sync->directory, strerror(error));
+    int code = check_binding(sync, remote);
+    if (code != EXIT_FINE)
+        return code;
+    json_object_foreach(sync->entries, key, value)
+    {
+        json_object_set_new(sync->owners, sync_string(value, "path"), json_string(key));
+        sync_mark(sync->due, key);
+    }
+    sync->scan.due_ms = 0;
+    sync_scan_update(&sync->scan);
+    json_object_foreach(sync->scan.files, key, value)
+    {
+        sync_mark(sync->fresh, key);
+    }
+    return list_documents(sync, remote, NULL);
+}
+
+static int read_changes(struct sync *sync, struct remote *remote)
+{
+    const char *name;
+    json_t *value;
+    int code = EXIT_FINE;
+    sync_scan_update(&sync->scan);
+    json_object_foreach(sync->notices, name, value)
+    {
+        json_object_del(sync->rows, name);
+        sync_mark(sync->due, name);
+        code = code == EXIT_FINE ? list_documents(sync, remote, name) : code;
+    }
+    json_object_clear(sync->notices);
+    return code;
+}
+
+// ----------------------------------------------------------------------------------------- threads
+
+/// Pairs that threads take one after the other.
+struct batch {
+    struct sync *sync;
+    void (*handle)(struct sync *sync, struct remote *remote, struct sync_pair *pair);
+    struct sync_pair *pairs;
+    size_t count;
+    atomic_size_t next;
+    size_t done; // under the lock
+};
+
+static void work_with(struct batch *batch, struct remote *remote)
+{
+    for (size_t i; !batch->sync->stopped && !interrupted() && (i = batch->next++) < batch->count;) {
+        batch->handle(batch->sync, remote, &batch->pairs[i]);
+        pthread_mutex_lock(&batch->sync->lock);
+        show_progress(++batch->done, batch->count, "files");
+        pthread_mutex_unlock(&batch->sync->lock);
+    }
+}
+
+static void *work(void *context)
+{
+    struct batch *batch = context;
+    struct remote remote;
+    if (remote_init(&remote, batch->sync->url) == EXIT_FINE)
+        work_with(batch, &remote);
+    remote_finish(&remote);
+    return NULL;
+}
+
+static void run_batch(struct batch *batch, struct remote *remote)
+{
+    pthread_t threads[THREADS - 1];
+    size_t started = 0;
+    show_progress(0, batch->count, "files");
+    while (started < THREADS - 1 && started < batch->count / 4 &&
+           pthread_create(&threads[started], NULL, work, batch) == 0)
+        started++;
+    work_with(batch, remote);
+    while (started > 0)
+        pthread_join(threads[--started], NULL);
+    clear_progress();
+}
+
+// ------------------------------------------------------------------------------------------ a pass
+
+/// Adds those values of a document's data to its row that say where its files are.
+static void fetch_data(struct sync *sync, struct remote *remote, struct sync_pair *pair)
+{
+    struct remote_request request = {.path = {"/v1/docs/", pair->name, "/data"}};
+    if (!sync_call(sync, remote, &request) || remote_is(remote, 404, "no_document"))
+        return;
+    json_t *data = remote->status == 200 ? json_of_response(remote) : NULL;
+    const char *key;
+    json_t *value;
+    void *next;
+    if (!json_is_object(data)) {
+        sync_report_refusal(sync, remote, pair->name);
+        pair->has_failed = true;
+        json_decref(data);
+        return;
+    }
+    json_object_foreach_safe(data, next, key, value)
+    {
+        if (!json_is_string(value) ||
+            (strcmp(key, "path") != 0 && strncmp(key, SYNC_IMAGE_KEY, strlen(SYNC_IMAGE_KEY)) != 0))
+            json_object_del(data, key);
+    }
+    json_object_set_new(pair->row, "data", data);
+    json_object_set_new(pair->row, "data_digest", json_string(remote->etag));
+}
+
+/// Gives each row that is due its data. A document whose data is unknown waits for a later pass.
+static void fetch_all_data(struct sync *sync, struct remote *remote)
+{
+    struct batch batch = {.sync = sync, .handle = fetch_data};
+    const char *name;
+    json_t *value;
+    batch.pairs = sync_folder_allocate((json_object_size(sync->due) + 1) * sizeof(*batch.pairs));
+    json_object_foreach(sync->due, name, value)
+    {
+        json_t *row = json_object_get(sync->rows, name);
+        json_t *entry = json_object_get(sync->entries, name);
+        if (!row || json_object_get(row, "data") || json_is_true(json_object_get(row, "trashed")))
+            continue;
+        if (json_equal(json_object_get(row, "digest"), json_object_get(entry, "data_digest")))
+            json_object_set(row, "data", json_object_get(entry, "data"));
+        else
+            batch.pairs[batch.count++] = (struct sync_pair){.name = name, .row = row};
+    }
+    run_batch(&batch, remote);
+    for (const struct sync_pair *pair = batch.pairs; pair < batch.pairs + batch.count; pair++)
+        if (pair->has_failed)
+            json_object_set_new(sync->failed, pair->name, json_string(""));
+    free(batch.pairs);
+}
+
+static void sync_due(struct sync *sync, struct remote *remote)
+{
+    struct batch batch = {.sync = sync, .handle = sync_file};
+    const char *path;
+    json_t *error;
+    json_object_foreach(sync->scan.errors, path, error)
+    {
+        sync_report(sync, EXIT_REFUSED, path, strerror((int)json_integer_value(error)));
+    }
+    sync_pairs_collect(sync);
+    uint64_t now_ms = clock_monotonic_ms();
+    if (!sync->watches && sync->wake_ms != UINT64_MAX) { // an editor may be saving that file
+        usleep(sync->wake_ms > now_ms ? (useconds_t)(sync->wake_ms - now_ms + 1) * 1000 : 0);
+        sync_scan_update(&sync->scan);
+        sync_pairs_collect(sync);
+    }
+    fetch_all_data(sync, remote);
+    if (sync->stopped || interrupted())
+        return;
+    batch.count = sync_pairs_make(&batch.pairs, sync);
+    run_batch(&batch, remote);
+    for (struct sync_pair *pair = batch.pairs; pair < batch.pairs + batch.count && sync->watches;
+         pair++) {
+        char name[SYNC_NAME_BYTES];
+        snprintf(name, sizeof(name), "%s", pair->name);
+        if (pair->has_failed)
+            json_object_set_new(sync->failed, name, json_string(pair->path));
+        sync_pairs_reload(sync, name);
+    }
+    free(batch.pairs);
+}
+
+int sync_pass(struct sync *sync)
+{
+    struct remote remote;
+    sync->code = EXIT_FINE;
+    sync->stopped = false;
+    sync->retries = PASS_RETRIES_MAX;
+    sync->uploaded = sync->downloaded = sync->deleted = sync->moved = 0;
+    sync->folder = (struct sync_folder){-1, -1};
+    int code = remote_init(&remote, sync->url);
+    int error = code == EXIT_FINE ? sync_folder_open(&sync->folder, sync->directory) : 0;
+    if (error)
+        code = print_error(EXIT_REFUSED, "%.200s: %s", sync->directory, strerror(error));
+    if (code == EXIT_FINE) {
+        // Another process may have synced the folder meanwhile.
+        bool is_known = sync->is_known && sync_folder_stamp(&sync->folder) == sync->records_stamp &&
+                        json_object_size(sync->notices) <= NOTICES_MAX;
+        code = is_known ? read_changes(sync, &remote) : read_everything(sync, &remote);
+    }
+    if (code == EXIT_FINE) {
+        sync_due(sync, &remote);
+        code = sync->code;
+    } else {
+        sync->stopped = true;
+    }
+    sync->is_known = !sync->stopped && slot_set_is_empty(sync->unlisted);
+    sync->records_stamp = sync_folder_stamp(&sync->folder);
+    sync_folder_close(&sync->folder);
+    remote_finish(&remote);
+    return code;
+}

@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: MIT
+// Implements programs/sync/sync_scan.h.
+#include "programs/sync/sync_scan.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/inotify.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <xxhash.h>
+
+#include "io/system/clock.h"
+#include "programs/sync/sync_folder.h"
+
+#define OPEN_FOLDER (O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+#define DEPTH_MAX 128 // of folders; a document's name is too short for more
+#define RESCAN_MS 30000
+#define EVENTS (IN_CREATE | IN_DELETE | IN_MOVE | IN_MODIFY | IN_ATTRIB)
+
+// -------------------------------------------------------------------------------------- .gitignore
+
+// These count only where no .gitignore says anything. An upload of a secret cannot be taken back.
+static const char *const default_rules[] = {
+    "node_modules", "__pycache__", "venv",     "*.env",      "*.key",
+    "*.pem",        "id_rsa",      "id_ecdsa", "id_ed25519",
+};
+
+/// @param name Of the file, relative to `folder_fd`.
+/// @param folder Where its rules apply, from the top of the repository.
+static void read_rules(struct sync_scan *scan, int folder_fd, const char *name, const char *folder)
+{
+    int fd = openat(folder_fd, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    FILE *file = fd < 0 ? NULL : fdopen(fd, "r");
+    char line[PATH_MAX];
+    for (bool is_first = true; file && fgets(line, sizeof(line), file); is_first = false) {
+        size_t length = strcspn(line, "\r\n");
+        while (length > 0 && line[length - 1] == ' ' && (length == 1 || line[length - 2] != '\\'))
+            length--;
+        line[length] = '\0';
+        const char *text = line + (is_first && strncmp(line, "\xef\xbb\xbf", 3) == 0 ? 3 : 0);
+        if (text[0] != '\0' && text[0] != '#')
+            json_array_append_new(scan->rules, json_pack("[oo]", json_string_nocheck(folder),
+                                                         json_string_nocheck(text)));
+    }
+    if (file)
+        fclose(file);
+    else if (fd >= 0)
+        close(fd);
+}
+
+/// Matches part by part. "**" stands for any number of parts.
+static bool matches(const char *pattern, const char *path)
+{
+    char pattern_part[PATH_MAX];
+    char path_part[NAME_MAX + 1];
+    size_t pattern_length = strcspn(pattern, "/");
+    size_t path_length = strcspn(path, "/");
+    const char *pattern_rest = pattern + pattern_length + (pattern[pattern_length] == '/');
+    const char *path_rest = path + path_length + (path[path_length] == '/');
+    if (*pattern == '\0' || *path == '\0')
+        return *pattern == *path;
+    if (pattern_length == 2 && strncmp(pattern, "**", 2) == 0)
+        return *pattern_rest == '\0' || matches(pattern_rest, path) || matches(pattern, path_rest);
+    snprintf(pattern_part, sizeof(pattern_part), "%.*s", (int)pattern_length, pattern);
+    snprintf(path_part, sizeof(path_part), "%.*s", (int)path_length, path);
+    return fnmatch(pattern_part, path_part, 0) == 0 && matches(pattern_rest, path_rest);
+}
+
+/// Applies the last rule that names a path. That of a folder ends with a slash.
+static enum sync_ignored apply_rules(const struct sync_scan *scan, const char *below_root)
+{
+    char path[2 * PATH_MAX];
+    snprintf(path, sizeof(path), "%s%s", scan->above, below_root);
+    size_t length = strlen(path);
+    const char *slash = memrchr(path, '/', length - 1);
+    for (size_t i = json_array_size(scan->rules); i-- > 0;) {
+        const char *folder = json_string_value(json_array_get(json_array_get(scan->rules, i), 0));
+        const char *line = json_string_value(json_array_get(json_array_get(scan->rules, i), 1));
+        const char *pattern = line + (line[0] == '!');
+        const char *last = strrchr(pattern, '/');
+        if (strncmp(path, folder, strlen(folder)) != 0 || length == strlen(folder) ||
+            (last && last[1] == '\0' && path[length - 1] != '/'))
+            continue;
+        bool is_anchored = last && strchr(pattern, '/')[1] != '\0';
+        if (is_anchored ? matches(pattern + (pattern[0] == '/'), path + strlen(folder))
+                        : matches(pattern, slash ? slash + 1 : path))
+            return line[0] == '!' ? SYNC_NOT_IGNORED : SYNC_IGNORED_BY_RULE;
+    }
+    for (size_t i = 0; i < sizeof(default_rules) / sizeof(default_rules[0]); i++)
+        if (matches(default_rules[i], slash ? slash + 1 : path))
+            return SYNC_IGNORED_BY_DEFAULT;
+    return SYNC_NOT_IGNORED;
+}
+
+enum sync_ignored sync_scan_ignores(const struct sync_scan *scan, const char *path)
+{
+    char folder[PATH_MAX];
+    for (const char *end = path; (end = strchr(end, '/')) && end - path < PATH_MAX - 2; end++) {
+        snprintf(folder, sizeof(folder), "%.*s/", (int)(end - path), path);
+        enum sync_ignored ignored = apply_rules(scan, folder);
+        if (ignored)
+            return ignored;
+    }
+    return apply_rules(scan, path);
+}
+
+/// Reads the rules of the repository around the root, unless that ignores the root itself.
+static void read_outer_rules(struct sync_scan *scan)
+{
+    char root[PATH_MAX + 1];
+    char path[PATH_MAX + 32];
+    scan->above[0] = '\0';
+    if (!realpath(scan->root, root))
+        return;
+    size_t length = strlen(root);
+    memcpy(root + length, "/", 2);
+    size_t top = length + 1; // the length of the repository's path, with its slash
+    for (; top > 0; top--) {
+        snprintf(path, sizeof(path), "%.*s.git", (int)top, root);
+        if (root[top - 1] == '/' && access(path, F_OK) == 0)
+            break;
+    }
+    if (top == 0)
+        return;
+    snprintf(path, sizeof(path), "%.*s.git/info/exclude", (int)top, root);
+    read_rules(scan, AT_FDCWD, path, "");
+    for (size_t end = top; end <= length; end += strcspn(root + end, "/") + 1) {
+        char folder[PATH_MAX];
+        snprintf(path, sizeof(path), "%.*s.gitignore", (int)end, root);
+        snprintf(folder, sizeof(folder), "%.*s", (int)(end - top), root + top);
+        read_rules(scan, AT_FDCWD, path, folder);
+    }
+    if (top <= length && sync_scan_ignores(scan, root + top))
+        json_array_clear(scan->rules);
+    else
+        snprintf(scan->above, sizeof(scan->above), "%.*s", PATH_MAX - 1, root + top);
+}
+
+static void read_inner_rules(struct sync_scan *scan, int folder_fd, const char *path)
+{
+    char folder[2 * PATH_MAX];
+    snprintf(folder, sizeof(folder), "%s%s", scan->above, path);
+    read_rules(scan, folder_fd, ".gitignore", folder);
+}
+
+// ---------------------------------------------------------------------------------------- scanning
+
+/// Returns whether a file or a folder that exists is left out.
+static bool skip(struct sync_scan *scan, const char *path)
+{
+    enum sync_ignored ignored = apply_rules(scan, path);
+    if (ignored == SYNC_IGNORED_BY_DEFAULT)
+        json_object_set_new_nocheck(scan->skipped, path, json_true());
+    return ignored != SYNC_NOT_IGNORED;
+}
+
+static void add_file(struct sync_scan *scan, const char *path, const struct stat *status)
+{
+    int64_t stamp[] = {status->st_ctim.tv_sec, status->st_ctim.tv_nsec, status->st_size};
+    json_object_set_new_nocheck(scan->files, path,
+                                json_integer((json_int_t)(XXH3_64bits(stamp, sizeof(stamp)) >> 1)));
+}
+
+static void add_watch(struct sync_scan *scan, const char *folder)
+{
+    char text[2 * PATH_MAX];
+    snprintf(text, sizeof(text), "%s/%s", scan->root, folder);
+    int number = inotify_add_watch(scan->notify_fd, text, EVENTS);
+    if (number < 0 && errno != ENOENT) { // there is a limit for each user
+        close(scan->notify_fd);
+        scan->notify_fd = -1;
+    }
+    snprintf(text, sizeof(text), "%d", number);
+    json_object_set_new(scan->folders, text, json_string_nocheck(folder));
+}
+
+/// @param fd The folder at `path`, which is empty or ends with a slash; taken.
+static void scan_folder(struct sync_scan *scan, int fd, char path[PATH_MAX], int depth)
+{
+    size_t length = strlen(path);
+    DIR *entries = fd < 0 ? NULL : fdopendir(fd);
+    if (!entries) {
+        if (errno != ENOENT)
+            json_object_set_new_nocheck(scan->errors, path, json_integer(errno));
+        if (fd >= 0)
+            close(fd);
+        return;
+    }
+    if (scan->notify_fd >= 0)
+        add_watch(scan, path);
+    read_inner_rules(scan, fd, path);
+    for (struct dirent *entry; (entry = readdir(entries));) {
+        struct stat status;
+        if (!sync_folder_allows(entry->d_name) || length + strlen(entry->d_name) + 2 > PATH_MAX ||
+            fstatat(fd, entry->d_name, &status, AT_SYMLINK_NOFOLLOW) != 0)
+            continue;
+        snprintf(path + length, PATH_MAX - length, "%s%s", entry->d_name,
+                 S_ISDIR(status.st_mode) ? "/" : "");
+        if (skip(scan, path))
+            continue;
+        if (S_ISDIR(status.st_mode) && depth < DEPTH_MAX)
+            scan_folder(scan, openat(fd, entry->d_name, OPEN_FOLDER | O_NOFOLLOW), path, depth + 1);
+        else if (S_ISREG(status.st_mode))
+            add_file(scan, path, &status);
+    }
+    closedir(entries);
+}
+
+/// Marks the files that one map has in another way than the other.
+static void compare(struct sync_scan *scan, json_t *files, const json_t *others)
+{
+    const char *path;
+    json_t *stamp;
+    json_object_foreach(files, path, stamp)
+    {
+        if (!json_equal(stamp, json_object_get(others, path)))
+            json_object_set_new_nocheck(scan->changed, path, json_true());
+    }
+}
+
+static void scan_all(struct sync_scan *scan)
+{
+    char path[PATH_MAX] = "";
+    json_t *before = scan->files;
+    scan->files = json_object();
+    json_object_clear(scan->errors);
+    json_object_clear(scan->folders);
+    json_array_clear(scan->rules);
+    read_outer_rules(scan);
+    scan_folder(scan, open(scan->root, OPEN_FOLDER), path, 0);
+    compare(scan, scan->files, before);
+    compare(scan, before, scan->files);
+    json_decref(before);
+    bool is_watched = scan->notify_fd >= 0 && json_object_size(scan->folders) > 0;
+    scan->due_ms = is_watched ? clock_monotonic_ms() + RESCAN_MS : 0;
+}
+
+static void handle_event(struct sync_scan *scan, const struct inotify_event *event)
+{
+    char text[2 * PATH_MAX];
+    struct stat status;
+    snprintf(text, sizeof(text), "%d", event->wd);
+    const char *folder = json_string_value(json_object_get(scan->folders, text));
+    const char *name = event->len > 0 ? event->name : "";
+    if ((event->mask & IN_Q_OVERFLOW) || (folder && (event->mask & IN_IGNORED)) ||
+        strcmp(name, ".gitignore") == 0)
+        scan->due_ms = 0;
+    if (!folder || !sync_folder_allows(name))
+        return;
+    if (event->mask & IN_ISDIR) {
+        scan->due_ms = 0;
+        return;
+    }
+    snprintf(text, sizeof(text), "%s/%s%s", scan->root, folder, name);
+    const char *path = text + strlen(scan->root) + 1;
+    if (skip(scan, path))
+        return;
+    json_object_set_new_nocheck(scan->changed, path, json_true());
+    if (lstat(text, &status) == 0 && S_ISREG(status.st_mode))
+        add_file(scan, path, &status);
+    else
+        json_object_del(scan->files, path);
+}
+
+void sync_scan_update(struct sync_scan *scan)
+{
+    _Alignas(struct inotify_event) char events[8192];
+    ssize_t size;
+    for (int i = 0; i < 256 && scan->notify_fd >= 0; i++) { // a program may write without a pause
+        if ((size = read(scan->notify_fd, events, sizeof(events))) <= 0)
+            break;
+        for (const char *at = events; at < events + size;) {
+            const struct inotify_event *event = (const void *)at;
+            handle_event(scan, event);
+            at += sizeof(*event) + event->len;
+        }
+    }
+    if (clock_monotonic_ms() >= scan->due_ms)
+        scan_all(scan);
+}
+
+void sync_scan_init(struct sync_scan *scan, const char *root, bool watches)
+{
+    *scan = (struct sync_scan){.root = root,
+                               .files = json_object(),
+                               .changed = json_object(),
+                               .errors = json_object(),
+                               .skipped = json_object(),
+                               .rules = json_array(),
+                               .folders = json_object(),
+                               .notify_fd = watches ? inotify_init1(IN_NONBLOCK | IN_CLOEXEC) : -1};
+}
+
+void sync_scan_finish(struct sync_scan *scan)
+{
+    json_decref(scan->files);
+    json_decref(scan->changed);
+    json_decref(scan->errors);
+    json_decref(scan->skipped);
+    json_decref(scan->rules);
+    json_decref(scan->folders);
+    if (scan->notify_fd >= 0)
+        close(scan->notify_fd);
+}

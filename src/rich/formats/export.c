@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: MIT
+// Implements rich/formats/export.h.
+#include "rich/formats/export.h"
+
+#include <string.h>
+
+#include <weft/history.h>
+
+// These limit the time and the memory that converting a document takes.
+#define TEXT_BYTES_MAX (8U << 20)
+#define LINES_MAX 200000U // lines and embeds
+#define BEGINNING_BYTES_MAX (256U << 10)
+
+static void count_lines(void *context, const uint8_t *text, size_t size)
+{
+    size_t *count = context;
+    for (size_t i = 0; i < size; i++) {
+        // In Markdown, a carriage return by itself also ends a line of code.
+        bool is_return = text[i] == '\r' && (i + 1 == size || text[i + 1] != '\n');
+        *count += text[i] == '\n' || is_return ||
+                  (text[i] == 0xef && memcmp(text + i, WEFT_RICH_EMBED, 3) == 0);
+    }
+}
+
+bool export_fits(const struct weft_doc *doc, enum doc_format format)
+{
+    uint64_t size = weft_doc_length(doc, WEFT_UTF8);
+    size_t lines = 0;
+    bool rich;
+    if (format == DOC_FORMAT_MARKDOWN && weft_rich_is_rich(&rich, doc) == WEFT_OK && !rich)
+        return true; // it is the text itself
+    return size <= TEXT_BYTES_MAX &&
+           weft_doc_read(doc, WEFT_UTF8, 0, size, count_lines, &lines) == WEFT_OK &&
+           lines <= LINES_MAX;
+}
+
+static enum weft_status write_content(struct weft_buffer *out, const struct weft_doc *doc,
+                                      struct span name, const struct export_options *options)
+{
+    struct weft_doc *copy = NULL;
+    if (!export_fits(doc, options->format))
+        return WEFT_RANGE;
+    enum weft_status status = WEFT_OK;
+    if (options->format == DOC_FORMAT_RICH_JSON && options->hides_suggestions)
+        status = format_reject_suggestions(&copy, doc, &out->allocator);
+    if (status == WEFT_OK)
+        status =
+            format_write_response(out, copy ? copy : doc, name, options->format, EXPORT_BYTES_MAX);
+    weft_doc_destroy(copy);
+    return status;
+}
+
+static enum weft_status write_past(struct weft_buffer *out, const struct weft_doc *doc,
+                                   struct span name, const struct export_options *options)
+{
+    struct span version = options->version;
+    struct weft_doc *past = NULL;
+    if (options->format == DOC_FORMAT_TEXT)
+        return weft_doc_text_at(out, doc, version.data, version.size);
+    enum weft_status status = weft_doc_checkout(&past, doc, version.data, version.size);
+    if (status == WEFT_OK)
+        status = write_content(out, past, name, options);
+    weft_doc_destroy(past);
+    return status;
+}
+
+enum weft_status export_write(struct weft_buffer *out, const struct weft_doc *doc, struct span name,
+                              const struct export_options *options)
+{
+    if (options->kind == EXPORT_HISTORY)
+        return weft_doc_delta_since(out, doc, options->version.data, options->version.size);
+    if (options->kind == EXPORT_CONTENT)
+        return (options->version.size > 0 ? write_past : write_content)(out, doc, name, options);
+    if (!export_fits(doc, DOC_FORMAT_HTML) ||
+        format_write_beginning(out, doc, options->length, BEGINNING_BYTES_MAX))
+        out->size = 0;
+    return WEFT_OK;
+}

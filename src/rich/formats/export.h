@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: MIT
+// What a request can ask a whole document to be written as. This depends only on the document, so
+// the node and its worker get the same bytes.
+// May include: base/, weft/, rich/formats/format.h.
+#ifndef WEFT_NODE_FORMATS_EXPORT_H
+#define WEFT_NODE_FORMATS_EXPORT_H
+
+#include "rich/formats/format.h"
+
+#define EXPORT_BYTES_MAX (32U << 20) // a few notes can repeat a long value many times
+#define EXPORT_TOO_LARGE "formats are limited to 8 MiB of text and 200,000 lines; use text/plain"
+
+enum export_kind {
+    EXPORT_CONTENT,   // in a format
+    EXPORT_BEGINNING, // as HTML, for the editor page's first frame; empty if that fails
+    EXPORT_HISTORY,   // as one delta
+};
+
+struct export_options {
+    enum export_kind kind;
+    // One that the document has, or empty. EXPORT_CONTENT shows it instead of the latest, and
+    // EXPORT_HISTORY has only what came after it.
+    struct span version;
+    enum doc_format format; // EXPORT_CONTENT, as the next one
+    bool hides_suggestions; // also in JSON
+    uint32_t length;        // EXPORT_BEGINNING: in characters
+};
+
+/// Returns whether a document is small enough for a node to read or write it in this format.
+/// Cost: O(text).
+bool export_fits(const struct weft_doc *doc, enum doc_format format);
+
+/// Writes the response to GET /v1/docs/NAME into an empty buffer.
+/// @return WEFT_OK; WEFT_RANGE: see export_fits(); WEFT_LIMIT: the result would be too large;
+/// WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status export_write(struct weft_buffer *out, const struct weft_doc *doc,
+                                            struct span name, const struct export_options *options);
+
+#endif

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: MIT
+// Implements rich/formats/format.h.
+#include "rich/formats/format.h"
+
+#include <assert.h>
+
+#include "rich/formats/impl.h"
+
+#define RICH_JSON_TYPE "application/vnd.weft.rich+json"
+#define JSON_BYTES_MAX (8U << 20) // so that parsing takes a small fraction of a second
+
+const struct format_names format_names[DOC_FORMAT_COUNT] = {
+    [DOC_FORMAT_TEXT] = {"text", "text/plain", "text/plain; charset=utf-8"},
+    [DOC_FORMAT_MARKDOWN] = {"markdown", "text/markdown", "text/markdown; charset=utf-8"},
+    [DOC_FORMAT_HTML] = {"html", "text/html", "text/html; charset=utf-8"},
+    [DOC_FORMAT_RICH_JSON] = {"json", RICH_JSON_TYPE, RICH_JSON_TYPE},
+};
+
+enum weft_status format_write(struct weft_buffer *out, const struct weft_doc *doc,
+                              enum doc_format format, size_t size_max)
+{
+    return format_write_response(out, doc, (struct span){0}, format, size_max);
+}
+
+enum weft_status format_write_response(struct weft_buffer *out, const struct weft_doc *doc,
+                                       struct span name, enum doc_format format, size_t size_max)
+{
+    struct sink sink = {.out = out, .end = out->size + size_max, .document = name};
+    bool rich = false;
+    if (format == DOC_FORMAT_RICH_JSON)
+        return schema_write_json(out, doc);
+    if (format == DOC_FORMAT_MARKDOWN && weft_rich_is_rich(&rich, doc))
+        return WEFT_NO_MEMORY;
+    if (format != DOC_FORMAT_HTML && !rich)
+        return weft_doc_text(out, doc);
+    struct weft_doc *copy;
+    enum weft_status status = format_reject_suggestions(&copy, doc, &out->allocator);
+    if (status)
+        return status;
+    status = (rich ? markdown_write : html_write)(&sink, copy ? copy : doc);
+    weft_doc_destroy(copy);
+    return status;
+}
+
+enum weft_status format_write_beginning(struct weft_buffer *out, const struct weft_doc *doc,
+                                        uint64_t length, size_t size_max)
+{
+    return html_write_beginning(&(struct sink){.out = out, .end = out->size + size_max}, doc,
+                                length);
+}
+
+/// Converts a rich document to Markdown and back. Comparing new Markdown with the result shows what
+/// its author changed, as opposed to what Markdown cannot express.
+static enum weft_status read_base(struct format_content *content, const struct weft_doc *doc,
+                                  const struct weft_allocator *allocator)
+{
+    struct weft_buffer markdown;
+    const char *problem;
+    weft_buffer_init(&markdown, allocator);
+    enum weft_status status = weft_rich_tree_create(&content->base, allocator);
+    if (status)
+        goto out;
+    status = format_write(&markdown, doc, DOC_FORMAT_MARKDOWN, MARKDOWN_BYTES_MAX);
+    if (status)
+        goto out;
+    status = markdown_read(&problem, content->base, span_of_buffer(&markdown), allocator);
+out:
+    if (status == WEFT_LIMIT)
+        content->problem = "this document is too large or too complex for Markdown; send JSON";
+    weft_buffer_finish(&markdown);
+    return status;
+}
+
+static enum weft_status read_json(struct format_content *content, const struct weft_doc *doc,
+                                  struct span json)
+{
+    if (json.size > JSON_BYTES_MAX) {
+        content->problem = "JSON may have at most 8 MiB";
+        return WEFT_LIMIT;
+    }
+    enum weft_status status =
+        weft_rich_tree_parse(&content->problem, content->tree, doc, json.data, json.size);
+    if (status || !tree_is_too_large(content->tree))
+        return status;
+    content->problem = TREE_TOO_LARGE;
+    return WEFT_LIMIT;
+}
+
+enum weft_status format_read(struct format_content *content_out, const struct weft_doc *doc,
+                             enum doc_format format, struct span input,
+                             const struct weft_allocator *allocator)
+{
+    assert(format == DOC_FORMAT_MARKDOWN || format == DOC_FORMAT_RICH_JSON);
+    *content_out = (struct format_content){0};
+    bool rich = false;
+    enum weft_status status = weft_rich_tree_create(&content_out->tree, allocator);
+    if (status)
+        return status;
+    if (format == DOC_FORMAT_RICH_JSON)
+        return read_json(content_out, doc, input);
+    status = markdown_read(&content_out->problem, content_out->tree, input, allocator);
+    if (status)
+        return status;
+    status = weft_rich_is_rich(&rich, doc);
+    if (status || !rich)
+        return status;
+    return read_base(content_out, doc, allocator);
+}
+
+void format_content_finish(struct format_content *content)
+{
+    weft_rich_tree_destroy(content->tree);
+    weft_rich_tree_destroy(content->base);
+}

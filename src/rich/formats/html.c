@@ -1,0 +1,394 @@
+// SPDX-License-Identifier: MIT
+// Writes a document as a fragment of HTML that is safe to put into a page. Tags and the names of
+// attributes come only from this file, all text is escaped, and unsafe addresses are left out.
+#include <stdio.h>
+
+#include "base/fold.h"
+#include "base/hash.h"
+#include "base/ordmap.h"
+#include "base/spans.h"
+#include "base/utf8.h"
+#include "rich/formats/impl.h"
+
+#define SPAN_MAX 1000U // HTML's own limit for colspan
+
+struct writer {
+    struct sink *sink;
+    struct weft_buffer scratch;
+    bool in_code; // a line end is text here, and not a <br>
+    // For the ids of headings, which html_write_beginning() leaves out.
+    struct ordmap *ids;         // how often each has occurred, by its hash; or NULL
+    struct weft_buffer heading; // the text of the current one
+    size_t id_offset;           // where its id belongs in the output; 0 outside of headings
+    // For html_write_beginning().
+    uint64_t end;     // the index at which it stops
+    bool stopped;     // nothing more is written, except end tags
+    uint32_t skipped; // open blocks whose start tags were not written
+};
+
+static const char *const node_tags[] = {
+    [TYPE_OTHER] = "div",        [TYPE_PARAGRAPH] = "p",    [TYPE_CODE_BLOCK] = "pre",
+    [TYPE_RULE] = "hr",          [TYPE_IMAGE] = "img",      [TYPE_HARD_BREAK] = "br",
+    [TYPE_QUOTE] = "blockquote", [TYPE_BULLET_LIST] = "ul", [TYPE_ORDERED_LIST] = "ol",
+    [TYPE_TASK_LIST] = "ul",     [TYPE_LIST_ITEM] = "li",   [TYPE_TASK_ITEM] = "li",
+    [TYPE_TABLE] = "table",      [TYPE_ROW] = "tr",         [TYPE_CELL] = "td",
+    [TYPE_HEADER_CELL] = "th",
+};
+
+static void put_escaped(struct sink *sink, struct span text, const char *line_end)
+{
+    size_t start = 0;
+    for (size_t i = 0; i < text.size; i++) {
+        const char *escape = text.data[i] == '<'    ? "&lt;"
+                             : text.data[i] == '>'  ? "&gt;"
+                             : text.data[i] == '&'  ? "&amp;"
+                             : text.data[i] == '"'  ? "&quot;"
+                             : text.data[i] == '\n' ? line_end
+                                                    : NULL;
+        if (!escape)
+            continue;
+        sink_put(sink, (struct span){text.data + start, i - start});
+        sink_print(sink, escape);
+        start = i + 1;
+    }
+    if (start < text.size)
+        sink_put(sink, (struct span){text.data + start, text.size - start});
+}
+
+static void put_tag(struct sink *sink, const char *before, const char *tag, const char *after)
+{
+    sink_print(sink, before);
+    sink_print(sink, tag);
+    sink_print(sink, after);
+}
+
+// -------------------------------------------------------------------------------------- attributes
+
+/// Writes an attribute, unless its value is empty.
+/// @param start The name, up to where the value begins.
+static void put_attribute(struct writer *writer, const char *start, struct span value)
+{
+    if (value.size == 0)
+        return;
+    sink_print(writer->sink, start);
+    put_escaped(writer->sink, value, "\n");
+    sink_print(writer->sink, "\"");
+}
+
+static struct span decode(struct writer *writer, struct span json)
+{
+    return vocabulary_string(&writer->scratch, writer->sink, json);
+}
+
+static struct span text_of(struct writer *writer, const struct weft_rich_node *node,
+                           const char *key)
+{
+    return decode(writer, vocabulary_attribute(node, key));
+}
+
+static void put_url(struct writer *writer, const char *start, struct span url)
+{
+    if (url.size == 0 || !vocabulary_url_is_safe(url))
+        return;
+    sink_print(writer->sink, start);
+    vocabulary_put_name(writer->sink, url);
+    put_escaped(writer->sink, url, "\n");
+    sink_print(writer->sink, "\"");
+}
+
+/// Writes a numeric attribute, unless it is 1, the default of all that HTML has.
+static void put_number(struct writer *writer, const char *name, uint32_t number)
+{
+    char text[32];
+    snprintf(text, sizeof(text), " %s=\"%u\"", name, number);
+    if (number != 1)
+        sink_print(writer->sink, text);
+}
+
+static void put_attributes(struct writer *writer, const struct weft_rich_node *node,
+                           enum node_type type)
+{
+    switch (type) {
+    case TYPE_ORDERED_LIST:
+        put_number(writer, "start", vocabulary_number(node, "start", 1, 0, INT32_MAX));
+        break;
+    case TYPE_CELL:
+    case TYPE_HEADER_CELL:
+        put_number(writer, "colspan", vocabulary_number(node, "colspan", 1, 1, SPAN_MAX));
+        put_number(writer, "rowspan", vocabulary_number(node, "rowspan", 1, 1, SPAN_MAX));
+        put_attribute(writer, " align=\"", text_of(writer, node, "align"));
+        break;
+    case TYPE_IMAGE:
+        put_url(writer, " src=\"", text_of(writer, node, "src"));
+        put_attribute(writer, " alt=\"", text_of(writer, node, "alt"));
+        put_attribute(writer, " title=\"", text_of(writer, node, "title"));
+        put_number(writer, "width", vocabulary_number(node, "width", 1, 1, UINT16_MAX));
+        put_number(writer, "height", vocabulary_number(node, "height", 1, 1, UINT16_MAX));
+        break;
+    case TYPE_CODE_BLOCK:
+        if (vocabulary_flag(node, "verbatim"))
+            sink_print(writer->sink, " data-type=\"verbatim\"");
+        if (vocabulary_flag(node, "hidden") && writer->ids) // the editor page shows it
+            sink_print(writer->sink, " hidden");
+        break;
+    case TYPE_TASK_LIST:
+        sink_print(writer->sink, " data-type=\"taskList\"");
+        break;
+    case TYPE_TASK_ITEM:
+        put_tag(writer->sink, " data-type=\"taskItem\" data-checked=\"",
+                vocabulary_flag(node, "checked") ? "true" : "false", "\"");
+        break;
+    case TYPE_OTHER:
+        put_attribute(writer, " data-type=\"", text_of(writer, node, "$type"));
+        break;
+    default:
+        break;
+    }
+}
+
+// ------------------------------------------------------------------------------------------ inline
+
+static void open_mark(struct writer *writer, const struct weft_rich_value *mark,
+                      enum mark_type type)
+{
+    put_tag(writer->sink, "<", vocabulary_mark_tag(type), "");
+    if (type == MARK_LINK) {
+        put_url(writer, " href=\"", decode(writer, vocabulary_mark_attribute(mark, "\"href\"")));
+        put_attribute(writer, " title=\"",
+                      decode(writer, vocabulary_mark_attribute(mark, "\"title\"")));
+    } else if (type == MARK_OTHER || type == MARK_VERBATIM) {
+        put_attribute(writer, " data-type=\"", vocabulary_mark_name(mark));
+    }
+    sink_print(writer->sink, ">");
+}
+
+static void put_embed(struct writer *writer, const struct weft_rich_node *node)
+{
+    enum node_type type = vocabulary_type(node);
+    put_tag(writer->sink, "<", type == TYPE_OTHER ? "span" : node_tags[type], "");
+    put_attributes(writer, node, type);
+    sink_print(writer->sink, ">");
+    if (type == TYPE_OTHER) {
+        put_escaped(writer->sink, text_of(writer, node, "label"), " ");
+        sink_print(writer->sink, "</span>");
+    }
+}
+
+static void put_inline(struct writer *writer, const struct weft_rich_node *node)
+{
+    size_t counts[MARK_OTHER + 1] = {0};
+    for (enum mark_type type = 0; type <= MARK_OTHER; type++) {
+        bool is_visible = vocabulary_mark_tag(type) && markdown_mark_repeated(type) == type;
+        for (size_t i = 0; i < node->marks.count && is_visible; i++) {
+            bool repeats = type != MARK_OTHER && counts[type] > 0; // links must not be nested
+            if (repeats || vocabulary_mark(&node->marks.all[i]) != type)
+                continue;
+            open_mark(writer, &node->marks.all[i], type);
+            counts[type]++;
+        }
+    }
+    if (node->kind == WEFT_NODE_EMBED)
+        put_embed(writer, node);
+    else
+        put_escaped(writer->sink, (struct span){node->text, node->text_size},
+                    writer->in_code ? "\n" : "<br>");
+    for (size_t type = MARK_OTHER + 1; type-- > 0;)
+        for (size_t i = 0; i < counts[type]; i++)
+            put_tag(writer->sink, "</", vocabulary_mark_tag(type), ">");
+}
+
+// ---------------------------------------------------------------------------------------- headings
+
+/// Returns whether an id keeps a character. Beyond ASCII, this knows the common signs and emoji.
+static bool is_in_id(uint32_t c)
+{
+    if (c < 0x80)
+        return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || c == '-' || c == '_';
+    return c > 0xbf && c != 0xd7 && c != 0xf7 && !(c >= 0x2000 && c <= 0x2bff) &&
+           !(c >= 0x3000 && c <= 0x3003) && !(c >= 0x3008 && c <= 0x3020) &&
+           !(c >= 0xff01 && c <= 0xff0f) && !(c >= 0xff1a && c <= 0xff20) &&
+           !(c >= 0x1f000 && c <= 0x1faff);
+}
+
+/// Turns a heading's text into an id as GitHub does: "What's new?" becomes "whats-new".
+static void convert_to_id(struct weft_buffer *text)
+{
+    size_t size = 0;
+    fold_text(text->data, span_of_buffer(text));
+    for (size_t at = 0, step; at < text->size; at += step) {
+        step = utf8_lead_size(text->data[at]);
+        if (text->data[at] == ' ')
+            text->data[at] = '-';
+        if (!is_in_id(utf8_decode(text->data + at)))
+            continue;
+        memmove(text->data + size, text->data + at, step);
+        size += step;
+    }
+    text->size = size;
+}
+
+/// Returns how many earlier headings have this id.
+static uint32_t count_id(struct writer *writer, struct span id)
+{
+    struct hash hash;
+    uint64_t digest[2];
+    hash_init(&hash, sizeof(digest));
+    hash_update(&hash, id.data, id.size);
+    hash_finish(&hash, (uint8_t *)digest, sizeof(digest));
+    uint32_t found = ordmap_find(writer->ids, digest[0]);
+    uint32_t count = found == ORDMAP_NONE ? 0 : found;
+    if (ordmap_reserve(writer->ids, 1))
+        ordmap_put(writer->ids, digest[0], count + 1);
+    else
+        writer->sink->status = WEFT_NO_MEMORY;
+    return count;
+}
+
+/// Inserts the id into the start tag of the heading that has just been written.
+static void insert_id(struct writer *writer)
+{
+    struct weft_buffer *out = writer->sink->out;
+    struct weft_buffer *content = &writer->scratch;
+    char suffix[16] = "";
+    convert_to_id(&writer->heading);
+    if (writer->heading.size == 0 || writer->sink->status)
+        return;
+    uint32_t count = count_id(writer, span_of_buffer(&writer->heading));
+    if (count > 0)
+        snprintf(suffix, sizeof(suffix), "-%u", count);
+    content->size = 0;
+    if (weft_buffer_append(content, out->data + writer->id_offset, out->size - writer->id_offset))
+        writer->sink->status = WEFT_NO_MEMORY;
+    out->size = writer->id_offset;
+    sink_print(writer->sink, " id=\"");
+    sink_put(writer->sink, span_of_buffer(&writer->heading));
+    put_tag(writer->sink, suffix, "\"", "");
+    sink_put(writer->sink, span_of_buffer(content));
+}
+
+// ------------------------------------------------------------------------------------------ blocks
+
+static bool has_mark(const struct weft_rich_node *node, enum mark_type type)
+{
+    return weft_rich_values_find(node->marks, vocabulary_mark_key(type)) != NULL;
+}
+
+static const char *tag_of(const struct weft_rich_node *node, enum node_type type)
+{
+    static const char *const headings[] = {"h1", "h2", "h3", "h4", "h5", "h6"};
+    if (type == TYPE_HEADING)
+        return headings[vocabulary_number(node, "level", 1, 1, 6) - 1];
+    return node_tags[type];
+}
+
+static enum weft_status enter(void *context, const struct weft_rich_node *node)
+{
+    struct writer *writer = context;
+    if (node->kind == WEFT_NODE_TEXT || node->kind == WEFT_NODE_EMBED) {
+        put_inline(writer, node);
+        if (writer->id_offset > 0 && node->kind == WEFT_NODE_TEXT &&
+            !(has_mark(node, MARK_VERBATIM) && node->text[0] == '<') && // tags do not count
+            weft_buffer_append(&writer->heading, node->text, node->text_size))
+            return WEFT_NO_MEMORY;
+    } else if (node->kind != WEFT_NODE_ROOT) {
+        enum node_type type = vocabulary_type(node);
+        put_tag(writer->sink, "<", tag_of(node, type), "");
+        put_attributes(writer, node, type);
+        writer->heading.size = 0;
+        writer->id_offset = type == TYPE_HEADING && writer->ids ? writer->sink->out->size : 0;
+        sink_print(writer->sink, node->kind == WEFT_NODE_BOX ? ">\n" : ">");
+        writer->in_code = type == TYPE_CODE_BLOCK;
+        if (writer->in_code) {
+            sink_print(writer->sink, "<code");
+            put_attribute(writer, " class=\"language-", text_of(writer, node, "language"));
+            sink_print(writer->sink, ">");
+        }
+    }
+    return writer->sink->status;
+}
+
+static enum weft_status leave(void *context, const struct weft_rich_node *node)
+{
+    struct writer *writer = context;
+    enum node_type type = vocabulary_type(node);
+    if (type == TYPE_CODE_BLOCK)
+        sink_print(writer->sink, "</code>");
+    if (type == TYPE_HEADING && writer->ids)
+        insert_id(writer);
+    if (type == TYPE_RULE || type == TYPE_IMAGE)
+        sink_print(writer->sink, "\n");
+    else if (node->kind != WEFT_NODE_ROOT)
+        put_tag(writer->sink, "</", tag_of(node, type), ">\n");
+    return writer->sink->status;
+}
+
+enum weft_status html_write(struct sink *sink, const struct weft_doc *doc)
+{
+    struct ordmap ids;
+    struct writer writer = {.sink = sink, .ids = &ids};
+    ordmap_init(&ids, &sink->out->allocator);
+    weft_buffer_init(&writer.heading, &sink->out->allocator);
+    weft_buffer_init(&writer.scratch, &sink->out->allocator);
+    enum weft_status status = weft_rich_visit(doc, WEFT_UTF8, 0, UINT64_MAX,
+                                              &(struct weft_rich_visitor){enter, leave, &writer});
+    ordmap_finish(&ids);
+    weft_buffer_finish(&writer.heading);
+    weft_buffer_finish(&writer.scratch);
+    return status;
+}
+
+// --------------------------------------------------------------------------------------- beginning
+
+/// Returns whether the editor page draws a node just as this file does. An image may be from
+/// another server, and an unknown mark may be a suggestion, which not every reader may see.
+static bool looks_the_same(const struct weft_rich_node *node)
+{
+    for (size_t i = 0; i < node->marks.count; i++)
+        if (vocabulary_mark(&node->marks.all[i]) == MARK_OTHER)
+            return false;
+    if (node->kind == WEFT_NODE_TEXT)
+        return true;
+    enum node_type type = vocabulary_type(node);
+    return type != TYPE_OTHER && type != TYPE_IMAGE &&
+           vocabulary_attribute(node, "$marks").size == 0 &&
+           !span_begins(vocabulary_attribute(node, "colwidth"), span_of_text("["));
+}
+
+static enum weft_status enter_beginning(void *context, const struct weft_rich_node *node)
+{
+    struct writer *writer = context;
+    if (node->kind == WEFT_NODE_ROOT) {
+        sink_print(writer->sink, "<h1>");
+        put_escaped(writer->sink, text_of(writer, node, "title"), " ");
+        sink_print(writer->sink, "</h1>");
+        return writer->sink->status;
+    }
+    writer->stopped |=
+        (node->kind != WEFT_NODE_BOX && node->index > writer->end) || !looks_the_same(node);
+    if (!writer->stopped)
+        return enter(writer, node);
+    writer->skipped += node->kind == WEFT_NODE_BOX || node->kind == WEFT_NODE_LINE;
+    return WEFT_OK;
+}
+
+static enum weft_status leave_beginning(void *context, const struct weft_rich_node *node)
+{
+    struct writer *writer = context;
+    if (writer->skipped == 0)
+        return leave(writer, node);
+    writer->skipped--;
+    return WEFT_OK;
+}
+
+enum weft_status html_write_beginning(struct sink *sink, const struct weft_doc *doc,
+                                      uint64_t length)
+{
+    struct writer writer = {.sink = sink, .end = length};
+    uint64_t all = weft_doc_length(doc, WEFT_SCALARS);
+    weft_buffer_init(&writer.scratch, &sink->out->allocator);
+    enum weft_status status =
+        weft_rich_visit(doc, WEFT_SCALARS, 0, length < all ? length : all,
+                        &(struct weft_rich_visitor){enter_beginning, leave_beginning, &writer});
+    weft_buffer_finish(&writer.scratch);
+    return status;
+}

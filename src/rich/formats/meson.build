@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: MIT
+# A library of its own, so that libweft and the browser need no Markdown parser.
+format_sources = files(
+  'export.c',
+  'format.c',
+  'html.c',
+  'markdown_inline.c',
+  'markdown_read.c',
+  'markdown_write.c',
+  'schema.c',
+  'suggestions.c',
+  'verbatim.c',
+  'vocabulary.c',
+)
+format_lib = static_library('weft_format', format_sources,
+  include_directories: root_inc,
+  dependencies: [rich_dep, xxhash, cmark],
+  gnu_symbol_visibility: 'hidden')
+format_dep = declare_dependency(
+  link_with: format_lib,
+  include_directories: root_inc,
+  dependencies: [rich_dep, xxhash, cmark])

@@ -1,0 +1,730 @@
+// SPDX-License-Identifier: MIT
+// Implements rich/merge/merge.h. The edits of both sides are put into groups that do not affect each
+// other: first the edits of lines, and then those of the words in each such group.
+#include "rich/merge/merge.h"
+
+#include "base/spans.h"
+#include "doc/diff/tokens.h"
+#include "doc/diff/words.h"
+
+enum {
+    /// Two conflicts with at most this much text between them are one, so that each side's phrase
+    /// can still be read.
+    PHRASE_GAP_BYTES_MAX = 16,
+    /// Lines of this size are not in two different insertions by chance.
+    SHARED_LINES_BYTES_MIN = 32,
+};
+
+struct merger {
+    const struct merge_input *input;
+    struct merge *result;
+    struct weft_buffer lines[MERGE_SIDES]; // struct diff_box each: the edits of lines
+    struct weft_buffer words[MERGE_SIDES]; // the edits of words in the current group of lines
+    struct weft_buffer gaps;               // between the lines that two insertions have in common
+    int32_t remote_at;                     // the result is complete up to here in the remote text
+    bool failed;                           // memory ran out
+};
+
+/// A range of one side's text.
+struct part {
+    enum merge_side side;
+    int32_t start, end;
+};
+
+/// Edits that overlap or touch in the base.
+struct group {
+    int32_t start, end;             // in the base
+    struct part parts[MERGE_SIDES]; // what the sides have made of that
+    size_t first[MERGE_SIDES];      // the indexes of its edits
+    size_t next[MERGE_SIDES];
+    bool overlaps; // some of them do more than touch
+};
+
+static enum merge_side other(enum merge_side side)
+{
+    return side == MERGE_LOCAL ? MERGE_REMOTE : MERGE_LOCAL;
+}
+
+static struct span text_of(const struct merger *merger, struct part part)
+{
+    return tokens_part(merger->input->texts[part.side], part.start, part.end);
+}
+
+static struct part inserted_by(const struct diff_box *edit, enum merge_side side)
+{
+    return (struct part){side, edit->new_start, edit->new_end};
+}
+
+static bool is_insertion(const struct diff_box *edit)
+{
+    return edit->old_start == edit->old_end;
+}
+
+static bool has_edits(const struct group *group, enum merge_side side)
+{
+    return group->next[side] > group->first[side];
+}
+
+// ----------------------------------------------------------------------------------------- writing
+
+static void put_separator(struct merger *merger, const char *text)
+{
+    merger->failed |= weft_buffer_append(&merger->result->text, text, strlen(text)) != WEFT_OK;
+}
+
+static void put_twin(struct merger *merger, struct part part, int32_t twin)
+{
+    struct merge *result = merger->result;
+    struct span text = text_of(merger, part);
+    struct merge_piece piece = {(int32_t)result->text.size, (int32_t)text.size, part.side,
+                                part.start, twin};
+    if (text.size > 0)
+        merger->failed |= weft_buffer_append(&result->text, text.data, text.size) ||
+                          weft_buffer_append(&result->pieces, &piece, sizeof(piece));
+}
+
+static void put(struct merger *merger, struct part part)
+{
+    put_twin(merger, part, -1);
+}
+
+/// Writes a part that the other side has added too, at `twin`. The remote copy is the one to keep,
+/// because people may have commented on it already.
+/// @param fits Whether that copy is at the right place. Rich text would lose its values in a move.
+static void put_shared(struct merger *merger, struct part part, int32_t twin, bool fits)
+{
+    struct part copy = {other(part.side), twin, twin + part.end - part.start};
+    enum merge_side kept = fits || !merger->input->is_rich ? MERGE_REMOTE : MERGE_LOCAL;
+    if (part.side == kept)
+        put_twin(merger, part, twin);
+    else
+        put_twin(merger, copy, part.start);
+}
+
+/// Writes what neither side, or only the remote one, has changed.
+static void put_remote_until(struct merger *merger, int32_t end)
+{
+    put(merger, (struct part){MERGE_REMOTE, merger->remote_at, end});
+    merger->remote_at = end;
+}
+
+/// Inserts a space wherever two pieces have become one word.
+static enum weft_status separate_words(struct merge *result)
+{
+    struct weft_buffer text;
+    struct merge_piece *pieces = (void *)result->pieces.data;
+    size_t count = result->pieces.size / sizeof(*pieces);
+    size_t copied = 0;
+    weft_buffer_init(&text, &result->text.allocator);
+    if (weft_buffer_reserve(&text, result->text.size + count))
+        return WEFT_NO_MEMORY;
+    for (size_t i = 0; i <= count && count > 0; i++) {
+        size_t at = i < count ? (size_t)pieces[i].at : result->text.size;
+        memcpy(text.data + text.size, result->text.data + copied, at - copied);
+        text.size += at - copied;
+        copied = at;
+        if (words_is_inside(span_of_buffer(&result->text), at))
+            text.data[text.size++] = ' ';
+        if (i < count)
+            pieces[i].at = (int32_t)text.size;
+    }
+    weft_buffer_finish(&result->text);
+    result->text = text;
+    return WEFT_OK;
+}
+
+// --------------------------------------------------------------------- two insertions at one place
+
+static bool is_space(uint8_t byte)
+{
+    return byte <= ' ';
+}
+
+static bool is_whole_lines(const struct merger *merger, struct part part)
+{
+    struct span text = merger->input->texts[part.side];
+    return tokens_starts_line(text, part.start) &&
+           (tokens_starts_line(text, part.end) || tokens_ends_line(text, part.end));
+}
+
+static int32_t locate(const struct merger *merger, struct part local)
+{
+    const struct merge_input *input = merger->input;
+    return input->locate ? input->locate(input->context, local.start) : INT32_MAX;
+}
+
+/// Returns -1 for new lines in front of a line, 1 for new lines behind one, and otherwise 0.
+static int rank_of(const struct merger *merger, struct part part)
+{
+    struct span text = merger->input->texts[part.side];
+    // In rich text a "\n" begins its line, so nothing is inserted in front of an empty one.
+    if (tokens_starts_line(text, part.start) &&
+        !(merger->input->is_rich && tokens_ends_line(text, part.end)))
+        return -tokens_starts_line(text, part.end);
+    return tokens_ends_line(text, part.start);
+}
+
+/// Returns which of two insertions comes first. Text stays on its line, as it does when typing.
+static enum merge_side first_of(const struct merger *merger, const struct part parts[MERGE_SIDES])
+{
+    int order = rank_of(merger, parts[MERGE_LOCAL]) - rank_of(merger, parts[MERGE_REMOTE]);
+    bool is_local =
+        order != 0 ? order < 0 : locate(merger, parts[MERGE_LOCAL]) <= parts[MERGE_REMOTE].start;
+    return is_local ? MERGE_LOCAL : MERGE_REMOTE;
+}
+
+/// Writes two different insertions, whole and apart.
+static void put_both(struct merger *merger, struct part first, struct part second)
+{
+    struct span a = text_of(merger, first);
+    struct span b = text_of(merger, second);
+    bool has_words = words_any(a) && words_any(b);
+    merger->result->conflicts += has_words;
+    bool is_rich = merger->input->is_rich;
+    if (has_words && first.side == MERGE_REMOTE && (is_rich || b.data[b.size - 1] == '\n')) {
+        // Others have added their lines one by one, and the local text stands between two of them.
+        // In rich text, that is in front of a "\n".
+        int32_t at = locate(merger, second);
+        if (at > first.start && at < first.end &&
+            ((is_rich && a.data[at - first.start] == '\n') ||
+             (b.data[b.size - 1] == '\n' && a.data[at - first.start - 1] == '\n'))) {
+            put(merger, (struct part){MERGE_REMOTE, first.start, at});
+            put(merger, second);
+            put(merger, (struct part){MERGE_REMOTE, at, first.end});
+            return;
+        }
+    }
+    put(merger, first);
+    if (has_words && a.data[a.size - 1] != '\n' && !tokens_ends_line(b, 0)) {
+        struct span text = merger->input->texts[first.side];
+        bool has_return = (size_t)first.end < text.size
+                              ? text.data[first.end] == '\r'
+                              : span_ends(tokens_part(text, 0, first.start), span_of_text("\r\n"));
+        if (!is_rich && is_whole_lines(merger, first) && is_whole_lines(merger, second))
+            put_separator(merger, has_return ? "\r\n" : "\n");
+        else if (!is_space(a.data[a.size - 1]) && !is_space(b.data[0]))
+            put_separator(merger, " ");
+    }
+    put(merger, second);
+}
+
+static bool has_break(struct span text)
+{
+    return text.size > 0 && memchr(text.data, '\n', text.size);
+}
+
+static bool is_two_sided(const struct diff_box *gap)
+{
+    return gap->old_start < gap->old_end && gap->new_start < gap->new_end;
+}
+
+/// Joins the gaps around lines that two insertions may have in common by chance: empty lines, and
+/// short ones that belong to the different lines before them.
+static void drop_chance_lines(struct weft_buffer *gaps, const struct tokens_texts *texts)
+{
+    size_t kept = 0;
+    struct diff_box end = {(int32_t)texts->old_text.size, (int32_t)texts->old_text.size,
+                           (int32_t)texts->new_text.size, (int32_t)texts->new_text.size};
+    bool has_old = false;
+    bool has_new = false;
+    for (size_t i = 0; i < tokens_count(gaps); i++) {
+        has_old |= tokens_box(gaps, i)->old_start < tokens_box(gaps, i)->old_end;
+        has_new |= tokens_box(gaps, i)->new_start < tokens_box(gaps, i)->new_end;
+    }
+    if (!has_old || !has_new)
+        return; // one has all lines of the other
+    for (size_t i = 0; i <= tokens_count(gaps); i++) {
+        struct diff_box gap = i < tokens_count(gaps) ? *tokens_box(gaps, i) : end;
+        struct diff_box *last = kept > 0 ? tokens_box(gaps, kept - 1) : NULL;
+        int32_t start = last ? last->old_end : 0;
+        const uint8_t *text = texts->old_text.data;
+        while (is_two_sided(&gap) && gap.old_start > start && text[gap.old_start - 1] == '\n' &&
+               (texts->breaks_lead || tokens_starts_line(texts->old_text, gap.old_start - 1)))
+            gap.old_start--, gap.new_start--; // each side keeps its empty line
+        struct span shared = tokens_part(texts->old_text, start, gap.old_start);
+        if (last &&
+            (!words_any(shared) || (is_two_sided(last) && shared.size < SHARED_LINES_BYTES_MIN))) {
+            last->old_end = gap.old_end;
+            last->new_end = gap.new_end;
+        } else if (i < tokens_count(gaps)) {
+            *tokens_box(gaps, kept++) = gap;
+        }
+    }
+    gaps->size = kept * sizeof(end);
+}
+
+/// Writes two insertions for the same place. Lines that both have are written once.
+static void put_union(struct merger *merger, const struct part parts[MERGE_SIDES])
+{
+    const struct merge_input *input = merger->input;
+    struct part first = parts[input->lacks_base ? MERGE_REMOTE : first_of(merger, parts)];
+    struct part second = parts[other(first.side)];
+    struct tokens_texts texts = {text_of(merger, first), text_of(merger, second), input->is_rich,
+                                 &merger->result->work};
+    if (!has_break(texts.old_text) && !has_break(texts.new_text) &&
+        !span_equal(texts.old_text, texts.new_text)) {
+        put_both(merger, first, second);
+        return;
+    }
+    texts.breaks_lead |= span_begins(texts.old_text, span_of_text("\n")) &&
+                         !tokens_starts_line(input->texts[first.side], first.start);
+    merger->gaps.size = 0;
+    merger->failed |= tokens_diff_lines(&merger->gaps, &texts) != WEFT_OK;
+    if (!input->lacks_base)
+        drop_chance_lines(&merger->gaps, &texts);
+    struct part a = {first.side, first.start, first.start};
+    struct part b = {second.side, second.start, second.start};
+    enum merge_side current = first.side; // whose copy needs no move
+    for (size_t i = 0; i < tokens_count(&merger->gaps); i++) {
+        const struct diff_box *gap = tokens_box(&merger->gaps, i);
+        a.start = first.start + gap->old_start;
+        b.start = second.start + gap->new_start;
+        put_shared(merger, (struct part){a.side, a.end, a.start}, b.end, current == MERGE_REMOTE);
+        a.end = first.start + gap->old_end;
+        b.end = second.start + gap->new_end;
+        put_both(merger, a, b);
+        current = b.start < b.end ? second.side : current;
+    }
+    bool fits = current == MERGE_REMOTE || tokens_count(&merger->gaps) == 0;
+    put_shared(merger, (struct part){a.side, a.end, first.end}, b.end, fits);
+}
+
+// ------------------------------------------------------------------------------ one group of edits
+
+/// The edits of one side in a group.
+struct edits {
+    enum merge_side side;
+    const struct diff_box *all;
+    size_t count;
+};
+
+/// Walks over the words and other characters that edits insert.
+struct walk {
+    struct edits edits;
+    struct part word;
+};
+
+static bool walk_next(const struct merger *merger, struct walk *walk)
+{
+    for (; walk->edits.count > 0; walk->edits.all++, walk->edits.count--) {
+        const struct diff_box *edit = walk->edits.all;
+        int32_t at = walk->word.end > edit->new_start ? walk->word.end : edit->new_start;
+        if (at < edit->new_end) {
+            size_t end = words_next(merger->input->texts[walk->edits.side], (size_t)at);
+            walk->word = (struct part){walk->edits.side, at, (int32_t)end};
+            return true;
+        }
+    }
+    return false;
+}
+
+/// Returns whether `large` inserts everything that `small` does, in that order.
+/// @param writes Whether to write what `large` inserts.
+static bool match_words(struct merger *merger, struct edits large, struct edits small, bool writes)
+{
+    struct walk outer = {.edits = large};
+    struct walk inner = {.edits = small};
+    bool is_left = walk_next(merger, &inner);
+    if (!is_left)
+        return false;
+    while (walk_next(merger, &outer)) {
+        bool is_shared =
+            is_left && span_equal(text_of(merger, outer.word), text_of(merger, inner.word));
+        if (writes && is_shared)
+            put_shared(merger, outer.word, inner.word.start, large.side == MERGE_REMOTE);
+        else if (writes)
+            put(merger, outer.word);
+        if (is_shared)
+            is_left = walk_next(merger, &inner);
+    }
+    return !is_left;
+}
+
+/// Returns whether one side has made the other side's change, and more.
+static bool includes(struct merger *merger, struct edits large, struct edits small)
+{
+    struct part outer = inserted_by(large.all, large.side);
+    struct part inner = inserted_by(small.all, small.side);
+    struct span a = text_of(merger, outer);
+    struct span b = text_of(merger, inner);
+    bool is_lines = is_whole_lines(merger, outer) && is_whole_lines(merger, inner);
+    bool only_insert =
+        large.count == 1 && small.count == 1 && is_insertion(large.all) && is_insertion(small.all);
+    if (has_break(a) && has_break(b) && large.count == 1 && small.count == 1)
+        return false;              // see put_union()
+    if (only_insert || is_lines) { // a few words that are somewhere in other new text mean nothing
+        bool begins = span_begins(a, b) && (!is_lines || tokens_ends_line(a, (int32_t)b.size));
+        if (!words_any(b) || !(begins || (!is_lines && span_ends(a, b))))
+            return false;
+    }
+    return match_words(merger, large, small, false);
+}
+
+/// Writes what both sides insert, in the order of the base.
+/// @return Whether some words had no counterpart.
+static bool put_insertions(struct merger *merger, struct edits edits[MERGE_SIDES])
+{
+    for (bool has_single = false;;) {
+        const struct diff_box *next[MERGE_SIDES];
+        for (struct edits *each = edits; each < edits + MERGE_SIDES; each++) {
+            while (each->count > 0 && each->all->new_start == each->all->new_end)
+                each->all++, each->count--;
+            next[each->side] = each->count > 0 ? each->all : NULL;
+        }
+        const struct diff_box *local = next[MERGE_LOCAL];
+        const struct diff_box *remote = next[MERGE_REMOTE];
+        if (!local && !remote)
+            return has_single;
+        bool local_fits = local && (!remote || local->old_end <= remote->old_start);
+        bool remote_fits = remote && (!local || remote->old_end <= local->old_start);
+        if (local_fits == remote_fits) {
+            struct part parts[] = {inserted_by(local, MERGE_LOCAL),
+                                   inserted_by(remote, MERGE_REMOTE)};
+            uint32_t conflicts = merger->result->conflicts;
+            put_union(merger, parts);
+            if (local_fits && rank_of(merger, parts[0]) != rank_of(merger, parts[1]))
+                merger->result->conflicts = conflicts; // one has added a line, the other words
+        } else {
+            enum merge_side side = local_fits ? MERGE_LOCAL : MERGE_REMOTE;
+            put(merger, inserted_by(next[side], side));
+            has_single |= words_any(text_of(merger, inserted_by(next[side], side)));
+        }
+        if (local_fits || !remote_fits)
+            edits[MERGE_LOCAL].all++, edits[MERGE_LOCAL].count--;
+        if (remote_fits || !local_fits)
+            edits[MERGE_REMOTE].all++, edits[MERGE_REMOTE].count--;
+    }
+}
+
+/// Writes what one side has inserted into text that the other side has deleted. If whole lines were
+/// deleted, it gets a line of its own.
+static void put_rest(struct merger *merger, const struct group *group, struct edits edits)
+{
+    struct span base = merger->input->base;
+    struct span whole = text_of(merger, group->parts[edits.side]);
+    struct weft_buffer *text = &merger->result->text;
+    size_t before = text->size;
+    bool has_words = false;
+    for (const struct diff_box *edit = edits.all; edit < edits.all + edits.count; edit++) {
+        struct part part = inserted_by(edit, edits.side);
+        struct span inserted = text_of(merger, part);
+        if (inserted.size == 0 || (group->overlaps && !words_any(inserted) &&
+                                   edit->old_start > group->start && edit->old_end < group->end))
+            continue; // punctuation for words that are gone
+        if (text->size == before && whole.data[0] == '\n' && inserted.data[0] != '\n' &&
+            !tokens_starts_line(base, group->start) && tokens_ends_line(base, group->end))
+            put_separator(merger, "\n");
+        has_words |= words_any(inserted);
+        put(merger, part);
+    }
+    merger->result->conflicts += has_words && group->overlaps;
+    if (text->size > before && text->data[text->size - 1] != '\n' &&
+        whole.data[whole.size - 1] == '\n' && tokens_starts_line(base, group->start))
+        put_separator(merger, whole.size > 1 && whole.data[whole.size - 2] == '\r' ? "\r\n" : "\n");
+}
+
+/// Writes a group of words that both sides have changed, in different ways.
+/// @param is_phrase Whether each side's text counts as one edit.
+static void put_group(struct merger *merger, const struct group *group, bool is_phrase)
+{
+    struct diff_box phrases[MERGE_SIDES];
+    struct edits edits[MERGE_SIDES];
+    for (enum merge_side side = 0; side < MERGE_SIDES; side++) {
+        struct part part = group->parts[side];
+        phrases[side] = (struct diff_box){group->start, group->end, part.start, part.end};
+        edits[side] =
+            is_phrase ? (struct edits){side, &phrases[side], 1}
+                      : (struct edits){side, tokens_box(&merger->words[side], group->first[side]),
+                                       group->next[side] - group->first[side]};
+    }
+    for (enum merge_side side = 0; side < MERGE_SIDES; side++) {
+        if (group->parts[side].start == group->parts[side].end) {
+            put_rest(merger, group, edits[other(side)]);
+            return;
+        }
+    }
+    uint32_t conflicts = merger->result->conflicts;
+    if (includes(merger, edits[MERGE_REMOTE], edits[MERGE_LOCAL]))
+        match_words(merger, edits[MERGE_REMOTE], edits[MERGE_LOCAL], true);
+    else if (includes(merger, edits[MERGE_LOCAL], edits[MERGE_REMOTE]))
+        match_words(merger, edits[MERGE_LOCAL], edits[MERGE_REMOTE], true);
+    else if (put_insertions(merger, edits) && group->overlaps)
+        merger->result->conflicts = conflicts + 1; // they replace text that both have changed
+}
+
+// ---------------------------------------------------------------------------------------- grouping
+
+/// Replaces a group with the next one.
+/// @param are_lines Whether all edits that touch belong together. Of words, only insertions do.
+/// @return false if there is none.
+static bool next_group(struct group *group, const struct weft_buffer edits[MERGE_SIDES],
+                       bool are_lines)
+{
+    int32_t shift[MERGE_SIDES];
+    const struct diff_box *last = NULL; // the edit that ends the group
+    for (enum merge_side side = 0; side < MERGE_SIDES; side++) {
+        shift[side] = group->parts[side].end - group->end;
+        group->first[side] = group->next[side];
+    }
+    group->overlaps = false;
+    for (;;) {
+        const struct diff_box *edit = NULL;
+        enum merge_side side = MERGE_LOCAL;
+        for (enum merge_side each = 0; each < MERGE_SIDES; each++) {
+            if (group->next[each] == tokens_count(&edits[each]))
+                continue;
+            const struct diff_box *next = tokens_box(&edits[each], group->next[each]);
+            if (!edit || next->old_start < edit->old_start ||
+                (next->old_start == edit->old_start && next->old_end < edit->old_end))
+                edit = next, side = each;
+        }
+        if (!edit || (last && edit->old_start > last->old_end) ||
+            (last && edit->old_start == last->old_end && !are_lines && !is_insertion(edit) &&
+             !is_insertion(last)))
+            break;
+        if (!last) {
+            group->start = edit->old_start;
+            for (enum merge_side each = 0; each < MERGE_SIDES; each++)
+                group->parts[each] = (struct part){each, group->start + shift[each], 0};
+        }
+        group->overlaps |= last && edit->old_start < last->old_end;
+        last = !last || edit->old_end >= last->old_end ? edit : last;
+        shift[side] = edit->new_end - edit->old_end;
+        group->next[side]++;
+    }
+    if (!last)
+        return false;
+    group->end = last->old_end;
+    for (enum merge_side side = 0; side < MERGE_SIDES; side++)
+        group->parts[side].end = group->end + shift[side];
+    return true;
+}
+
+static void extend(struct group *group, const struct group *later)
+{
+    group->end = later->end;
+    for (enum merge_side side = 0; side < MERGE_SIDES; side++) {
+        group->parts[side].end = later->parts[side].end;
+        group->next[side] = later->next[side];
+    }
+}
+
+static bool replaces(const struct merger *merger, const struct group *group, enum merge_side side)
+{
+    return has_edits(group, side) && words_any(text_of(merger, group->parts[side])) &&
+           words_any(tokens_part(merger->input->base, group->start, group->end));
+}
+
+static bool is_contested(const struct merger *merger, const struct group *group)
+{
+    struct span local = text_of(merger, group->parts[MERGE_LOCAL]);
+    struct span remote = text_of(merger, group->parts[MERGE_REMOTE]);
+    return group->overlaps && replaces(merger, group, MERGE_LOCAL) &&
+           replaces(merger, group, MERGE_REMOTE) && !span_begins(local, remote) &&
+           !span_begins(remote, local);
+}
+
+/// Returns whether two groups are parts of one phrase. They are if both are conflicts, or if one
+/// side has replaced a number and the other the word beside it, as in "3 May" and "5 kg".
+static bool is_one_phrase(const struct merger *merger, const struct group *a, const struct group *b)
+{
+    struct span base = merger->input->base;
+    struct span gap = tokens_part(base, a->end, b->start);
+    if (gap.size > PHRASE_GAP_BYTES_MAX || has_break(gap))
+        return false;
+    if (is_contested(merger, a) && is_contested(merger, b))
+        return !merger->input->is_rich;
+    enum merge_side side = has_edits(a, MERGE_LOCAL) ? MERGE_LOCAL : MERGE_REMOTE;
+    return span_is(gap, " ") && !has_edits(a, other(side)) && !has_edits(b, side) &&
+           replaces(merger, a, side) && replaces(merger, b, other(side)) &&
+           (words_is_digit(base.data[a->start]) || words_is_digit(base.data[b->start]));
+}
+
+/// Extends a group over the following ones that are parts of the same phrase.
+static bool extend_to_phrase(const struct merger *merger, struct group *group)
+{
+    struct group last = *group;
+    bool is_extended = false;
+    for (struct group next = last;
+         next_group(&next, merger->words, false) && is_one_phrase(merger, &last, &next);
+         last = next) {
+        is_extended = true;
+        extend(group, &next);
+    }
+    return is_extended;
+}
+
+static bool is_same_change(const struct merger *merger, const struct group *group)
+{
+    return span_equal(text_of(merger, group->parts[MERGE_LOCAL]),
+                      text_of(merger, group->parts[MERGE_REMOTE]));
+}
+
+static struct tokens_texts texts_of(const struct merger *merger, enum merge_side side)
+{
+    const struct merge_input *input = merger->input;
+    return (struct tokens_texts){input->base, input->texts[side], input->is_rich,
+                                 &merger->result->work};
+}
+
+/// Moves an insertion over a space or a line break, if the other side's edit there has its words
+/// too: "a [new ]b" becomes "a[ new] b". They are then in one group.
+static void slide_to(const struct merger *merger, enum merge_side side, size_t index,
+                     const struct diff_box *target)
+{
+    const struct weft_buffer *edits = &merger->words[side];
+    struct diff_box *edit = tokens_box(edits, index);
+    int32_t step = target->old_end < edit->old_start ? -1 : 1;
+    int32_t at = edit->old_start + step;
+    if (!is_insertion(edit) || at != (step < 0 ? target->old_end : target->old_start) ||
+        (index > 0 && edit[-1].old_end >= at) ||
+        (index + 1 < tokens_count(edits) && edit[1].old_start <= at))
+        return;
+    uint8_t gap = merger->input->base.data[step < 0 ? at : at - 1];
+    struct span text = text_of(merger, inserted_by(edit, side));
+    struct span theirs = text_of(merger, inserted_by(target, other(side)));
+    if (!is_space(gap) || text.data[step < 0 ? text.size - 1 : 0] != gap)
+        return;
+    text = (struct span){text.data + (step > 0), text.size - 1};
+    if (words_any(text) && (step < 0 ? span_ends(theirs, text) : span_begins(theirs, text)))
+        *edit = (struct diff_box){at, at, edit->new_start + step, edit->new_end + step};
+}
+
+static void slide_insertions(const struct merger *merger, enum merge_side side)
+{
+    const struct weft_buffer *others = &merger->words[other(side)];
+    for (size_t i = 0, j = 0; i < tokens_count(&merger->words[side]); i++) {
+        int32_t at = tokens_box(&merger->words[side], i)->old_start;
+        while (j < tokens_count(others) && tokens_box(others, j)->old_end < at)
+            j++;
+        if (j < tokens_count(others) && tokens_box(others, j)->old_start <= at)
+            continue;
+        if (j > 0)
+            slide_to(merger, side, i, tokens_box(others, j - 1));
+        if (j < tokens_count(others))
+            slide_to(merger, side, i, tokens_box(others, j));
+    }
+}
+
+static bool is_blank(const struct merger *merger, int32_t start, int32_t end)
+{
+    return !words_any(tokens_part(merger->input->base, start, end));
+}
+
+/// Finds one side's edits of words in a group of lines.
+/// @param joins Whether to compare across empty lines, which may have matched by chance.
+static void find_words(struct merger *merger, const struct group *lines, enum merge_side side,
+                       bool joins)
+{
+    struct tokens_texts texts = texts_of(merger, side);
+    merger->words[side].size = 0;
+    for (size_t i = lines->first[side]; i < lines->next[side];) {
+        struct diff_box box = *tokens_box(&merger->lines[side], i++);
+        for (; joins && i < lines->next[side]; i++) {
+            const struct diff_box *next = tokens_box(&merger->lines[side], i);
+            if (is_blank(merger, box.old_start, next->old_end) ||
+                !is_blank(merger, box.old_end, next->old_start))
+                break;
+            box.old_end = next->old_end;
+            box.new_end = next->new_end;
+        }
+        merger->failed |= tokens_diff_words(&merger->words[side], &texts, box) != WEFT_OK;
+    }
+}
+
+/// Merges a group of lines word by word.
+/// @param is_shared Whether both sides have changed some of them, or their neighbours.
+static void put_lines(struct merger *merger, const struct group *lines, bool is_shared)
+{
+    struct group group = {.end = lines->start};
+    for (enum merge_side side = 0; side < MERGE_SIDES; side++) {
+        group.parts[side].end = lines->parts[side].start;
+        find_words(merger, lines, side, is_shared);
+    }
+    for (enum merge_side side = 0; side < MERGE_SIDES && is_shared; side++)
+        slide_insertions(merger, side);
+    while (!merger->failed && next_group(&group, merger->words, false)) {
+        bool is_phrase = extend_to_phrase(merger, &group);
+        if (!has_edits(&group, MERGE_LOCAL))
+            continue;
+        put_remote_until(merger, group.parts[MERGE_REMOTE].start);
+        merger->remote_at = group.parts[MERGE_REMOTE].end;
+        if (!has_edits(&group, MERGE_REMOTE))
+            put(merger, group.parts[MERGE_LOCAL]);
+        else if (is_same_change(merger, &group))
+            put_twin(merger, group.parts[MERGE_REMOTE], group.parts[MERGE_LOCAL].start);
+        else
+            put_group(merger, &group, is_phrase);
+    }
+}
+
+/// Returns whether both sides have made the same change to lines, and that is no coincidence.
+static bool is_settled(const struct merger *merger, const struct group *lines)
+{
+    bool is_long = text_of(merger, lines->parts[MERGE_LOCAL]).size >= SHARED_LINES_BYTES_MIN;
+    bool has_several = lines->next[0] - lines->first[0] + lines->next[1] - lines->first[1] > 2;
+    return (is_long || has_several) && is_same_change(merger, lines);
+}
+
+static void put_texts(struct merger *merger)
+{
+    for (enum merge_side side = 0; side < MERGE_SIDES; side++) {
+        struct tokens_texts texts = texts_of(merger, side);
+        merger->failed |= tokens_diff_lines(&merger->lines[side], &texts) != WEFT_OK;
+    }
+    for (struct group group = {0}; !merger->failed && next_group(&group, merger->lines, true);) {
+        if (is_settled(merger, &group)) {
+            put_remote_until(merger, group.parts[MERGE_REMOTE].start);
+            put_twin(merger, group.parts[MERGE_REMOTE], group.parts[MERGE_LOCAL].start);
+            merger->remote_at = group.parts[MERGE_REMOTE].end;
+            continue;
+        }
+        bool is_shared = false;
+        struct group next = group;
+        do {
+            is_shared |= has_edits(&next, MERGE_LOCAL) && has_edits(&next, MERGE_REMOTE) &&
+                         !is_same_change(merger, &next);
+            extend(&group, &next);
+        } while (next_group(&next, merger->lines, true) &&
+                 is_blank(merger, group.end, next.start) && !is_settled(merger, &next));
+        if (has_edits(&group, MERGE_LOCAL))
+            put_lines(merger, &group, is_shared);
+    }
+    put_remote_until(merger, (int32_t)merger->input->texts[MERGE_REMOTE].size);
+}
+
+void merge_init(struct merge *merge, const struct weft_allocator *allocator)
+{
+    *merge = (struct merge){.work = TOKENS_WORK_MAX};
+    weft_buffer_init(&merge->text, allocator);
+    weft_buffer_init(&merge->pieces, allocator);
+}
+
+void merge_finish(struct merge *merge)
+{
+    weft_buffer_finish(&merge->text);
+    weft_buffer_finish(&merge->pieces);
+}
+
+enum weft_status merge_texts(struct merge *merge, const struct merge_input *input)
+{
+    size_t local_size = input->texts[MERGE_LOCAL].size;
+    size_t remote_size = input->texts[MERGE_REMOTE].size;
+    if (input->base.size > MERGE_TEXT_BYTES_MAX || local_size > MERGE_TEXT_BYTES_MAX ||
+        remote_size > MERGE_TEXT_BYTES_MAX)
+        return WEFT_LIMIT;
+    struct merger merger = {.input = input, .result = merge};
+    struct weft_buffer *buffers[] = {&merger.lines[0], &merger.lines[1], &merger.words[0],
+                                     &merger.words[1], &merger.gaps};
+    for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
+        weft_buffer_init(buffers[i], &merge->text.allocator);
+    merge->text.size = merge->pieces.size = 0;
+    if (input->lacks_base)
+        put_union(&merger, (struct part[]){{MERGE_LOCAL, 0, (int32_t)local_size},
+                                           {MERGE_REMOTE, 0, (int32_t)remote_size}});
+    else
+        put_texts(&merger);
+    for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
+        weft_buffer_finish(buffers[i]);
+    return merger.failed ? WEFT_NO_MEMORY : separate_words(merge);
+}

@@ -1,0 +1,638 @@
+// SPDX-License-Identifier: MIT
+// Implements rich/merge/merge_doc.h. All positions are in bytes.
+#include "rich/merge/merge_doc.h"
+
+#include <weft/history.h>
+#include <weft/rich.h>
+
+#include "base/utf8.h"
+#include "doc/diff/diff_words.h"
+#include "doc/diff/tokens.h"
+#include "doc/doc_impl.h"
+#include "rich/merge/merge.h"
+#include "rich/merge/merge_rich.h"
+#include "rich/rich_tree.h"
+#include "rich/rich_values.h"
+
+enum {
+    /// More equal bytes than this at one end of a word stay. It is data, and may be very long.
+    WORD_BYTES_MAX = 64,
+    BASE = MERGE_SIDES,
+    VERSIONS,
+};
+
+/// Removes what is equal at the ends of an edit, if that is more than `bytes_min`.
+static struct diff_box trim(struct diff_box edit, struct span old_text, struct span new_text,
+                            int32_t bytes_min)
+{
+    struct span a = tokens_part(old_text, edit.old_start, edit.old_end);
+    struct span b = tokens_part(new_text, edit.new_start, edit.new_end);
+    size_t shorter = a.size < b.size ? a.size : b.size;
+    size_t head = 0;
+    size_t tail = 0;
+    while (head < shorter && a.data[head] == b.data[head])
+        head++;
+    while (head < shorter && (a.data[head] & 0xc0) == 0x80)
+        head--;
+    head = head > (size_t)bytes_min ? head : 0;
+    while (tail < shorter - head && a.data[a.size - tail - 1] == b.data[b.size - tail - 1])
+        tail++;
+    while (tail > 0 && (a.data[a.size - tail] & 0xc0) == 0x80)
+        tail--;
+    tail = tail > (size_t)bytes_min ? tail : 0;
+    return (struct diff_box){edit.old_start + (int32_t)head, edit.old_end - (int32_t)tail,
+                             edit.new_start + (int32_t)head, edit.new_end - (int32_t)tail};
+}
+
+/// Makes edits that are in the order of the text, all or none.
+static enum weft_status apply(struct weft_doc *doc, struct span old_text, struct span new_text,
+                              const struct weft_buffer *edits)
+{
+    static const uint8_t nothing[1];
+    const uint8_t *old = old_text.data ? old_text.data : nothing;
+    const uint8_t *new = new_text.data ? new_text.data : nothing;
+    struct weft_buffer list;
+    enum weft_status status = WEFT_OK;
+    weft_buffer_init(&list, &edits->allocator);
+    for (size_t i = tokens_count(edits); i-- > 0 && status == WEFT_OK;) {
+        const struct diff_box *box = tokens_box(edits, i);
+        struct diff_words_edit edit = {old + box->old_start, old + box->old_end,
+                                       new + box->new_start, new + box->new_end};
+        status = weft_buffer_append(&list, &edit, sizeof(edit));
+    }
+    if (status == WEFT_OK && list.size > 0)
+        status = doc_edit_text(doc, old, &list, false);
+    weft_buffer_finish(&list);
+    return status;
+}
+
+/// Appends the edits of whole words between two texts.
+static enum weft_status find_edits(struct weft_buffer *edits, const struct tokens_texts *texts)
+{
+    struct weft_buffer lines;
+    weft_buffer_init(&lines, &edits->allocator);
+    enum weft_status status = tokens_diff_lines(&lines, texts);
+    for (size_t i = 0; i < tokens_count(&lines) && status == WEFT_OK; i++)
+        status = tokens_diff_words(edits, texts, *tokens_box(&lines, i));
+    weft_buffer_finish(&lines);
+    return status;
+}
+
+// ------------------------------------------------------------------------------------------ step 1
+
+/// Makes one edit of rich text.
+static enum weft_status edit_rich(struct weft_doc *doc, uint64_t index, uint64_t size,
+                                  struct span text)
+{
+    if (text.size == 0)
+        return weft_rich_delete(doc, WEFT_UTF8, index, size);
+    enum weft_status status = weft_doc_delete(doc, WEFT_UTF8, index, size);
+    return status ? status : weft_rich_insert(doc, WEFT_UTF8, index, text.data, text.size);
+}
+
+/// Like apply(), for rich text. The edits before a failure are not taken back.
+static enum weft_status apply_rich(struct weft_doc *doc, struct span new_text,
+                                   const struct weft_buffer *edits)
+{
+    enum weft_status status = WEFT_OK;
+    for (size_t i = tokens_count(edits); i-- > 0 && status == WEFT_OK;) {
+        const struct diff_box *box = tokens_box(edits, i);
+        status = edit_rich(doc, (uint64_t)box->old_start, (uint64_t)(box->old_end - box->old_start),
+                           tokens_part(new_text, box->new_start, box->new_end));
+    }
+    return status;
+}
+
+enum weft_status merge_doc_correct_rich(struct weft_doc *doc, struct span text)
+{
+    struct weft_buffer old;
+    struct weft_buffer list;
+    if (!utf8_is_valid(text))
+        return WEFT_MALFORMED;
+    weft_buffer_init(&old, &doc_rga(doc)->allocator);
+    weft_buffer_init(&list, &old.allocator);
+    enum weft_status status = weft_doc_text(&old, doc);
+    if (status == WEFT_OK)
+        status = diff_words_rich(&list, span_of_buffer(&old), text);
+    const struct diff_words_edit *edits = (const void *)list.data;
+    for (size_t i = 0; i < list.size / sizeof(*edits) && status == WEFT_OK; i++) {
+        const struct diff_words_edit *edit = &edits[i];
+        status =
+            edit_rich(doc, (uint64_t)(edit->old_start - old.data),
+                      (uint64_t)(edit->old_end - edit->old_start),
+                      (struct span){edit->new_start, (size_t)(edit->new_end - edit->new_start)});
+    }
+    weft_buffer_finish(&old);
+    weft_buffer_finish(&list);
+    return status;
+}
+
+enum weft_status merge_doc_replace_text(struct weft_doc *doc, struct span text)
+{
+    struct weft_buffer old;
+    struct weft_buffer edits;
+    int64_t work = TOKENS_WORK_MAX;
+    struct tokens_texts texts = {.new_text = text, .work = &work};
+    if (!utf8_is_valid(text))
+        return WEFT_MALFORMED;
+    if (text.size > MERGE_TEXT_BYTES_MAX || weft_doc_length(doc, WEFT_UTF8) > MERGE_TEXT_BYTES_MAX)
+        return WEFT_LIMIT;
+    weft_buffer_init(&old, &doc_rga(doc)->allocator);
+    weft_buffer_init(&edits, &old.allocator);
+    enum weft_status status = weft_rich_is_rich(&texts.breaks_lead, doc);
+    if (status == WEFT_OK)
+        status = weft_doc_text(&old, doc);
+    texts.old_text = span_of_buffer(&old);
+    if (status == WEFT_OK)
+        status = find_edits(&edits, &texts);
+    for (size_t i = 0; i < tokens_count(&edits); i++)
+        *tokens_box(&edits, i) = trim(*tokens_box(&edits, i), texts.old_text, text, WORD_BYTES_MAX);
+    if (status == WEFT_OK)
+        status = texts.breaks_lead ? apply_rich(doc, text, &edits)
+                                   : apply(doc, texts.old_text, text, &edits);
+    weft_buffer_finish(&old);
+    weft_buffer_finish(&edits);
+    return status;
+}
+
+// -------------------------------------------------------------------------------- step 2: versions
+
+/// Elements that are in another text and in the document's current one.
+struct match {
+    int32_t from; // in the other text
+    int32_t at;   // in the current one
+    int32_t size;
+};
+
+struct version {
+    struct weft_buffer text;
+    struct weft_buffer matches; // struct match each, in order
+    int32_t start, end;         // of the part that is being merged
+    bool failed;                // memory ran out
+};
+
+struct correction {
+    struct weft_doc *doc;
+    bool is_rich;
+    bool is_contested;
+    struct span remote; // its version
+    struct version versions[VERSIONS];
+    struct weft_buffer text;              // the current one
+    int32_t start, end;                   // of the part that is being merged
+    struct merge merge;                   // of that part
+    struct weft_buffer kept[MERGE_SIDES]; // struct match each: the result's text that is there
+    struct weft_buffer edits;             // struct diff_box each, from `text` to `inserted`
+    struct weft_buffer inserted;
+    struct weft_buffer alignment; // if contested: the edits from the local part to the result
+    struct weft_buffer rows;      // for merge_rich_delete_rows()
+};
+
+static size_t count_matches(const struct weft_buffer *matches)
+{
+    return matches->size / sizeof(struct match);
+}
+
+static struct match *match_at(const struct weft_buffer *matches, size_t index)
+{
+    return (struct match *)(void *)matches->data + index;
+}
+
+/// Returns the index of the first match that ends after a position.
+/// @param is_current Whether that is one in the current text.
+static size_t search(const struct weft_buffer *matches, int32_t position, bool is_current)
+{
+    size_t low = 0;
+    for (size_t high = count_matches(matches); low < high;) {
+        size_t middle = low + (high - low) / 2;
+        const struct match *match = match_at(matches, middle);
+        if ((is_current ? match->at : match->from) + match->size <= position)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+/// Converts a position from the current text to a version's, or the other way round.
+/// @param out If the element is not in both, this is where the next one is that is.
+/// @return Whether it is in both.
+static bool convert(int32_t *out, const struct version *version, int32_t position, bool is_current)
+{
+    size_t index = search(&version->matches, position, is_current);
+    *out = INT32_MAX;
+    if (index == count_matches(&version->matches))
+        return false;
+    const struct match *match = match_at(&version->matches, index);
+    int32_t offset = position - (is_current ? match->at : match->from);
+    *out = (is_current ? match->from : match->at) + (offset > 0 ? offset : 0);
+    return offset >= 0;
+}
+
+/// Finds the text from a position of a version's current part on, as far as it is in one piece.
+/// @param size Lowered to the size of that piece.
+/// @return Its position in the current text; INT32_MAX if it has been deleted.
+static int32_t find_piece(const struct version *version, int32_t position, int32_t *size)
+{
+    position += version->start;
+    size_t index = search(&version->matches, position, false);
+    if (index == count_matches(&version->matches))
+        return INT32_MAX;
+    const struct match *match = match_at(&version->matches, index);
+    int32_t offset = position - match->from;
+    int32_t left = offset < 0 ? -offset : match->size - offset;
+    *size = left < *size ? left : *size;
+    return offset < 0 ? INT32_MAX : match->at + offset;
+}
+
+static bool read_span(void *context, const struct weft_diff_span *span)
+{
+    struct version *version = context;
+    struct match match = {(int32_t)span->index_before, (int32_t)span->index_after,
+                          (int32_t)span->units};
+    if (span->kind != WEFT_DIFF_INSERTED)
+        version->failed = version->text.size > MERGE_TEXT_BYTES_MAX ||
+                          weft_buffer_append(&version->text, span->text, span->text_size);
+    if (span->kind == WEFT_DIFF_KEPT && !version->failed)
+        version->failed = weft_buffer_append(&version->matches, &match, sizeof(match)) != WEFT_OK;
+    return !version->failed;
+}
+
+static enum weft_status read_versions(struct correction *correction,
+                                      const struct merge_doc_versions *versions)
+{
+    const struct span vectors[VERSIONS] = {[MERGE_LOCAL] = versions->local,
+                                           [MERGE_REMOTE] = versions->remote,
+                                           [BASE] = versions->base};
+    struct weft_buffer current;
+    if (weft_doc_length(correction->doc, WEFT_UTF8) > MERGE_TEXT_BYTES_MAX)
+        return WEFT_LIMIT;
+    if (weft_rich_is_rich(&correction->is_rich, correction->doc) ||
+        weft_doc_text(&correction->text, correction->doc))
+        return WEFT_NO_MEMORY;
+    weft_buffer_init(&current, &correction->text.allocator);
+    enum weft_status status = weft_doc_version(&current, correction->doc);
+    for (size_t i = 0; i < VERSIONS && status == WEFT_OK; i++) {
+        status =
+            weft_doc_visit_diff(correction->doc, WEFT_UTF8, vectors[i].data, vectors[i].size,
+                                current.data, current.size, read_span, &correction->versions[i]);
+        if (correction->versions[i].failed)
+            status = WEFT_NO_MEMORY;
+    }
+    weft_buffer_finish(&current);
+    return status;
+}
+
+// -------------------------------------------------------------------------------- step 2: one part
+
+static int32_t locate(void *context, int32_t local_at)
+{
+    const struct version *versions = ((const struct correction *)context)->versions;
+    int32_t at;
+    convert(&at, &versions[MERGE_LOCAL], versions[MERGE_LOCAL].start + local_at, false);
+    convert(&at, &versions[MERGE_REMOTE], at, true);
+    return at - versions[MERGE_REMOTE].start;
+}
+
+/// Returns the Lamport time and the agent of the element at a position of the text.
+static struct op_key key_at(const struct weft_doc *doc, int32_t at)
+{
+    struct rga *rga = doc_rga(doc);
+    struct weft_id id;
+    if (weft_doc_id_at(&id, doc, WEFT_UTF8, (uint64_t)at) != WEFT_OK)
+        return op_key(0, 0);
+    uint32_t agent = agents_find(&rga->agents, id.agent);
+    const struct op *op = oplog_at(&rga->log, oplog_find(&rga->log, agent, (uint32_t)id.seq));
+    return op_key(op->lamport + ((uint32_t)id.seq - op->seq), agent);
+}
+
+/// Compares two results of find_piece().
+static bool is_newer(const struct weft_doc *doc, int32_t a, int32_t b)
+{
+    return a < INT32_MAX && (b == INT32_MAX ||
+                             op_key_greater(&doc_rga(doc)->agents, key_at(doc, a), key_at(doc, b)));
+}
+
+/// Returns where the other side's part has a byte of a piece, or -1. Both sides may also have
+/// written text of the base again, which the merge does not notice.
+/// @param size As for find_piece().
+/// @param passed The edits of the alignment that end before the last such byte.
+static int32_t find_twin(const struct correction *correction, const struct merge_piece *piece,
+                         int32_t offset, int32_t *size, size_t *passed)
+{
+    const struct weft_buffer *edits = &correction->alignment;
+    int32_t at = piece->at + offset;
+    if (piece->twin >= 0 || piece->side == MERGE_LOCAL)
+        return piece->twin < 0 ? -1 : piece->twin + offset;
+    while (*passed < tokens_count(edits) && tokens_box(edits, *passed)->new_end <= at)
+        ++*passed;
+    if (*passed < tokens_count(edits)) {
+        const struct diff_box *next = tokens_box(edits, *passed);
+        int32_t left = (at < next->new_start ? next->new_start : next->new_end) - at;
+        *size = left < *size ? left : *size;
+        if (at >= next->new_start)
+            return -1;
+    }
+    const struct diff_box *last = *passed > 0 ? tokens_box(edits, *passed - 1) : NULL;
+    return last ? at - last->new_end + last->old_end : at;
+}
+
+/// Lists where the current text has the pieces of the result.
+static enum weft_status find_pieces(struct correction *correction)
+{
+    const struct merge_piece *pieces = (const void *)correction->merge.pieces.data;
+    const struct version *local = &correction->versions[MERGE_LOCAL];
+    struct tokens_texts texts = {
+        tokens_part(span_of_buffer(&local->text), local->start, local->end),
+        span_of_buffer(&correction->merge.text), correction->is_rich, &correction->merge.work};
+    size_t passed = 0;
+    correction->kept[MERGE_LOCAL].size = correction->kept[MERGE_REMOTE].size = 0;
+    correction->alignment.size = 0;
+    if (correction->is_contested && find_edits(&correction->alignment, &texts))
+        return WEFT_NO_MEMORY;
+    for (size_t i = 0; i < correction->merge.pieces.size / sizeof(*pieces); i++) {
+        const struct merge_piece *piece = &pieces[i];
+        for (int32_t done = 0, size; (size = piece->size - done) > 0; done += size) {
+            enum merge_side side = piece->side;
+            int32_t at = find_piece(&correction->versions[side], piece->from + done, &size);
+            int32_t twin =
+                correction->is_contested ? find_twin(correction, piece, done, &size, &passed) : -1;
+            twin = twin < 0 ? INT32_MAX : find_piece(&correction->versions[!side], twin, &size);
+            if (is_newer(correction->doc, twin, at))
+                side = !side, at = twin;
+            struct match kept = {piece->at + done, at, size};
+            if (at < INT32_MAX && weft_buffer_append(&correction->kept[side], &kept, sizeof(kept)))
+                return WEFT_NO_MEMORY;
+        }
+    }
+    return WEFT_OK;
+}
+
+/// Adds the edit between the last elements that stay and the next ones, and moves past those.
+/// @param done How far the current text and the result have been handled, in its ends.
+static enum weft_status keep(struct correction *correction, struct diff_box *done,
+                             struct match next)
+{
+    struct span result = span_of_buffer(&correction->merge.text);
+    struct diff_box edit = {done->old_end, next.at, done->new_end, next.from};
+    done->old_end = next.at + next.size;
+    done->new_end = next.from + next.size;
+    if (!correction->is_contested) // otherwise this could keep a copy that is dropped elsewhere
+        edit = trim(edit, span_of_buffer(&correction->text), result, 0);
+    struct span inserted = tokens_part(result, edit.new_start, edit.new_end);
+    if (edit.old_start == edit.old_end && inserted.size == 0)
+        return WEFT_OK;
+    edit.new_start = (int32_t)correction->inserted.size;
+    edit.new_end = edit.new_start + (int32_t)inserted.size;
+    return weft_buffer_append(&correction->inserted, inserted.data, inserted.size)
+               ? WEFT_NO_MEMORY
+               : weft_buffer_append(&correction->edits, &edit, sizeof(edit));
+}
+
+/// Adds the edits that lead to the result. What it has from the remote text always stays in place,
+/// and what it has from the local text does if it is in the right order with that.
+static enum weft_status add_edits(struct correction *correction)
+{
+    const struct weft_buffer *local = &correction->kept[MERGE_LOCAL];
+    const struct weft_buffer *remote = &correction->kept[MERGE_REMOTE];
+    struct match end = {(int32_t)correction->merge.text.size, correction->end, 0};
+    struct diff_box done = {.old_end = correction->start};
+    enum weft_status status = find_pieces(correction);
+    for (size_t i = 0, j = 0; i <= count_matches(remote) && status == WEFT_OK; i++) {
+        struct match next = i < count_matches(remote) ? *match_at(remote, i) : end;
+        for (; j < count_matches(local) && match_at(local, j)->from < next.from; j++) {
+            struct match own = *match_at(local, j);
+            if (status == WEFT_OK && own.at >= done.old_end && own.at + own.size <= next.at)
+                status = keep(correction, &done, own);
+        }
+        if (status == WEFT_OK)
+            status = keep(correction, &done, next);
+    }
+    return status;
+}
+
+static int32_t count_typed(struct span text)
+{
+    int32_t count = 0;
+    for (size_t i = 0; i < text.size; i++)
+        count += rich_tree_can_have_type(text.data + i);
+    return count;
+}
+
+/// Counts the lines and embeds that the current text has twice.
+/// @return WEFT_OK, WEFT_CONFLICT (two of them only have the same character) or WEFT_NO_MEMORY.
+static enum weft_status count_copies(int32_t *count_out, const struct correction *correction)
+{
+    const struct merge_piece *pieces = (const void *)correction->merge.pieces.data;
+    *count_out = 0;
+    for (size_t i = 0; i < correction->merge.pieces.size / sizeof(*pieces); i++) {
+        const struct version *own = &correction->versions[pieces[i].side];
+        const struct version *other = &correction->versions[!pieces[i].side];
+        for (int32_t j = 0, a, b; pieces[i].twin >= 0 && j < pieces[i].size; j++) {
+            bool is_alike;
+            if (!rich_tree_can_have_type(correction->merge.text.data + pieces[i].at + j) ||
+                !convert(&a, own, own->start + pieces[i].from + j, false) ||
+                !convert(&b, other, other->start + pieces[i].twin + j, false) || a == b)
+                continue;
+            if (merge_rich_compare(&is_alike, correction->doc, a, b))
+                return WEFT_NO_MEMORY;
+            if (!is_alike)
+                return WEFT_CONFLICT;
+            ++*count_out;
+        }
+    }
+    return WEFT_OK;
+}
+
+/// Checks that the edits from `first` on change no line and no embed, except to drop a copy.
+/// @return WEFT_OK, WEFT_CONFLICT or WEFT_NO_MEMORY.
+static enum weft_status check_structure(struct correction *correction, size_t first)
+{
+    size_t count = tokens_count(&correction->edits) - first;
+    const struct diff_box *edits = tokens_box(&correction->edits, first);
+    int32_t deleted = 0;
+    int32_t copies;
+    for (const struct diff_box *edit = edits; edit < edits + count; edit++) {
+        struct span inserted = span_of_buffer(&correction->inserted);
+        if (count_typed(tokens_part(inserted, edit->new_start, edit->new_end)) > 0)
+            return WEFT_CONFLICT;
+        deleted += count_typed(
+            tokens_part(span_of_buffer(&correction->text), edit->old_start, edit->old_end));
+    }
+    if (deleted == 0)
+        return WEFT_OK;
+    enum weft_status status = count_copies(&copies, correction);
+    if (status || copies != deleted)
+        return status ? status : WEFT_CONFLICT;
+    return merge_rich_find_rows(&correction->rows, correction->doc, edits, count);
+}
+
+struct suggestion_search {
+    const struct version *base;
+    bool found;
+};
+
+static bool find_suggestion(void *context, const struct weft_rich_stretch *stretch)
+{
+    struct suggestion_search *search = context;
+    int32_t at;
+    search->found =
+        rich_values_find_mark(stretch->marks, "insertion") &&
+        !convert(&at, search->base, (int32_t)(stretch->index + stretch->length - 1), true);
+    return !search->found;
+}
+
+/// Checks that nobody has suggested text in this part since the base. It may still be rejected, so
+/// it cannot stand in for the sender's.
+/// @return WEFT_OK, WEFT_CONFLICT or WEFT_NO_MEMORY.
+static enum weft_status check_suggestions(const struct correction *correction)
+{
+    struct suggestion_search search = {&correction->versions[BASE], false};
+    enum weft_status status =
+        weft_rich_marks(correction->doc, WEFT_UTF8, (uint64_t)correction->start,
+                        (uint64_t)(correction->end - correction->start), find_suggestion, &search);
+    return search.found ? WEFT_CONFLICT : status;
+}
+
+static bool find_gone(void *context, const struct weft_rich_line *line)
+{
+    *(bool *)context |= line->gone;
+    return true;
+}
+
+/// Checks that no text in this part is in a block that somebody has removed. The plain text has no
+/// line break there, so a correction could move it into another block.
+/// @return WEFT_OK, WEFT_CONFLICT or WEFT_NO_MEMORY.
+static enum weft_status check_gone(const struct correction *correction)
+{
+    bool found = false;
+    enum weft_status status =
+        weft_rich_lines(correction->doc, WEFT_UTF8, (uint64_t)correction->start,
+                        (uint64_t)(correction->end - correction->start), find_gone, &found);
+    return found ? WEFT_CONFLICT : status;
+}
+
+/// Checks that a correction writes no words in a part where the sender has moved a line. The texts
+/// do not show which of two lines has moved, so the words could end up in the other one.
+/// @param inserted What it writes in this part.
+/// @return WEFT_OK, WEFT_CONFLICT or WEFT_NO_MEMORY.
+static enum weft_status check_moves(const struct correction *correction, struct span inserted)
+{
+    bool found = false;
+    size_t spaces = 0;
+    while (spaces < inserted.size && inserted.data[spaces] == ' ')
+        spaces++;
+    if (spaces == inserted.size)
+        return WEFT_OK;
+    enum weft_status status = merge_rich_find_move(&found, correction->doc, correction->remote,
+                                                   correction->start, correction->end);
+    return found ? WEFT_CONFLICT : status;
+}
+
+static enum weft_status correct_part(struct correction *correction)
+{
+    struct span texts[VERSIONS];
+    for (size_t i = 0; i < VERSIONS; i++) {
+        const struct version *version = &correction->versions[i];
+        texts[i] = tokens_part(span_of_buffer(&version->text), version->start, version->end);
+    }
+    if (correction->is_rich && span_equal(texts[BASE], texts[MERGE_LOCAL]))
+        return WEFT_OK;
+    struct merge_input input = {texts[BASE],
+                                {texts[MERGE_LOCAL], texts[MERGE_REMOTE]},
+                                .is_rich = correction->is_rich,
+                                .locate = locate,
+                                .context = correction};
+    uint32_t conflicts = correction->merge.conflicts;
+    size_t first = tokens_count(&correction->edits);
+    int32_t inserted = (int32_t)correction->inserted.size;
+    enum weft_status status = merge_texts(&correction->merge, &input);
+    if (status || span_equal(span_of_buffer(&correction->merge.text),
+                             tokens_part(span_of_buffer(&correction->text), correction->start,
+                                         correction->end)))
+        return status;
+    status = correction->is_rich ? check_suggestions(correction) : WEFT_OK;
+    if (status == WEFT_OK && correction->is_rich)
+        status = check_gone(correction);
+    if (status == WEFT_OK)
+        status = add_edits(correction);
+    if (status == WEFT_OK && correction->is_rich)
+        status = check_moves(correction, tokens_part(span_of_buffer(&correction->inserted),
+                                                     inserted, (int32_t)correction->inserted.size));
+    if (status == WEFT_OK && correction->is_rich)
+        status = check_structure(correction, first);
+    if (status != WEFT_CONFLICT)
+        return status;
+    correction->edits.size = first * sizeof(struct diff_box);
+    correction->merge.conflicts += correction->merge.conflicts == conflicts;
+    return WEFT_OK;
+}
+
+/// Sets the end of the current part: the next "\n" of rich text that all versions have.
+static void find_end(struct correction *correction)
+{
+    struct version *versions = correction->versions;
+    int32_t size = (int32_t)correction->text.size;
+    for (int32_t at = correction->is_rich ? correction->start : size; at < size; at++) {
+        size_t count = 0;
+        while (correction->text.data[at] == '\n' && count < VERSIONS &&
+               convert(&versions[count].end, &versions[count], at, true))
+            count++;
+        correction->end = at;
+        if (count == VERSIONS)
+            return;
+    }
+    correction->end = size;
+    for (size_t i = 0; i < VERSIONS; i++)
+        versions[i].end = (int32_t)versions[i].text.size;
+}
+
+static enum weft_status correct(struct correction *correction, uint64_t agent)
+{
+    enum weft_status status = WEFT_OK;
+    while (status == WEFT_OK && (size_t)correction->start <= correction->text.size) {
+        find_end(correction);
+        status = correct_part(correction);
+        correction->start = correction->end + 1;
+        for (size_t i = 0; i < VERSIONS; i++)
+            correction->versions[i].start = correction->versions[i].end + 1;
+    }
+    if (status || correction->edits.size == 0)
+        return status;
+    status = weft_doc_set_agent(correction->doc, agent);
+    if (status == WEFT_OK)
+        status = apply(correction->doc, span_of_buffer(&correction->text),
+                       span_of_buffer(&correction->inserted), &correction->edits);
+    return status ? status : merge_rich_delete_rows(correction->doc, &correction->rows);
+}
+
+enum weft_status merge_doc_correct(uint32_t *conflicts_out, struct weft_doc *doc, uint64_t agent,
+                                   const struct merge_doc_versions *versions)
+{
+    const struct weft_allocator *allocator = &doc->memory->parent;
+    struct correction correction = {
+        .doc = doc, .is_contested = versions->is_contested, .remote = versions->remote};
+    struct version *all = correction.versions;
+    struct weft_buffer *buffers[] = {
+        &all[0].text,          &all[0].matches,   &all[1].text,        &all[1].matches,
+        &all[2].text,          &all[2].matches,   &correction.kept[0], &correction.kept[1],
+        &correction.text,      &correction.edits, &correction.rows,    &correction.inserted,
+        &correction.alignment,
+    };
+    for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
+        weft_buffer_init(buffers[i], allocator);
+    merge_init(&correction.merge, allocator);
+    enum weft_status status = read_versions(&correction, versions);
+    if (status == WEFT_OK)
+        status = correct(&correction, agent);
+    bool has_marks = correction.is_rich && correction.edits.size > 0;
+    if (status == WEFT_OK && has_marks)
+        status = merge_rich_cancel_marks(doc, versions->local, versions->remote);
+    if (status == WEFT_OK && has_marks && versions->is_contested)
+        status = merge_rich_cancel_marks(doc, versions->remote, versions->local);
+    if (status == WEFT_OK)
+        *conflicts_out = correction.merge.conflicts;
+    merge_finish(&correction.merge);
+    for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
+        weft_buffer_finish(buffers[i]);
+    return status;
+}

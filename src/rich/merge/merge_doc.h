@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: MIT
+// Merges a whole text into a document that others have edited since it was read, in two steps
+// (docs/decisions/0150):
+//
+//   1. The sender edits a copy of the base. These operations depend only on the base and the text.
+//   2. They are applied to the document. Another agent then corrects the text to what
+//      rich/merge/merge.h makes of the three versions. Usually there is nothing to correct.
+//
+// May include: base, weft/.
+#ifndef WEFT_DOC_MERGE_DOC_H
+#define WEFT_DOC_MERGE_DOC_H
+
+#include <weft/doc.h>
+
+#include "base/bytes.h"
+
+/// Step 1 for plain text: like weft_doc_replace_text(), but a word is kept or replaced as a whole.
+/// @return As weft_doc_insert(). After an error, a rich document may have some of the edits.
+WEFT_MUST_USE enum weft_status merge_doc_replace_text(struct weft_doc *doc, struct span text);
+/// Like weft_doc_replace_text(), for the plain text of a rich document, whose blocks it keeps
+/// apart. It changes as little as possible, so it is for texts without a base.
+/// @return As merge_doc_replace_text().
+WEFT_MUST_USE enum weft_status merge_doc_correct_rich(struct weft_doc *doc, struct span text);
+
+/// Version vectors, borrowed. The document consists of the operations of `local` and `remote`.
+struct merge_doc_versions {
+    struct span base;
+    struct span local;  // the base and the sender's operations
+    struct span remote; // the document before it got those
+    /// Another replica may be merging the same two texts the other way round. Then neither copy of
+    /// a change is the one that was there before, so both keep the one with the greater Lamport
+    /// time.
+    bool is_contested;
+};
+
+/// Step 2. Plain text becomes exactly the result of merge_texts(). In rich text, each part between
+/// two lines that both sides have kept is merged by itself, unless that would harm its structure.
+/// @param conflicts_out As in struct merge.
+/// @param agent Makes the corrections. Not the sender's.
+/// @return As weft_doc_insert(); after an error, some corrections may have been made.
+/// Cost: O(spans + runs), and as merge_texts().
+WEFT_MUST_USE enum weft_status merge_doc_correct(uint32_t *conflicts_out, struct weft_doc *doc,
+                                                 uint64_t agent,
+                                                 const struct merge_doc_versions *versions);
+
+#endif

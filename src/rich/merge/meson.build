@@ -1,0 +1,6 @@
+# SPDX-License-Identifier: MIT
+rich_sources += files(
+  'merge.c',
+  'merge_doc.c',
+  'merge_rich.c',
+)

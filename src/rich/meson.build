@@ -1,0 +1,36 @@
+# SPDX-License-Identifier: MIT
+rich_sources = files(
+  'rich_align.c',
+  'rich_comments.c',
+  'rich_copy.c',
+  'rich_decisions.c',
+  'rich_edit.c',
+  'rich_index.c',
+  'rich_json.c',
+  'rich_lines.c',
+  'rich_marks.c',
+  'rich_mentions.c',
+  'rich_merge.c',
+  'rich_moves.c',
+  'rich_paint.c',
+  'rich_parse.c',
+  'rich_read.c',
+  'rich_replace.c',
+  'rich_restore.c',
+  'rich_tree.c',
+  'rich_values.c',
+  'rich_visit.c',
+  'rich_writer.c',
+)
+subdir('merge')
+rich_lib = static_library('weft_rich', rich_sources,
+  include_directories: root_inc,
+  dependencies: [doc_dep],
+  gnu_symbol_visibility: 'hidden',
+  override_options: hot)
+rich_dep = declare_dependency(
+  link_with: rich_lib,
+  include_directories: root_inc,
+  dependencies: [doc_dep])
+
+subdir('formats')

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: MIT
+// Edits the text of a rich document so that concurrent edits keep their meaning.
+// May include: base, rich/rich_align.h.
+#ifndef WEFT_DOC_RICH_EDIT_H
+#define WEFT_DOC_RICH_EDIT_H
+
+#include "rich/rich_align.h"
+
+/// Makes the text of a document equal to that of `wanted`. Gives `writer` the notes that say which
+/// lines were removed, joined and moved; the caller commits them.
+/// @param writer Has no notes yet.
+/// @return As weft_rich_replace().
+enum weft_status rich_edit_text(struct weft_doc *doc, struct weft_rich_writer *writer,
+                                struct rich_align_side wanted);
+
+/// Call this when the lines have their values. Text can have ended up right behind a line that was
+/// removed earlier, which would be shown again. This joins such text to the line before.
+/// @param writer Gets the notes; the caller commits them.
+/// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY.
+enum weft_status rich_edit_join_gone(struct weft_doc *doc, struct weft_rich_writer *writer);
+
+/// Call this after restoring a version. Whether a deleted "\n" begins a line also depends on later
+/// operations, even if they are undone. So this gives each line of the version its "\n", and joins
+/// all other lines that lack one.
+/// @param version From weft_doc_checkout().
+/// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY.
+enum weft_status rich_edit_restored(struct weft_doc *doc, const struct weft_doc *version);
+
+#endif
