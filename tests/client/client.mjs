@@ -8,8 +8,8 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 
-import { decodeMessage, encodeMessage } from "../../src/web/client/wire.js";
-import { decode } from "../../src/web/client/msgpack.js";
+import { decodeMessage, encodeMessage } from "../../src/web/client/connection/wire.js";
+import { decode } from "../../src/web/client/connection/msgpack.js";
 import { Core, Document } from "../../src/web/core/core.js";
 import { Cluster, copyData, nextSecond, nextTurn, until } from "../browser/support/cluster.mjs";
 import { esbuild } from "../browser/support/fixture.mjs";

@@ -3,7 +3,7 @@
 // from one to the other, and nothing is lost.
 import assert from "node:assert/strict";
 
-import { decode, encode } from "../../src/web/client/msgpack.js";
+import { decode, encode } from "../../src/web/client/connection/msgpack.js";
 import { Cluster, until } from "../browser/support/cluster.mjs";
 import { run } from "../browser/support/tap.mjs";
 import { Device, next, sameText, synced, WebSocket, WebSocketServer } from "./support.mjs";

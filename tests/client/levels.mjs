@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 
-import { decodeMessage, encodeMessage, PROTOCOL } from "../../src/web/client/wire.js";
+import { decodeMessage, encodeMessage, PROTOCOL } from "../../src/web/client/connection/wire.js";
 import { Cluster, until } from "../browser/support/cluster.mjs";
 import { run } from "../browser/support/tap.mjs";
 import { Device, synced, WebSocket } from "./support.mjs";

@@ -7,7 +7,7 @@
 // fails is reduced to the steps that it needs, and those are printed.
 import assert from "node:assert/strict";
 
-import { SECOND_LOOK_MS } from "../../src/web/client/merges.js";
+import { SECOND_LOOK_MS } from "../../src/web/client/rich/merges.js";
 import { Cluster } from "../browser/support/cluster.mjs";
 import { diagnostic, run } from "../browser/support/tap.mjs";
 import { binding, load } from "./editors.mjs";
@@ -22,7 +22,7 @@ const ROUNDS = Number(process.env.WEFT_ROUNDS ?? 6), SEED = Number(process.env.W
 const JSON_TYPE = "application/vnd.weft.rich+json";
 const cluster = await Cluster.start(1), [node] = cluster.nodes, { nodes, marks } = schema;
 
-// A mover looks again after a while (client/merges.js). Here that happens at the end of a round, without waiting.
+// A mover looks again after a while (client/rich/merges.js). Here that happens at the end of a round, without waiting.
 const secondLooks = [], { setTimeout: realTimeout } = globalThis;
 globalThis.setTimeout = (call, ms, ...rest) =>
   (ms === SECOND_LOOK_MS ? void secondLooks.push(call) : realTimeout(call, ms, ...rest));

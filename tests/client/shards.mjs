@@ -9,9 +9,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-import { slotOf } from "../../src/web/client/http.js";
+import { slotOf } from "../../src/web/client/connection/http.js";
 import { followChanges, listDocuments } from "../../src/web/client/list.js";
-import { decode } from "../../src/web/client/msgpack.js";
+import { decode } from "../../src/web/client/connection/msgpack.js";
 import { Cluster, nameIn, until } from "../browser/support/cluster.mjs";
 import { ORPHANS } from "../browser/support/gate.mjs";
 import { run } from "../browser/support/tap.mjs";

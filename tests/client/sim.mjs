@@ -16,7 +16,7 @@ import { scripts } from "./sim/scripts.mjs";
 import { World } from "./sim/world.mjs";
 // The client imports these on demand, which must not wait for a real disk.
 import "../../src/web/client/closed.js";
-import "../../src/web/client/http.js";
+import "../../src/web/client/connection/http.js";
 
 const { WEFT_ONLY, WEFT_SEED, WEFT_ROUNDS, WEFT_STEPPED_NODE } = process.env;
 const firstSeed = Number(WEFT_SEED ?? 1);

@@ -7,12 +7,12 @@
 import { mayWrite } from "../bindings/access.js";
 import { latestEpoch, rowsIn } from "./epochs.js";
 import { filesRecord } from "./files.js";
-import { inTime } from "./persistence.js";
-import { countUnsent } from "./store_indexeddb.js";
-import { MemoryStore } from "./store_memory.js";
+import { inTime } from "./storage/persistence.js";
+import { countUnsent } from "./storage/store_indexeddb.js";
+import { MemoryStore } from "./storage/store_memory.js";
 import { readVersion, writeVersion } from "./versions.js";
 
-/** @import { Session } from "./session.js" */
+/** @import { Session } from "./connection/session.js" */
 /** @import { Row, Storage, WeftDocument } from "./types.js" */
 
 const SEND_MS = 120000; // for one document

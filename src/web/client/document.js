@@ -3,20 +3,20 @@
 import { difference } from "./difference.js";
 import { Emitter, hold } from "./emitter.js";
 import { FIRST_EPOCH } from "./epochs.js";
-import { History } from "./history.js";
-import { inTime } from "./persistence.js";
-import { Ledger } from "./ledger.js";
+import { History } from "./history/history.js";
+import { inTime } from "./storage/persistence.js";
+import { Ledger } from "./storage/ledger.js";
 import { formatCursor, parseCursor, Presence } from "./presence.js";
 import { Replication } from "./replication.js";
 import { Text } from "./text.js";
 import { UndoManager } from "./undo.js";
-import { DURABLE, mayWrite, RECEIVED, RIGHTS } from "./wire.js";
+import { DURABLE, mayWrite, RECEIVED, RIGHTS } from "./connection/wire.js";
 
 /** @import { Document, Patch } from "../core/core.js" */
 /** @import { Files } from "./files.js" */
 /** @import { Settings } from "./replication.js" */
-/** @import { createRich } from "./rich.js" */
-/** @import { Session } from "./session.js" */
+/** @import { createRich } from "./rich/rich.js" */
+/** @import { Session } from "./connection/session.js" */
 /** @import { Access, Change, ChangeEvent, Copy, Cursor, Events, Level, Pending, Status, Token } from "./types.js" */
 
 /**
@@ -322,7 +322,7 @@ export class WeftDocument extends Emitter {
    * @param {Omit<RequestInit, "headers"> & { headers?: Record<string, string> }} options
    */
   async http(what = "", options = {}) {
-    return (await import("./http.js")).requestAs(this, this.#session, what, options);
+    return (await import("./connection/http.js")).requestAs(this, this.#session, what, options);
   }
 
   async #loadFiles(rows) {
@@ -346,7 +346,7 @@ export class WeftDocument extends Emitter {
    * of `ready`.
    */
   loadRich() {
-    return (this.#loadingRich ??= Promise.all([import("./rich.js"), this.#loaded])
+    return (this.#loadingRich ??= Promise.all([import("./rich/rich.js"), this.#loaded])
       .then(async ([{ createRich }]) => {
         await this.#replication.useFullCore();
         if (this.destroyed) return;

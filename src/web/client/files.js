@@ -49,7 +49,7 @@ export class Files {
    * @param {number} host.replicas
    * @param {Replication} host.replication
    * @param {() => Promise<Core>} host.loadFullCore
-   * @param {typeof import("./persistence.js").inTime} host.inTime
+   * @param {typeof import("./storage/persistence.js").inTime} host.inTime
    * @param {(details: ErrorDetails) => WeftError} host.error
    */
   constructor(document, host) {

@@ -10,14 +10,14 @@
 import { Core } from "../core/core.js";
 import { core, fullCore, RICH_BY_DEFAULT } from "./core_files.js";
 import { WeftDocument } from "./document.js";
-import { forgetUser } from "./forget.js";
-import { Session, socketUrl } from "./session.js";
-import { IndexedDBStore } from "./store_indexeddb.js";
-import { MemoryStore } from "./store_memory.js";
+import { forgetUser } from "./storage/forget.js";
+import { Session, socketUrl } from "./connection/session.js";
+import { IndexedDBStore } from "./storage/store_indexeddb.js";
+import { MemoryStore } from "./storage/store_memory.js";
 
 export { WeftError } from "./document.js";
-export { IndexedDBStore } from "./store_indexeddb.js";
-export { MemoryStore } from "./store_memory.js";
+export { IndexedDBStore } from "./storage/store_indexeddb.js";
+export { MemoryStore } from "./storage/store_memory.js";
 export * from "./types.js";
 
 /** @import { Options } from "./types.js" */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // weft-client/list: lists, searches and follows the documents of a cluster, with or without shards. Each shard knows
 // only its own documents, so this asks all of them and merges their answers.
-import { isRedirect, parseSlots, shardUrl, SLOT_COUNT } from "./http.js";
+import { isRedirect, parseSlots, shardUrl, SLOT_COUNT } from "./connection/http.js";
 
 export { placesOf, wordsOf } from "./search_words.js";
 

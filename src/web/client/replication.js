@@ -12,20 +12,20 @@
 import { difference } from "./difference.js";
 import { hold, holdLater } from "./emitter.js";
 import { compareEpochs, erases, FIRST_EPOCH, latestEpoch, renews, rowsIn, rowsOf, sameEpoch } from "./epochs.js";
-import { inTime, Persistence } from "./persistence.js";
+import { inTime, Persistence } from "./storage/persistence.js";
 import { Replica } from "./replica.js";
 import { Merged } from "./merged.js";
-import { copyOfReplica, copyOfRows, LOST, REFUSED, unlessUnsupported } from "./recovery.js";
+import { copyOfReplica, copyOfRows, LOST, REFUSED, unlessUnsupported } from "./storage/recovery.js";
 import { applyBeginning, changesUpon, makeChanges } from "./renewal.js";
-import { Room } from "./room.js";
-import { Tabs } from "./tabs.js";
+import { Room } from "./connection/room.js";
+import { Tabs } from "./storage/tabs.js";
 import { readVersion, writeVersion } from "./versions.js";
-import { DURABLE, mayWrite, NONE, READ, UNKNOWN } from "./wire.js";
+import { DURABLE, mayWrite, NONE, READ, UNKNOWN } from "./connection/wire.js";
 
 /** @import { Core } from "../core/core.js" */
 /** @import { ErrorDetails } from "./document.js" */
-/** @import { createRich } from "./rich.js" */
-/** @import { Session } from "./session.js" */
+/** @import { createRich } from "./rich/rich.js" */
+/** @import { Session } from "./connection/session.js" */
 /** @import { Change, Copy, Meta, Row, Saved, Storage, Token, WeftDocument } from "./types.js" */
 /** @import { Vector } from "./versions.js" */
 

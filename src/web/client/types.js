@@ -5,9 +5,9 @@
 
 /** @typedef {import("./document.js").WeftDocument} WeftDocument */
 /** @typedef {import("./text.js").Text} Text */
-/** @typedef {import("./rich.js").Rich} Rich */
-/** @typedef {import("./rich.js").Data} Data */
-/** @typedef {import("./rich.js").Comments} Comments */
+/** @typedef {import("./rich/rich.js").Rich} Rich */
+/** @typedef {import("./rich/rich.js").Data} Data */
+/** @typedef {import("./rich/rich.js").Comments} Comments */
 
 /** @typedef {"connecting" | "connected" | "reconnecting" | "disconnected"} Status */
 /** @typedef {"kept" | "received" | "durable" | "replicated"} Level */

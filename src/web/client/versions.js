@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Version vectors (docs/reference/delta-format.md) as maps from agent to its next seq, both BigInt.
-import { MalformedError } from "./msgpack.js";
+import { MalformedError } from "./connection/msgpack.js";
 
 /** @typedef {Map<bigint, bigint>} Vector */
 

@@ -3,8 +3,8 @@
 // everything else.
 import { createServer, request } from "node:http";
 import { createRequire } from "node:module";
-import { decode, encode } from "../../../src/web/client/msgpack.js";
-import { PROTOCOL } from "../../../src/web/client/wire.js";
+import { decode, encode } from "../../../src/web/client/connection/msgpack.js";
+import { PROTOCOL } from "../../../src/web/client/connection/wire.js";
 
 const { WebSocket, WebSocketServer } = createRequire(new URL("../../../src/web/package.json", import.meta.url))("ws");
 

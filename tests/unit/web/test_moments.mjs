@@ -5,10 +5,10 @@ import fs from "node:fs";
 import { expect, run } from "../../browser/support/tap.mjs";
 import { authorDelta } from "../../../src/web/client/author.js";
 import { covers, readVersion, writeVersion } from "../../../src/web/client/versions.js";
-import { Moments } from "../../../src/web/client/moments.js";
-import { describeMoments } from "../../../src/web/client/moment_descriptions.js";
-import { runsOf } from "../../../src/web/client/phrases.js";
-import { whoWrote } from "../../../src/web/client/who.js";
+import { Moments } from "../../../src/web/client/history/moments.js";
+import { describeMoments } from "../../../src/web/client/history/moment_descriptions.js";
+import { runsOf } from "../../../src/web/client/history/phrases.js";
+import { whoWrote } from "../../../src/web/client/history/who.js";
 import { Core } from "../../../src/web/core/complete.js";
 import { RichDocument } from "../../../src/web/core/rich.js";
 

@@ -22,7 +22,7 @@ import { write, writeText } from "./write.js";
 /** @import { EditorState, Transaction } from "prosemirror-state" */
 /** @import { EditorView } from "prosemirror-view" */
 /** @import { Cursor, Thread, WeftDocument } from "../../client/index.js" */
-/** @import { Notes } from "../../client/notes.js" */
+/** @import { Notes } from "../../client/rich/notes.js" */
 /** @import { WeftOptions } from "../prosemirror.js" */
 /** @import { Shadow } from "./fit.js" */
 /** @import { RecordedChange } from "./keys.js" */
@@ -306,7 +306,7 @@ export class Binding {
   }
 
   // Gives lines their "\n" back if they are gone with the user's text in them, or through the user's undo. Then the
-  // plain text has these lines too. Others leave that to this user, who may move the text instead (client/merges.js).
+  // plain text has these lines too. Others leave that to this user, who may move the text instead (client/rich/merges.js).
   #mendOwn(isUndo) {
     this.#refresh();
     const notes = this.#notes;

@@ -6,7 +6,7 @@
 // structure again, which reads no text. `shadow`, `refused` and `fitted` are caches of fit.js; see invalidate().
 import { sameHead, sameValue } from "./common.js";
 
-/** @import { Changes, Notes } from "../../client/notes.js" */
+/** @import { Changes, Notes } from "../../client/rich/notes.js" */
 /** @import { Block, Values } from "../../core/rich.js" */
 
 /**

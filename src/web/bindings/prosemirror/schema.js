@@ -3,7 +3,7 @@
 import { sameValue } from "./common.js";
 
 /** @import { Schema } from "prosemirror-model" */
-/** @import { Notes } from "../../client/notes.js" */
+/** @import { Notes } from "../../client/rich/notes.js" */
 
 const JSON_LENGTH_MAX = 14000; // it has to fit into one value
 

@@ -19,7 +19,7 @@ import { hideTable, isGrid, writeTable } from "./tables.js";
 
 /** @import { Node } from "prosemirror-model" */
 /** @import { Mapping } from "prosemirror-transform" */
-/** @import { Notes } from "../../client/notes.js" */
+/** @import { Notes } from "../../client/rich/notes.js" */
 /** @import { Shadow } from "./fit.js" */
 
 const FILLER = "filler"; // stands for the id of a wrapper that is not stored

@@ -3,7 +3,7 @@
 // its tabs are one person. The id changes with the name, so that nobody can link two names to one browser.
 //
 // Nobody gets a name that they did not choose: without one, they are a guest. The history identifies people by author
-// name, so each guest has a number there. (client/who.js turns these into Guest 1, Guest 2.)
+// name, so each guest has a number there. (client/history/who.js turns these into Guest 1, Guest 2.)
 import { colorOf, COLORS } from "../shell/colors.js";
 import { hide, show, showBeside } from "../shell/dialogs.js";
 import { $, closest, element, query, queryAll, remember, remembered, storageKey } from "../shell/dom.js";

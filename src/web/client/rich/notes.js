@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: MIT
 // What an editor binding needs of a rich document: it reads parts of it, writes edits and notes, and follows changes.
 // This is the interface between the client and bindings/prosemirror; applications use rich.js instead.
-import { canonicalJson } from "../core/json.js";
-import { REFERENCES, RichDocument } from "../core/rich.js";
+import { canonicalJson } from "../../core/json.js";
+import { REFERENCES, RichDocument } from "../../core/rich.js";
 import { Merges } from "./merges.js";
 import { Clipboard } from "./moves.js";
 
-/** @import { Cursor, Document, Patch } from "../core/core.js" */
-/** @import { Move, Values } from "../core/rich.js" */
+/** @import { Cursor, Document, Patch } from "../../core/core.js" */
+/** @import { Move, Values } from "../../core/rich.js" */
 /** @import { Cut, Insertion } from "./moves.js" */
-/** @import { Change, WeftDocument } from "./types.js" */
+/** @import { Change, WeftDocument } from "../types.js" */
 
 /**
  * What the rich parts need from their document.

@@ -11,12 +11,12 @@
 // Whoever made the late edit does this as soon as they learn of the move. They may have left by then, so the mover
 // looks once more, a moment after a node has the move. If both do it, the first rule removes the double.
 // docs/reference/rich-text-model.md has the notes.
-import { holdLater } from "./emitter.js";
+import { holdLater } from "../emitter.js";
 import { idAfter, joinMoves } from "./moves.js";
 
-/** @import { Move, RecordedMove, RichDocument, Run } from "../core/rich.js" */
+/** @import { Move, RecordedMove, RichDocument, Run } from "../../core/rich.js" */
 /** @import { Notes, RichHost } from "./notes.js" */
-/** @import { WeftDocument } from "./types.js" */
+/** @import { WeftDocument } from "../types.js" */
 
 export const SECOND_LOOK_MS = 2100; // long enough for an author who is online to go first
 const UNDOABLE_MOVES_MAX = 64;

@@ -69,7 +69,7 @@ async function fetchAtShard(base, path, options) {
 
 /**
  * Implements doc.http(). In a list of tokens, the last one is the document's, and the first one the user's.
- * @param {import("./types.js").WeftDocument} document
+ * @param {import("../types.js").WeftDocument} document
  * @param {import("./session.js").Session} session
  * @param {string} what
  * @param {Omit<RequestInit, "headers"> & { headers?: Record<string, string> }} options

@@ -13,7 +13,7 @@ export const RECEIVED = 0; // levels that an edit can reach
 export const DURABLE = 1; // and n: on n disks
 /**
  * The rights, by their numbers. Number 5 is about operating nodes, and allows nothing in a document.
- * @type {import("./types.js").Access[]}
+ * @type {import("../types.js").Access[]}
  */
 export const RIGHTS = ["none", "view", "read", "write", "manage", "none", "comment", "unknown"];
 export const NONE = 0;

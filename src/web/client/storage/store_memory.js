@@ -2,7 +2,7 @@
 // In-memory storage, for tests and for pages that may not save anything. Storage in types.js says what the methods of
 // every storage guarantee, and tests/client/parts.mjs checks that. Don't change rows and metas after storing them.
 
-/** @import { Copy, Meta, Row, Saved } from "./types.js" */
+/** @import { Copy, Meta, Row, Saved } from "../types.js" */
 
 const COPIES_MAX = 32; // per document; the oldest are deleted
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Builds the result of doc.history.moments(): adds people, word counts and labels, and combines continuous writing.
-import { readVersion, writeVersion } from "./versions.js";
+import { readVersion, writeVersion } from "../versions.js";
 
 const MUCH_WORDS = 10;
 
@@ -41,7 +41,7 @@ function groupsOf(rows, pauseMs) {
  * @param {{ label: string, version: Uint8Array }[]} options.labels
  * @param {(moment: { second: number }) => Date | null} options.timeOf
  * @param {number} options.pauseMs see moments() in history.js
- * @returns {import("./types.js").Moment[]}
+ * @returns {import("../types.js").Moment[]}
  */
 export function describeMoments(moments, { who, labels, timeOf, pauseMs }) {
   const { all, words } = moments;

@@ -9,13 +9,13 @@
 // where its documents are now.
 import * as CODE from "./codes.js";
 import { Credentials } from "./credentials.js";
-import { hold } from "./emitter.js";
+import { hold } from "../emitter.js";
 import { decodeMessage, encodeMessage, FORMAT_LEVEL, inflateMessage, PROTOCOL, VERSION } from "./wire.js";
 import { MalformedError } from "./msgpack.js";
 
-/** @import { ErrorDetails } from "./document.js" */
+/** @import { ErrorDetails } from "../document.js" */
 /** @import { Room } from "./room.js" */
-/** @import { Status, Token } from "./types.js" */
+/** @import { Status, Token } from "../types.js" */
 
 const PROGRAM = "weft-client/1.0";
 const BACKOFF_MS = 200; // before the next try; doubles, and is jittered by half

@@ -21,11 +21,11 @@
 //     gone(replica)        everything saved of a replica, by other tabs too, is now a recovery copy
 //
 // A replica of a document is one epoch of it in one cluster: { epoch, clusters }, as in replica.js.
-import { hold } from "./emitter.js";
-import { rowsIn, sameEpoch } from "./epochs.js";
+import { hold } from "../emitter.js";
+import { rowsIn, sameEpoch } from "../epochs.js";
 
-/** @import { Replication } from "./replication.js" */
-/** @import { Row, Storage } from "./types.js" */
+/** @import { Replication } from "../replication.js" */
+/** @import { Row, Storage } from "../types.js" */
 
 const ROWS_MAX = 400; // above this many stored rows, they are merged into one
 const SINCE_BYTES_MAX = 4096; // above this version size, rows are stored unmerged: the delta is slow to compute

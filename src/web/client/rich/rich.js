@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Implements doc.rich, doc.data and doc.comments. It is loaded on demand, like the complete core that it needs.
 // docs/guides/rich-text.md is the reference.
-import { canonicalJson } from "../core/json.js";
-import { RichDocument, ROOT } from "../core/rich.js";
-import { Unwrapped } from "./emitter.js";
+import { canonicalJson } from "../../core/json.js";
+import { RichDocument, ROOT } from "../../core/rich.js";
+import { Unwrapped } from "../emitter.js";
 import { Notes } from "./notes.js";
 import { LateNotes } from "./rich_renewal.js";
 
-/** @import { Core } from "../core/core.js" */
+/** @import { Core } from "../../core/core.js" */
 /** @import { RichHost } from "./notes.js" */
-/** @import { Copy, Json, RichNode, Thread, WeftDocument } from "./types.js" */
+/** @import { Copy, Json, RichNode, Thread, WeftDocument } from "../types.js" */
 
 /**
  * Calls `use` with an empty document that is thrown away afterwards.

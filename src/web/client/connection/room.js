@@ -37,9 +37,9 @@
 //     redirected()            `redirects` has changed
 //     moved(url)              takes the room to the session of the shard at this WebSocket URL
 //     later(ms, call)         sets a timer; returns a function that cancels it
-import { bytesOfHex, equalBytes, withLast } from "./bytes.js";
+import { bytesOfHex, equalBytes, withLast } from "../bytes.js";
 import * as CODE from "./codes.js";
-import { FIRST_EPOCH } from "./epochs.js";
+import { FIRST_EPOCH } from "../epochs.js";
 import {
   canInflate,
   COMMENT,
@@ -55,12 +55,12 @@ import {
   UNSAVED,
 } from "./wire.js";
 import { MalformedError } from "./msgpack.js";
-import { LOST } from "./recovery.js";
-import { beyond, covers, nameBase, overlapVersion, readVersion, writeVersion } from "./versions.js";
+import { LOST } from "../storage/recovery.js";
+import { beyond, covers, nameBase, overlapVersion, readVersion, writeVersion } from "../versions.js";
 
-/** @import { Replication } from "./replication.js" */
-/** @import { Meta } from "./types.js" */
-/** @import { Vector } from "./versions.js" */
+/** @import { Replication } from "../replication.js" */
+/** @import { Meta } from "../types.js" */
+/** @import { Vector } from "../versions.js" */
 
 /**
  * A connection on which a node has sent HELLO.

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Tracks how far this device's edits got, from when they are made until they are on as many disks as wanted.
-import { beyond } from "./versions.js";
-import { DURABLE, RECEIVED } from "./wire.js";
+import { beyond } from "../versions.js";
+import { DURABLE, RECEIVED } from "../connection/wire.js";
 
-/** @import { Vector } from "./versions.js" */
+/** @import { Vector } from "../versions.js" */
 
 /**
  * A batch of `edits` edits by an agent. They end just before the seq `end`, and the first was made at `at`, in ms.
@@ -118,7 +118,7 @@ export class Ledger {
       .map(({ agent, end, at, edits }) => ({ agent, end, at, edits }));
   }
 
-  /** @returns {Omit<import("./types.js").Pending, "kept">} */
+  /** @returns {Omit<import("../types.js").Pending, "kept">} */
   summary() {
     const summary = {
       count: 0,

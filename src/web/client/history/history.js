@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // A document's history. The methods are in past.js, which is loaded on first use, like the complete core.
-import { Unwrapped } from "./emitter.js";
+import { Unwrapped } from "../emitter.js";
 
-/** @import { Core } from "../core/core.js" */
+/** @import { Core } from "../../core/core.js" */
 /** @import { Past } from "./past.js" */
-/** @import { At, Moment, RichNode, WeftDocument } from "./types.js" */
+/** @import { At, Moment, RichNode, WeftDocument } from "../types.js" */
 
 /**
  * A stretch of text that is in one version, in the other, or in both. `before` and `after` are its indexes in them.

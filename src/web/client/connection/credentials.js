@@ -3,7 +3,7 @@
 // string, a list of strings, or a function that returns either. If the function fails, the previous token stays in use,
 // since it may still be valid. The very first token identifies the user.
 
-/** @import { Token } from "./types.js" */
+/** @import { Token } from "../types.js" */
 
 const TOKENS_MAX = 16; // the most that a node accepts
 const RENEWED_AT = 0.8; // fraction of a token's lifetime

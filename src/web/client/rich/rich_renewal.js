@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Carries an agent's last notes over a renewal, if they came too late to be part of it. renewal.js does the same for
 // text, and calls this. Ids don't survive a renewal, so formatting is compared as JSON, and comments by their place.
-import { canonicalJson } from "../core/json.js";
-import { RichDocument, ROOT } from "../core/rich.js";
+import { canonicalJson } from "../../core/json.js";
+import { RichDocument, ROOT } from "../../core/rich.js";
 
-/** @import { Document } from "../core/core.js" */
-/** @import { Values } from "../core/rich.js" */
+/** @import { Document } from "../../core/core.js" */
+/** @import { Values } from "../../core/rich.js" */
 
 const COMPARISONS_MAX = 100; // each reads the whole document
 

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: MIT
 // Implements doc.history with the complete core. A version is an encoded version vector (docs/internals/crdt.md), as
 // bytes or as the string that nodes use; a time or a label also works. Getting the text of a version needs no replay.
-import { blameAt, diff, people, restore, textAt } from "../core/history.js";
-import { authorName } from "./author.js";
-import { bytesOfHex } from "./bytes.js";
+import { blameAt, diff, people, restore, textAt } from "../../core/history.js";
+import { authorName } from "../author.js";
+import { bytesOfHex } from "../bytes.js";
 import { labelsOf } from "./labels.js";
 import { Moments } from "./moments.js";
 import { describeMoments } from "./moment_descriptions.js";
 import { LATER, runsOf, UNDELETE } from "./phrases.js";
-import { readVersion, writeVersion } from "./versions.js";
+import { readVersion, writeVersion } from "../versions.js";
 import { whoWrote } from "./who.js";
-import { hex } from "./wire.js";
+import { hex } from "../connection/wire.js";
 
-/** @import { Core, Document } from "../core/core.js" */
+/** @import { Core, Document } from "../../core/core.js" */
 /** @import { Label, Times } from "./history.js" */
-/** @import { At, WeftDocument } from "./types.js" */
+/** @import { At, WeftDocument } from "../types.js" */
 
 // Parses a node's version string. Returns null if it is not one, in which case it may be a label.
 function parseVersion(text) {

@@ -2,7 +2,7 @@
 // Recognizes moved text. Editors move by deleting and inserting, at once or with a clipboard in between. So inserted
 // lines that equal lines which were just deleted count as their copies.
 
-/** @import { Move, Run } from "../core/rich.js" */
+/** @import { Move, Run } from "../../core/rich.js" */
 
 /**
  * Deleted text. endsLine: it has all the text of its last line.

@@ -3,7 +3,7 @@
 import { inTime } from "./persistence.js";
 import { countUnsent, IndexedDBStore } from "./store_indexeddb.js";
 
-/** @import { WeftDocument } from "./types.js" */
+/** @import { WeftDocument } from "../types.js" */
 
 const TABS_MS = 500; // time for other tabs to close their documents
 

@@ -8,10 +8,10 @@
 //
 // Tabs share the database. Each appends its own edits and those it received, in its own order, so every row comes after
 // the rows that it depends on.
-import { Unwrapped } from "./emitter.js";
-import { readVersion } from "./versions.js";
+import { Unwrapped } from "../emitter.js";
+import { readVersion } from "../versions.js";
 
-/** @import { Copy, Meta, Row, Saved } from "./types.js" */
+/** @import { Copy, Meta, Row, Saved } from "../types.js" */
 
 const VERSION = 1;
 const COPIES_MAX = 32; // per document; the oldest are deleted
