@@ -86,14 +86,15 @@ static uint32_t apply_orphan(struct node *node, const struct queue_item *item, s
 void client_recovery_late(struct node *node, const struct queue_item *item, struct span delta)
 {
     struct room *room = item->room;
-    bool healed = weft_epoch_compare(&room->epoch_before, &room->head.epoch) == 0;
-    bool accepted = item->room_number == room->number_before && item->right >= RIGHT_WRITE &&
+    bool healed = weft_epoch_compare(&room->renewal.epoch_before, &room->head.epoch) == 0;
+    bool accepted = item->room_number == room->renewal.number_before &&
+                    item->right >= RIGHT_WRITE &&
                     !shard_map_redirect(node, document_name(room->document));
     // If it is refused, the client hands it in again.
     if (accepted && healed)
         (void)apply_orphan(node, item, delta);
     else if (accepted)
-        epoch_save_to_recovery(node, room, &room->epoch_before, delta);
+        epoch_save_to_recovery(node, room, &room->renewal.epoch_before, delta);
     node->metrics.rejected[METRICS_REJECT_EPOCH]++;
 }
 

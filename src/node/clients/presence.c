@@ -242,7 +242,7 @@ void presence_flush(struct node *node, struct subscription *subscription)
     const struct client *client = &node->clients.table[subscription->slot];
     struct room *room = subscription->room;
     while (subscription->presence_sent != room->presence.changes && !client->blocked &&
-           client->state == CLIENT_READY && !room->epoch_notice) {
+           client->state == CLIENT_READY && !room->renewal.pending) {
         if (subscription->presence_sent < room->presence.forgotten)
             subscription->presence_sent = 0;
         const struct presence_frame *made = frame_since(node, room, subscription->presence_sent);

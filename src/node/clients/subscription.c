@@ -237,7 +237,7 @@ void subscription_flush(struct node *node, struct subscription *subscription)
 {
     struct room *room = subscription->room;
     const struct client *client = client_of(node, subscription);
-    if (client->blocked || client->state != CLIENT_READY || room->epoch_notice)
+    if (client->blocked || client->state != CLIENT_READY || room->renewal.pending)
         return;
     if (subscription->mode == SUBSCRIPTION_BEHIND) {
         send_resync(node, subscription);

@@ -27,6 +27,18 @@ struct member_slots {
     struct slot_set compared;  // the same, for one that has ended
 };
 
+/// How far the access list has got to one member (node/sync/spread.h).
+struct spread {
+    bool synced;                // both nodes have each other's access list
+    bool inflight;              // a request for that is in progress
+    bool again;                 // the list has got edits from another shard since the last request
+    bool partial;               // that request carries only a part of what the member lacks
+    struct weft_buffer version; // of its list, as of its last response; empty: not known
+    uint64_t sent_ms;           // when the last request was sent
+    uint64_t retry_ms;          // wait until then, after a failure
+    uint64_t edits;             // how many edits of the access list it has confirmed
+};
+
 /// Another node, for one life of its process.
 struct member {
     uint64_t incarnation;
@@ -69,15 +81,8 @@ struct member {
     uint64_t notice_serial;     // of its last notice about recovery copies that was handled
     uint64_t documents_fetched; // its progress, from its last heartbeat
     uint64_t entries_received;
-    bool access_synced;   // both nodes have each other's access list
-    bool access_inflight; // a request for that is in progress
-    bool access_again;    // the list has got edits from another shard since the last request
-    bool access_partial;  // that request carries only a part of what the member lacks
-    struct weft_buffer access_version; // of its list, as of its last response; empty: not known
-    uint64_t access_sent_ms;           // when the last request was sent
-    uint64_t clock_skew_ms;   // how much its clock differs at least; 0: too little to matter
-    uint64_t access_retry_ms; // wait until then, after a failure
-    uint64_t access_edits;    // how many edits of the access list it has confirmed
+    uint64_t clock_skew_ms; // how much its clock differs at least; 0: too little to matter
+    struct spread spread;
     struct member_slots slots;
     struct contact *contact; // NULL, unless this is a part of that contact and no real member
 };

@@ -130,10 +130,10 @@ static enum weft_status save_whole(struct node *node, struct room *room,
 static enum weft_status enter(struct node *node, struct room *room, const struct weft_epoch *before,
                               struct span from)
 {
-    bool unsent = room->epoch_notice; // subscribers were not notified of the previous epoch
-    uint32_t number_before = unsent ? room->number_before : room->number;
+    bool unsent = room->renewal.pending; // subscribers were not notified of the previous epoch
+    uint32_t number_before = unsent ? room->renewal.number_before : room->number;
     struct weft_doc *former = NULL;
-    room->epoch_notice = false; // otherwise unloading would restore its old number
+    room->renewal.pending = false; // otherwise unloading would restore its old number
     enum weft_status status = room_renew(node, room, &former);
     if (status) {
         weft_doc_destroy(former);
@@ -144,12 +144,12 @@ static enum weft_status enter(struct node *node, struct room *room, const struct
         renewal_replace(room, from);
     } else {
         renewal_begin(node, room, former, from);
-        room->epoch_before = *before;
+        room->renewal.epoch_before = *before;
     }
-    room->number_before = number_before;
+    room->renewal.number_before = number_before;
     room_renumber(node, room);
-    room->epoch_notice = true;
-    room->text_end = 0;
+    room->renewal.pending = true;
+    room->renewal.text_end = 0;
     room->document->through = 0;
     room->tail_bytes = 0;
     room->cuts.size = 0;

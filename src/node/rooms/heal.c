@@ -165,8 +165,8 @@ static enum weft_status replace(struct node *node, struct room *room, struct wef
         return status; // the batch fails, and then the document is loaded again
     room->document->through = room->head.through;
     room->tail_bytes = 0;
-    room->epoch_before = room->head.epoch;
-    room->number_before = room->number;
+    room->renewal.epoch_before = room->head.epoch;
+    room->renewal.number_before = room->number;
     room_replaced(node, room);
     room->strikes = 0;
     room_changed(node, room);
@@ -241,7 +241,7 @@ static enum weft_status enter(struct node *node, struct room *room, struct weft_
     struct weft_doc *doc = NULL;
     if (!changed && is_within(room, &node->version, cuts))
         return WEFT_OK;
-    if (!room_on_disk(room) || room->epoch_notice || node->storage.pending->failed ||
+    if (!room_on_disk(room) || room->renewal.pending || node->storage.pending->failed ||
         !journal_writable(node, NULL))
         return WEFT_BEHIND;
     enum weft_status status = heal_rebuild(&doc, &rebuilt, node, room, cuts, room->doc);

@@ -48,15 +48,16 @@ struct comparison_of_ends {
 static bool compare_ends(struct node *node, const struct room *room,
                          struct comparison_of_ends *ends_out)
 {
-    assert(room->former);
+    assert(room->renewal.former);
     ends_out->version = &node->version;
     ends_out->version->size = 0;
     weft_buffer_init(&ends_out->beginning, &node->allocator);
-    if (room->next_from.size == 0 || weft_doc_version(ends_out->version, room->former) ||
+    if (room->renewal.next_from.size == 0 ||
+        weft_doc_version(ends_out->version, room->renewal.former) ||
         append_beginning(&ends_out->beginning, span_of_buffer(ends_out->version)))
         return false;
     ends_out->beside =
-        !covers(span_of_buffer(&room->next_from), span_of_buffer(&ends_out->beginning));
+        !covers(span_of_buffer(&room->renewal.next_from), span_of_buffer(&ends_out->beginning));
     return true;
 }
 
@@ -64,18 +65,19 @@ static bool compare_ends(struct node *node, const struct room *room,
 static void look_for_rest(struct node *node, struct room *room)
 {
     struct comparison_of_ends ends;
-    bool is_incomplete = compare_ends(node, room, &ends) && !ends.beside &&
-                         !covers(span_of_buffer(ends.version), span_of_buffer(&room->next_from));
-    room->former_state = is_incomplete ? FORMER_INCOMPLETE : FORMER_READY;
+    bool is_incomplete =
+        compare_ends(node, room, &ends) && !ends.beside &&
+        !covers(span_of_buffer(ends.version), span_of_buffer(&room->renewal.next_from));
+    room->renewal.former_state = is_incomplete ? FORMER_INCOMPLETE : FORMER_READY;
     weft_buffer_finish(&ends.beginning);
 }
 
 static void set_from(struct room *room, struct span from)
 {
-    room->next_from.size = 0;
-    if (weft_buffer_append(&room->next_from, from.data, from.size))
-        room->next_from.size = 0; // treat it as unknown
-    room->former_state = FORMER_CHANGED;
+    room->renewal.next_from.size = 0;
+    if (weft_buffer_append(&room->renewal.next_from, from.data, from.size))
+        room->renewal.next_from.size = 0; // treat it as unknown
+    room->renewal.former_state = FORMER_CHANGED;
 }
 
 void renewal_begin(struct node *node, struct room *room, struct weft_doc *former, struct span from)
@@ -86,15 +88,16 @@ void renewal_begin(struct node *node, struct room *room, struct weft_doc *former
         return;
     }
     weft_doc_observe(former, NULL, NULL);
-    room->former = former;
-    room->notice_ms = node->now_ms + ROOM_RIVAL_MS;
+    room->renewal.former = former;
+    room->renewal.notice_ms = node->now_ms + ROOM_RIVAL_MS;
     set_from(room, from);
 }
 
 void renewal_replace(struct room *room, struct span from)
 {
     // An epoch that follows the last one usually has its text.
-    if (room->former && room->head.epoch.counter == weft_doc_epoch(room->former).counter + 1)
+    if (room->renewal.former &&
+        room->head.epoch.counter == weft_doc_epoch(room->renewal.former).counter + 1)
         set_from(room, from);
 }
 
@@ -102,46 +105,47 @@ void renewal_on_entry(struct node *node, struct room *room, const struct weft_ep
                       struct span delta)
 {
     struct weft_apply_result result;
-    if (!room->former)
+    if (!room->renewal.former)
         return;
-    struct weft_epoch former = weft_doc_epoch(room->former);
+    struct weft_epoch former = weft_doc_epoch(room->renewal.former);
     if (weft_epoch_compare(&former, epoch) != 0 ||
-        weft_doc_apply(&result, room->former, WEFT_APPLY_STRICT, delta.data, delta.size) ||
+        weft_doc_apply(&result, room->renewal.former, WEFT_APPLY_STRICT, delta.data, delta.size) ||
         result.atoms_applied == 0)
         return;
     if (result.runs_missing == 0 && result.runs_invalid == 0)
         room_publish_former(node, room, delta);
-    room->former_state = FORMER_CHANGED;
+    room->renewal.former_state = FORMER_CHANGED;
 }
 
 void renewal_expect_text(struct room *room, const struct feed *feed)
 {
-    room->text_feed = feed->incarnation;
-    room->text_end = feed->announced; // a renewal and its text are announced together
+    room->renewal.text_feed = feed->incarnation;
+    room->renewal.text_end = feed->announced; // a renewal and its text are announced together
 }
 
 bool renewal_is_due(struct node *node, struct room *room)
 {
-    if (feeds_prefix(node, room->text_feed) < room->text_end &&
+    if (feeds_prefix(node, room->renewal.text_feed) < room->renewal.text_end &&
         node->now_ms - room->changed_ms < ROOM_TEXT_MS)
         return false;
-    if (!room->former || node->now_ms < room->notice_ms)
-        return !room->former;
-    if (room->former_state == FORMER_CHANGED)
+    if (!room->renewal.former || node->now_ms < room->renewal.notice_ms)
+        return !room->renewal.former;
+    if (room->renewal.former_state == FORMER_CHANGED)
         look_for_rest(node, room); // takes longer if the document has many authors
-    return room->former_state == FORMER_READY || node->now_ms - room->notice_ms >= ROOM_REST_MS;
+    return room->renewal.former_state == FORMER_READY ||
+           node->now_ms - room->renewal.notice_ms >= ROOM_REST_MS;
 }
 
 void renewal_left_out(struct node *node, const struct room *room, struct weft_buffer *out)
 {
     struct comparison_of_ends ends;
-    if (!room->former)
+    if (!room->renewal.former)
         return;
     // If both were renewed, the new text may be the one that the old document began with.
     if (compare_ends(node, room, &ends) &&
         version_exceeded(out, span_of_buffer(ends.version),
                          ends.beside ? span_of_buffer(&ends.beginning)
-                                     : span_of_buffer(&room->next_from)))
+                                     : span_of_buffer(&room->renewal.next_from)))
         out->size = 0;
     weft_buffer_finish(&ends.beginning);
 }

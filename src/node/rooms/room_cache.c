@@ -33,7 +33,7 @@ static struct room *create(struct node *node, struct document *document)
     weft_buffer_init(&room->fresh, &node->allocator);
     weft_buffer_init(&room->cuts, &node->allocator);
     weft_buffer_init(&room->replay.version, &node->allocator);
-    weft_buffer_init(&room->next_from, &node->allocator);
+    weft_buffer_init(&room->renewal.next_from, &node->allocator);
     if (room->is_file)
         list_append(&node->rooms.files, &room->files);
     document->room = room;
@@ -135,7 +135,7 @@ static void room_destroy(struct node *node, struct room *room)
     weft_buffer_finish(&room->patches);
     weft_buffer_finish(&room->fresh);
     weft_buffer_finish(&room->cuts);
-    weft_buffer_finish(&room->next_from);
+    weft_buffer_finish(&room->renewal.next_from);
     document->room = NULL;
     node->rooms.count--;
     node_free(node, room, sizeof(*room));

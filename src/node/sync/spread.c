@@ -33,7 +33,7 @@ void spread_changed(struct node *node)
 {
     node->cluster.spread_ms = node->now_ms;
     for (uint32_t i = 0; members_or_contact(node, i); i++)
-        members_or_contact(node, i)->access_synced = false;
+        members_or_contact(node, i)->spread.synced = false;
 }
 
 // ----------------------------------------------------------------------------------------- replies
@@ -59,7 +59,7 @@ bool spread_take(struct node *node, const struct weft_epoch *epoch, struct peer_
         taken = edit_admit_loose(node, room, delta, false) == EDIT_ADMITTED;
     journal_reserve_end(node);
     for (uint32_t i = 0; !is_member && node->access.changed && i < node->cluster.member_count; i++)
-        node->cluster.members[i]->access_again = node->access.map || !shard_map_is_first(node);
+        node->cluster.members[i]->spread.again = node->access.map || !shard_map_is_first(node);
     access_list_refresh(node);
     room_settle(node, room);
     return taken;
@@ -68,8 +68,8 @@ bool spread_take(struct node *node, const struct weft_epoch *epoch, struct peer_
 void spread_failed(struct node *node, struct member *member)
 {
     if (member) {
-        member->access_inflight = false;
-        member->access_retry_ms = node->now_ms + PULL_RETRY_MS;
+        member->spread.inflight = false;
+        member->spread.retry_ms = node->now_ms + PULL_RETRY_MS;
     }
 }
 
@@ -78,7 +78,7 @@ void spread_failed(struct node *node, struct member *member)
 static void compare_clocks(struct node *node, struct member *member, uint64_t theirs_ms)
 {
     uint64_t latest_ms = node->clock->wall_ms(node->clock);
-    uint64_t earliest_ms = latest_ms - (node->now_ms - member->access_sent_ms);
+    uint64_t earliest_ms = latest_ms - (node->now_ms - member->spread.sent_ms);
     uint64_t skew_ms = theirs_ms > latest_ms     ? theirs_ms - latest_ms
                        : theirs_ms < earliest_ms ? earliest_ms - theirs_ms
                                                  : 0;
@@ -101,8 +101,8 @@ void spread_reply(struct node *node, struct member *member, const struct peer_me
                   uint64_t edits)
 {
     if (member) {
-        weft_buffer_finish(&member->access_version);
-        weft_buffer_init(&member->access_version, &node->allocator);
+        weft_buffer_finish(&member->spread.version);
+        weft_buffer_init(&member->spread.version, &node->allocator);
     }
     if (message->response != PEER_STATUS_OK ||
         !spread_take(node, &message->epoch, message->entries, member && !member->contact)) {
@@ -117,16 +117,16 @@ void spread_reply(struct node *node, struct member *member, const struct peer_me
     node->pending_flags |= NODE_REPLICATED; // somebody may be waiting for this
     if (!member)
         return;
-    if (weft_buffer_append(&member->access_version, message->version.data, message->version.size))
-        member->access_retry_ms = node->now_ms + PULL_RETRY_MS;
+    if (weft_buffer_append(&member->spread.version, message->version.data, message->version.size))
+        member->spread.retry_ms = node->now_ms + PULL_RETRY_MS;
     if (member->contact)
         member->contact->failures = 0;
     compare_clocks(node, member, message->wall_ms);
-    member->access_inflight = false;
-    member->access_synced =
-        !message->more && !member->access_partial && edits == node->access.edits;
-    if (!member->access_partial)
-        member->access_edits = edits;
+    member->spread.inflight = false;
+    member->spread.synced =
+        !message->more && !member->spread.partial && edits == node->access.edits;
+    if (!member->spread.partial)
+        member->spread.edits = edits;
 }
 
 // ----------------------------------------------------------------------------------------- waiting
@@ -144,7 +144,7 @@ uint32_t spread_count(const struct node *node, uint64_t edits)
     uint32_t count = 1;
     for (uint32_t i = 0; i < node->cluster.member_count; i++) {
         const struct member *member = node->cluster.members[i];
-        count += member->state == MEMBER_HERE && member->access_edits >= edits;
+        count += member->state == MEMBER_HERE && member->spread.edits >= edits;
     }
     return count;
 }
@@ -153,7 +153,7 @@ bool spread_waits(const struct node *node, uint64_t edits)
 {
     for (uint32_t i = 0; members_or_contact(node, i); i++) {
         const struct member *member = members_or_contact(node, i);
-        if ((member->contact || spread_reaches(node, member)) && member->access_edits < edits)
+        if ((member->contact || spread_reaches(node, member)) && member->spread.edits < edits)
             return true;
     }
     return false;

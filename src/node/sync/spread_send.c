@@ -16,7 +16,7 @@ static enum weft_status read_missing(uint32_t *count_out, struct node *node, str
                                      struct member *member)
 {
     struct weft_delta_reader *reader;
-    const struct weft_buffer *known = &member->access_version;
+    const struct weft_buffer *known = &member->spread.version;
     node->version.size = 0;
     node->scratch.size = 0;
     enum weft_status status =
@@ -29,8 +29,8 @@ static enum weft_status read_missing(uint32_t *count_out, struct node *node, str
     for (*count_out = 0;; ++*count_out) {
         uint32_t size = 0;
         size_t at = node->scratch.size;
-        member->access_partial = at >= PULL_BYTES;
-        if (member->access_partial)
+        member->spread.partial = at >= PULL_BYTES;
+        if (member->spread.partial)
             break;
         status = weft_buffer_append(&node->scratch, &size, sizeof(size));
         if (status)
@@ -55,7 +55,7 @@ static enum weft_status write_request(struct node *node, struct room *room, stru
         return status;
     status = read_missing(&count, node, room, member);
     if (status) {
-        member->access_version.size = 0; // it may be malformed
+        member->spread.version.size = 0; // it may be malformed
         return status;
     }
     node->version.size = 0;
@@ -81,18 +81,18 @@ void spread_run(struct node *node)
     for (uint32_t i = 0; members_or_contact(node, i); i++) {
         struct member *member = members_or_contact(node, i);
         // A clock may be set at any time, so they are compared again from time to time.
-        if (node->now_ms - member->access_sent_ms >=
+        if (node->now_ms - member->spread.sent_ms >=
                 (member->contact ? SHARD_EXCHANGE_MS : CLOCK_COMPARE_MS) ||
-            member->access_again)
-            member->access_synced = false;
-        if (member->access_synced || member->access_inflight || !spread_reaches(node, member) ||
-            node->now_ms < member->access_retry_ms)
+            member->spread.again)
+            member->spread.synced = false;
+        if (member->spread.synced || member->spread.inflight || !spread_reaches(node, member) ||
+            node->now_ms < member->spread.retry_ms)
             continue;
         if (!room_clean(room) || write_request(node, room, member))
             return; // only edits on disk are sent
-        member->access_sent_ms = node->now_ms;
-        member->access_again = false;
-        member->access_inflight =
+        member->spread.sent_ms = node->now_ms;
+        member->spread.again = false;
+        member->spread.inflight =
             pull_send(node, PULL_ACCESS, member, span_of_buffer(&node->message));
     }
 }

@@ -279,7 +279,7 @@ static void put_unconfirmed_shards(struct json *json, const struct node *node, u
     json_raw(json, "[");
     for (uint32_t i = 0, count = 0; i < node->cluster.contact_count; i++) {
         const struct contact *contact = node->cluster.contacts[i];
-        if (contact->member.access_edits >= edits)
+        if (contact->member.spread.edits >= edits)
             continue;
         json_raw(json, count++ > 0 ? "," : "");
         json_put_string(json, span_of_text(contact->shard));
