@@ -17,6 +17,8 @@
 
 #define NAME_BYTES 48
 
+static bool salvage;
+
 static const struct command_option help_option = {"help", 'h', NULL, "show this help"};
 static const struct command_option format_option = {
     "output", 'o', "table|json|ndjson", "default: a table; rows without a header in a pipe"};
@@ -120,7 +122,7 @@ static int take_option(struct arguments *arguments, const struct command *comman
         return EXIT_FINE;
     }
     if (strcmp(list->options[index].name, salvage_option.name) == 0) {
-        source_dir_check_all();
+        salvage = true;
         return EXIT_FINE;
     }
     if (arguments->given_count == ARGUMENTS_GIVEN_MAX)
@@ -357,4 +359,9 @@ void arguments_help(const struct command *command)
     if (command->configures)
         printf("      --max-...                   limits; weft config print shows them all\n");
     printf("\nexamples:\n  %s\n  %s\n", command->examples[0], command->examples[1]);
+}
+
+bool arguments_salvage(void)
+{
+    return salvage;
 }

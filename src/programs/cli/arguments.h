@@ -67,4 +67,7 @@ int arguments_confirm(const struct arguments *arguments, const char *format, ...
 /// Prints a command's help on stdout. It fits on a screen.
 void arguments_help(const struct command *command);
 
+/// Returns whether this process was started with --salvage.
+bool arguments_salvage(void);
+
 #endif

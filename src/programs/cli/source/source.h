@@ -184,8 +184,6 @@ int source_url_times(struct source *source, const char *name, struct times *time
 int source_url_file_hashes(struct source *source, const char *name, json_t *hashes);
 
 int source_dir_open(struct source *source);
-/// Makes this process check the pages of large directories too before it reads them.
-void source_dir_check_all(void);
 /// @param fd A backup; borrowed.
 int source_backup_open(struct source *source, int fd);
 

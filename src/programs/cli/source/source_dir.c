@@ -150,13 +150,6 @@ static int open_remains(struct source *source, const char *directory, int fd, co
     return code;
 }
 
-static bool checks_all;
-
-void source_dir_check_all(void)
-{
-    checks_all = true;
-}
-
 static void report_crash(int number)
 {
     static const char text[] = "weft: crashed while reading a directory; if weft check finds it "
@@ -173,7 +166,7 @@ int source_dir_open(struct source *source)
     struct stat info;
     char text[PATH_MAX + STORE_LMDB_ERROR_BYTES];
     snprintf(text, sizeof(text), "%s/data.mdb", source->text);
-    if (!checks_all && stat(text, &info) == 0 && info.st_size > CHECKED_BYTES_MAX) {
+    if (!arguments_salvage() && stat(text, &info) == 0 && info.st_size > CHECKED_BYTES_MAX) {
         signal(SIGSEGV, report_crash);
         signal(SIGBUS, report_crash);
         signal(SIGABRT, report_crash);
