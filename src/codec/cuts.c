@@ -2,10 +2,10 @@
 // Finds and merges cuts in a set.
 #include <string.h>
 
-#include "codec/forks.h"
 #include <weft/version.h>
 
 #include "base/endian.h"
+#include "codec/forks.h"
 
 static struct weft_cut cut_at(const uint8_t *cuts, size_t i)
 {

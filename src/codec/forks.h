@@ -18,15 +18,11 @@
 // Cuts are encoded as u64 agent, u64 seq, u64 heir, little-endian, by ascending agent. Merging
 // keeps the smaller seq, then the smaller heir; the heir that loses is cut at 0, except against
 // WEFT_HEIR_EACH. Replicas that exchange their cuts end with the same set.
-#ifndef WEFT_FORK_H
-#define WEFT_FORK_H
+#ifndef WEFT_CODEC_FORKS_H
+#define WEFT_CODEC_FORKS_H
 
 #include <weft/doc.h>
 #include <weft/labels.h>
-
-#ifdef __cplusplus
-extern "C" {
-#endif
 
 #define WEFT_CUT_SIZE 24    // bytes of an encoded cut
 #define WEFT_CUTS_MAX 65536 // in one set
@@ -162,9 +158,5 @@ WEFT_MUST_USE enum weft_status weft_doc_visit_unlike(
 WEFT_MUST_USE enum weft_status weft_doc_find_cut(struct weft_cut *cut_out, struct weft_doc *doc,
                                                  struct weft_id at, const uint8_t *delta,
                                                  size_t delta_size);
-
-#ifdef __cplusplus
-}
-#endif
 
 #endif

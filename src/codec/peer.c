@@ -5,9 +5,8 @@
 
 #include <string.h>
 
-#include "codec/forks.h"
-
 #include "base/spans.h"
+#include "codec/forks.h"
 #include "codec/record.h"
 #include "codec/wire.h"
 

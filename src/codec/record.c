@@ -6,10 +6,9 @@
 #include <assert.h>
 #include <string.h>
 
-#include "codec/forks.h"
-
 #include "base/endian.h"
 #include "base/utf8.h"
+#include "codec/forks.h"
 #include "codec/pack.h"
 #include "codec/wire.h"
 

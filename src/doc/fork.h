@@ -5,7 +5,6 @@
 #define WEFT_DOC_FORK_H
 
 #include "codec/forks.h"
-
 #include "doc/doc_impl.h"
 
 /// Returns atoms [first, end) of a run that can be divided anywhere.

@@ -2,8 +2,8 @@
 // Decides which of several equal lines an edit adds or removes. The text alone does not say which
 // empty cell is new, but somebody else may be typing in one of them.
 // May include: base, rich/rich_tree.h.
-#ifndef WEFT_DOC_RICH_ALIGN_H
-#define WEFT_DOC_RICH_ALIGN_H
+#ifndef WEFT_RICH_ALIGN_H
+#define WEFT_RICH_ALIGN_H
 
 #include "rich/rich_tree.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Finds out who wrote a comment. May include: weft/.
-#ifndef WEFT_DOC_RICH_COMMENTS_H
-#define WEFT_DOC_RICH_COMMENTS_H
+#ifndef WEFT_RICH_COMMENTS_H
+#define WEFT_RICH_COMMENTS_H
 
 #include <weft/labels.h>
 #include <weft/rich.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Recognizes that a whole new tree accepts or rejects suggested replacements, and records that as
 // an editor does (docs/reference/rich-text-model.md, *Suggestions*). May include: weft/.
-#ifndef WEFT_DOC_RICH_DECISIONS_H
-#define WEFT_DOC_RICH_DECISIONS_H
+#ifndef WEFT_RICH_DECISIONS_H
+#define WEFT_RICH_DECISIONS_H
 
 #include <weft/rich.h>
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Edits the text of a rich document so that concurrent edits keep their meaning.
 // May include: base, rich/rich_align.h.
-#ifndef WEFT_DOC_RICH_EDIT_H
-#define WEFT_DOC_RICH_EDIT_H
+#ifndef WEFT_RICH_EDIT_H
+#define WEFT_RICH_EDIT_H
 
 #include "rich/rich_align.h"
 

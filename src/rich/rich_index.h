@@ -8,8 +8,8 @@
 //   marks      a search tree of all marks by their start; see rich_marks.c
 //
 // May include: base, crdt, codec, doc/doc_impl.h.
-#ifndef WEFT_DOC_RICH_INDEX_H
-#define WEFT_DOC_RICH_INDEX_H
+#ifndef WEFT_RICH_INDEX_H
+#define WEFT_RICH_INDEX_H
 
 #include "base/spans.h"
 #include "codec/notes.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Finds the mentions in a text. May include: base, weft/.
-#ifndef WEFT_DOC_RICH_MENTIONS_H
-#define WEFT_DOC_RICH_MENTIONS_H
+#ifndef WEFT_RICH_MENTIONS_H
+#define WEFT_RICH_MENTIONS_H
 
 #include <weft/rich.h>
 

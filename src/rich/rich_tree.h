@@ -3,8 +3,8 @@
 // text is stored as a document would store it: a "\n" for each line and a U+FFFC for each embed.
 // Values are sorted and canonical, so equal content gives equal trees.
 // May include: base, doc/diff/diff_words.h, weft/.
-#ifndef WEFT_DOC_RICH_TREE_H
-#define WEFT_DOC_RICH_TREE_H
+#ifndef WEFT_RICH_TREE_H
+#define WEFT_RICH_TREE_H
 
 #include <weft/rich.h>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Small operations on the keys and values of rich text. May include: base, codec/notes.h.
-#ifndef WEFT_DOC_RICH_VALUES_H
-#define WEFT_DOC_RICH_VALUES_H
+#ifndef WEFT_RICH_VALUES_H
+#define WEFT_RICH_VALUES_H
 
 #include "base/spans.h"
 #include "codec/notes.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // What libweft itself needs of a writer of notes, beyond weft/rich.h. May include: weft/.
-#ifndef WEFT_DOC_RICH_WRITER_H
-#define WEFT_DOC_RICH_WRITER_H
+#ifndef WEFT_RICH_WRITER_H
+#define WEFT_RICH_WRITER_H
 
 #include <weft/rich.h>
 

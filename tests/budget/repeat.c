@@ -5,9 +5,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "codec/forks.h"
 #include <weft/doc.h>
 #include <weft/history.h>
+
+#include "codec/forks.h"
 
 static void must(enum weft_status status)
 {

@@ -4,9 +4,9 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "codec/forks.h"
 #include <weft/version.h>
 
+#include "codec/forks.h"
 #include "tests/support/documents.h"
 
 enum { PEERS = 4, AGENTS = 6, ROUNDS_MAX = 40, MARKERS_MAX = 4000 };

@@ -4,9 +4,8 @@
 
 #include <stdlib.h>
 
-#include "codec/forks.h"
-
 #include "base/spans.h"
+#include "codec/forks.h"
 #include "node/storage/doc_store.h"
 
 #include "cluster.h"

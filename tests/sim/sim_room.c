@@ -7,10 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "codec/forks.h"
-
 #include "base/memory.h"
 #include "codec/delta.h"
+#include "codec/forks.h"
 
 #include "cluster.h"
 #include "sim_client.h"

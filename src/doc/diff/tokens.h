@@ -7,8 +7,8 @@
 //
 // Differences are arrays of struct diff_box, in bytes and in the order of the text.
 // May include: base, doc/diff/diff_lines.h, weft/memory.h.
-#ifndef WEFT_DOC_MERGE_TOKENS_H
-#define WEFT_DOC_MERGE_TOKENS_H
+#ifndef WEFT_DOC_TOKENS_H
+#define WEFT_DOC_TOKENS_H
 
 #include "base/bytes.h"
 #include "doc/diff/diff_lines.h"

@@ -6,8 +6,8 @@
 // Chinese and Japanese have no spaces, so each of their characters is a word, except in numbers,
 // dates and katakana.
 // All texts are valid UTF-8, and all positions are in bytes. May include: base.
-#ifndef WEFT_DOC_MERGE_WORDS_H
-#define WEFT_DOC_MERGE_WORDS_H
+#ifndef WEFT_DOC_WORDS_H
+#define WEFT_DOC_WORDS_H
 
 #include "base/bytes.h"
 

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Implements node/clients/client_recovery.h.
 
+#include "node/clients/client_recovery.h"
 #include "codec/forks.h"
-
 #include "node/access/principal.h"
 #include "node/access/sender.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/basics/queue.h"
 #include "node/clients/client.h"
-#include "node/clients/client_recovery.h"
 #include "node/clients/rights.h"
 #include "node/clients/waiting.h"
 #include "node/rooms/epoch.h"

@@ -5,12 +5,12 @@
 #include <assert.h>
 #include <string.h>
 
-#include "codec/forks.h"
 #include <weft/rich.h>
 
 #include "base/endian.h"
 #include "base/hash.h"
 #include "base/hex.h"
+#include "codec/forks.h"
 #include "doc/history/past.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"

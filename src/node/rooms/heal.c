@@ -4,11 +4,11 @@
 
 #include <string.h>
 
-#include "codec/forks.h"
 #include <weft/history.h>
 
 #include <xxhash.h>
 
+#include "codec/forks.h"
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
 #include "node/rooms/authors.h"

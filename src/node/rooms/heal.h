@@ -6,7 +6,6 @@
 #define WEFT_NODE_HEAL_H
 
 #include "codec/forks.h"
-
 #include "node/state.h"
 
 /// Works like weft_doc_rebuild(), and keeps the record of who sent what.

@@ -4,9 +4,8 @@
 
 #include <string.h>
 
-#include "codec/forks.h"
-
 #include "base/spans.h"
+#include "codec/forks.h"
 #include "node/storage/summary.h"
 
 /// Reads a table's record of a document, for the caller to decode.

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "codec/forks.h"
-
 #include "codec/version.h"
 #include "node/basics/basics.h"
 #include "node/rooms/heal.h"

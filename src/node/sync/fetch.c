@@ -5,9 +5,8 @@
 #include <assert.h>
 #include <string.h>
 
-#include "codec/forks.h"
-
 #include "base/spans.h"
+#include "codec/forks.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/members/members.h"

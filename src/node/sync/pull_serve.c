@@ -3,9 +3,8 @@
 #include <assert.h>
 #include <string.h>
 
-#include "codec/forks.h"
-
 #include "base/spans.h"
+#include "codec/forks.h"
 #include "node/basics/basics.h"
 #include "node/basics/queue.h"
 #include "node/members/members.h"

@@ -4,9 +4,9 @@
 
 #include <string.h>
 
-#include "codec/forks.h"
 #include <weft/rich.h>
 
+#include "codec/forks.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/basics/erasure.h"

@@ -2,9 +2,8 @@
 // Sends the access list to members; see spread.h.
 #include <string.h>
 
-#include "codec/forks.h"
-
 #include "base/spans.h"
+#include "codec/forks.h"
 #include "node/basics/basics.h"
 #include "node/members/members.h"
 #include "node/rooms/room.h"

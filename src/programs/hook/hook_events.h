@@ -5,8 +5,8 @@
 //
 // Events are never stored. The same document and record give the same events with the same ids.
 // May include: programs/cli/, jansson.
-#ifndef WEFT_PROGRAMS_CLI_HOOK_EVENTS_H
-#define WEFT_PROGRAMS_CLI_HOOK_EVENTS_H
+#ifndef WEFT_PROGRAMS_HOOK_EVENTS_H
+#define WEFT_PROGRAMS_HOOK_EVENTS_H
 
 #include <weft/labels.h>
 

@@ -7,8 +7,8 @@
 //
 // A path is relative to the folder, and a name includes the prefix.
 // May include: base/, programs/cli/, jansson, POSIX.
-#ifndef WEFT_PROGRAMS_CLI_SYNC_H
-#define WEFT_PROGRAMS_CLI_SYNC_H
+#ifndef WEFT_PROGRAMS_SYNC_H
+#define WEFT_PROGRAMS_SYNC_H
 
 #include <pthread.h>
 #include <stdatomic.h>

@@ -10,8 +10,8 @@
 //
 // So a file and its record change together, wherever the program is killed. Texts are JSON strings.
 // Functions that return an int return 0 or a value of errno. May include: base/, jansson.
-#ifndef WEFT_PROGRAMS_CLI_SYNC_FOLDER_H
-#define WEFT_PROGRAMS_CLI_SYNC_FOLDER_H
+#ifndef WEFT_PROGRAMS_SYNC_FOLDER_H
+#define WEFT_PROGRAMS_SYNC_FOLDER_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -5,8 +5,8 @@
 //
 // An image is uploaded only if its address was written in this folder. Otherwise anybody who may
 // edit one document could fetch any image from the folder. May include: base/, jansson.
-#ifndef WEFT_PROGRAMS_CLI_SYNC_IMAGES_H
-#define WEFT_PROGRAMS_CLI_SYNC_IMAGES_H
+#ifndef WEFT_PROGRAMS_SYNC_IMAGES_H
+#define WEFT_PROGRAMS_SYNC_IMAGES_H
 
 #include <jansson.h>
 

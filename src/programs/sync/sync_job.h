@@ -18,8 +18,8 @@
 //   reupload     the rich document lacks the hash of an image
 //
 // May include: programs/cli/.
-#ifndef WEFT_PROGRAMS_CLI_SYNC_JOB_H
-#define WEFT_PROGRAMS_CLI_SYNC_JOB_H
+#ifndef WEFT_PROGRAMS_SYNC_JOB_H
+#define WEFT_PROGRAMS_SYNC_JOB_H
 
 #include "programs/sync/sync.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Compares and merges the texts of `weft sync`. They are JSON strings, like those of its records.
 // May include: base/, weft/, doc/, jansson.
-#ifndef WEFT_PROGRAMS_CLI_SYNC_MERGE_H
-#define WEFT_PROGRAMS_CLI_SYNC_MERGE_H
+#ifndef WEFT_PROGRAMS_SYNC_MERGE_H
+#define WEFT_PROGRAMS_SYNC_MERGE_H
 
 #include <jansson.h>
 

@@ -4,8 +4,8 @@
 //
 // With inotify, only the files that it names are looked at again. A scan of everything follows now
 // and then, because a network file system reports nothing. May include: jansson.
-#ifndef WEFT_PROGRAMS_CLI_SYNC_SCAN_H
-#define WEFT_PROGRAMS_CLI_SYNC_SCAN_H
+#ifndef WEFT_PROGRAMS_SYNC_SCAN_H
+#define WEFT_PROGRAMS_SYNC_SCAN_H
 
 #include <limits.h>
 #include <stdbool.h>

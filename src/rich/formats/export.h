@@ -2,8 +2,8 @@
 // What a request can ask a whole document to be written as. This depends only on the document, so
 // the node and its worker get the same bytes.
 // May include: base/, weft/, rich/formats/format.h.
-#ifndef WEFT_NODE_FORMATS_EXPORT_H
-#define WEFT_NODE_FORMATS_EXPORT_H
+#ifndef WEFT_RICH_FORMATS_EXPORT_H
+#define WEFT_RICH_FORMATS_EXPORT_H
 
 #include "rich/formats/format.h"
 

@@ -4,8 +4,8 @@
 //
 // The names of blocks and marks are Tiptap's; docs/reference/http-api.md lists them.
 // May include: base/, codec/, weft/.
-#ifndef WEFT_NODE_FORMAT_H
-#define WEFT_NODE_FORMAT_H
+#ifndef WEFT_RICH_FORMAT_H
+#define WEFT_RICH_FORMAT_H
 
 #include <weft/rich.h>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Shared by the files of node/formats; private to them.
-#ifndef WEFT_NODE_FORMATS_IMPL_H
-#define WEFT_NODE_FORMATS_IMPL_H
+#ifndef WEFT_RICH_FORMATS_IMPL_H
+#define WEFT_RICH_FORMATS_IMPL_H
 
 #include <weft/rich.h>
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The state of the Markdown writer. markdown_write.c writes blocks, and markdown_inline.c writes
 // the content of a line.
-#ifndef WEFT_NODE_FORMATS_MARKDOWN_WRITER_H
-#define WEFT_NODE_FORMATS_MARKDOWN_WRITER_H
+#ifndef WEFT_RICH_FORMATS_MARKDOWN_WRITER_H
+#define WEFT_RICH_FORMATS_MARKDOWN_WRITER_H
 
 #include "rich/formats/impl.h"
 

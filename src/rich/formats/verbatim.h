@@ -5,8 +5,8 @@
 // Finding too much loses nothing, because the writer puts the same bytes back. So the rules are
 // simple and generous. The writer uses them too, to escape text that only looks like such a part.
 // May include: base/, cmark-gfm.
-#ifndef WEFT_NODE_FORMATS_VERBATIM_H
-#define WEFT_NODE_FORMATS_VERBATIM_H
+#ifndef WEFT_RICH_FORMATS_VERBATIM_H
+#define WEFT_RICH_FORMATS_VERBATIM_H
 
 #include <cmark-gfm-core-extensions.h>
 

@@ -13,8 +13,8 @@
 //   3. A space or a line break separates what would otherwise become a word that nobody wrote.
 //
 // There are no conflict markers. May include: base, weft/.
-#ifndef WEFT_DOC_MERGE_H
-#define WEFT_DOC_MERGE_H
+#ifndef WEFT_RICH_MERGE_H
+#define WEFT_RICH_MERGE_H
 
 #include <weft/memory.h>
 #include <weft/status.h>

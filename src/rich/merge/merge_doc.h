@@ -7,8 +7,8 @@
 //      rich/merge/merge.h makes of the three versions. Usually there is nothing to correct.
 //
 // May include: base, weft/.
-#ifndef WEFT_DOC_MERGE_DOC_H
-#define WEFT_DOC_MERGE_DOC_H
+#ifndef WEFT_RICH_MERGE_DOC_H
+#define WEFT_RICH_MERGE_DOC_H
 
 #include <weft/doc.h>
 

@@ -2,8 +2,8 @@
 // Finds out whether the corrections of rich/merge/merge_doc.h are safe for rich text. A "\n" or an
 // embed has values that its character does not show, so the only safe change is to drop a copy.
 // May include: base, doc/diff/diff_lines.h, weft/.
-#ifndef WEFT_DOC_MERGE_RICH_H
-#define WEFT_DOC_MERGE_RICH_H
+#ifndef WEFT_RICH_MERGE_RICH_H
+#define WEFT_RICH_MERGE_RICH_H
 
 #include <weft/doc.h>
 

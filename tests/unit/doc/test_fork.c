@@ -4,8 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "codec/forks.h"
 #include <weft/history.h>
+
+#include "codec/forks.h"
 
 enum { FORKED = 7, OTHER = 8, THIRD = 9 };
 

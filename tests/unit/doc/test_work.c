@@ -3,9 +3,9 @@
 // document. These tests count the rows that the core visits.
 #include <criterion/criterion.h>
 
-#include "codec/forks.h"
 #include <weft/history.h>
 
+#include "codec/forks.h"
 #include "doc/doc_impl.h"
 #include "tests/support/deltas.h"
 

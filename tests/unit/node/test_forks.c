@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "codec/forks.h"
 #include <weft/history.h>
 #include <weft/rich.h>
 
+#include "codec/forks.h"
 #include "node/basics/epoch_hex.h"
 #include "node/rooms/recovery.h"
 #include "node/rooms/room.h"

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "codec/forks.h"
-
 #include "codec/peer.h"
 #include "node/limits.h"
 #include "node/members/members.h"

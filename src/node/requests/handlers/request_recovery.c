@@ -6,12 +6,12 @@
 // same (docs/decisions/0017). Importing operations from another replica works in a similar way.
 #include <string.h>
 
-#include "codec/forks.h"
 #include <weft/version.h>
 
 #include "base/endian.h"
 #include "base/spans.h"
 #include "codec/archive.h"
+#include "codec/forks.h"
 #include "codec/format_level.h"
 #include "node/access/principal.h"
 #include "node/access/sender.h"

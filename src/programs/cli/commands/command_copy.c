@@ -4,9 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "codec/forks.h"
-
 #include "base/spans.h"
+#include "codec/forks.h"
 #include "codec/version.h"
 #include "node/basics/erasure.h"
 #include "programs/cli/commands/copy.h"

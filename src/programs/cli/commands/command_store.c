@@ -5,9 +5,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "codec/forks.h"
-
 #include "base/endian.h"
+#include "codec/forks.h"
 #include "node/storage/file.h"
 #include "programs/cli/notes.h"
 #include "programs/cli/output.h"

@@ -12,10 +12,9 @@
 
 #include <sodium.h>
 
-#include "codec/forks.h"
-
 #include "base/hex.h"
 #include "base/spans.h"
+#include "codec/forks.h"
 #include "codec/format_level.h"
 #include "codec/version.h"
 #include "node/basics/epoch_hex.h"
