@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
-// weft restore, weft renew, weft erase: restore a version, or discard a document's past.
+// weft restore: changes a document back to an earlier version, or undoes an author's edits.
+#include "programs/cli/arguments.h"
 #include "programs/cli/commands/restore.h"
-#include "programs/cli/source/source.h"
+#include "programs/cli/source/remote.h"
 #include "programs/cli/version_option.h"
 #include "programs/cli/versions.h"
 
@@ -16,8 +17,6 @@ static struct remote_request request_of(const struct arguments *arguments, const
                                    .author = arguments_value(arguments, "author"),
                                    .fields = {"Content-Type: text/plain"}};
 }
-
-// ----------------------------------------------------------------------------------------- restore
 
 int restore_document(struct remote *remote, struct version_option *version_out,
                      const struct arguments *arguments)
@@ -117,74 +116,4 @@ const struct command restore_command = {
     .positional_max = 2,
     .formatted = true,
     .run = run_restore,
-};
-
-// ------------------------------------------------------------------------------------------- renew
-
-static int run_renew(const struct arguments *arguments)
-{
-    struct remote remote;
-    struct remote_request params =
-        request_of(arguments, arguments_has(arguments, "force") ? "/renew?force=1" : "/renew");
-    int code = remote_init(&remote, arguments_word(arguments, 0));
-    if (code != EXIT_FINE)
-        return code;
-    code = remote_expect(&remote, &params);
-    if (code == EXIT_FINE)
-        remark("%s: renewed, in epoch %s; weft recovery ls lists the copy of what was before",
-               arguments_word(arguments, 1), remote.epoch);
-    remote_finish(&remote);
-    return code;
-}
-
-static const struct command_option renew_options[] = {
-    {"force", 0, NULL, "even if that drops what a later version of weft has written"},
-    {"author", 'a', "NAME", "who makes the change"},
-    {.name = NULL},
-};
-
-const struct command renew_command = {
-    .name = "renew",
-    .arguments = "URL|DIR DOC",
-    .summary = "Drop the history of a document and keep its text, on all nodes.",
-    .details = "Versions, labels and authors so far are moved to a recovery copy, and the document "
-               "becomes smaller. Do this when nobody is writing: edits that have not reached the "
-               "node yet go to the recovery copy, too.",
-    .options = renew_options,
-    .examples = {"weft renew http://127.0.0.1:9338 notes",
-                 "weft renew http://127.0.0.1:9338 notes --author Ada"},
-    .positional_min = 2,
-    .positional_max = 2,
-    .run = run_renew,
-};
-
-// ------------------------------------------------------------------------------------------- erase
-
-static int run_erase(const struct arguments *arguments)
-{
-    const char *name = arguments_word(arguments, 1);
-    struct remote_request params = request_of(arguments, "/erase");
-    const char *source = arguments_word(arguments, 0);
-    int code = arguments_confirm(
-        arguments, "Erase \"%s\" at %s, on all nodes? Nobody can bring it back.", name, source);
-    if (code == EXIT_FINE)
-        code = remote_once(source, &params, NULL);
-    if (code == EXIT_FINE)
-        remark("%s: erased; nodes that are offline will erase it when they return", name);
-    return code;
-}
-
-static const struct command_option erase_options[] = {ARGUMENTS_YES, {.name = NULL}};
-
-const struct command erase_command = {
-    .name = "erase",
-    .arguments = "URL|DIR DOC",
-    .summary = "Delete a document for good on all nodes, with its history and recovery copies.",
-    .details = "Nobody can bring it back. Each node then rewrites its data file. Devices delete "
-               "their copies when they next open the document. Backups keep what they have.",
-    .options = erase_options,
-    .examples = {"weft erase http://127.0.0.1:9338 notes", "weft erase ./data notes --yes"},
-    .positional_min = 2,
-    .positional_max = 2,
-    .run = run_erase,
 };

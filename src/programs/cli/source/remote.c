@@ -498,3 +498,28 @@ int remote_post(const char *source, const char *path, const char *subject, json_
     free(text);
     return code;
 }
+
+/// Returns on how many disks the node reports the edit to be.
+static uint64_t disks_of(const struct remote *remote)
+{
+    uint64_t disks = 1;
+    sscanf(remote->durability, "replicated:%" SCNu64, &disks);
+    return disks;
+}
+
+int remote_print_state(const struct remote *remote, const char *name, uint64_t replicas)
+{
+    char where[80] = "on disk";
+    uint64_t disks = disks_of(remote);
+    json_t *state = json_loadb((const char *)remote->body.data, remote->body.size, 0, NULL);
+    const char *digest = json_string_value(json_object_get(state, "digest"));
+    if (disks < replicas)
+        snprintf(where, sizeof(where), "on %" PRIu64 " of %" PRIu64 " disks so far", disks,
+                 replicas);
+    else if (replicas > 1)
+        snprintf(where, sizeof(where), "on %" PRIu64 " disks", disks);
+    remark("%s: %" JSON_INTEGER_FORMAT " characters, digest %s, %s", name,
+           json_integer_value(json_object_get(state, "length")), digest ? digest : "-", where);
+    json_decref(state);
+    return disks < replicas ? EXIT_DIFFERENT : EXIT_FINE;
+}

@@ -115,5 +115,8 @@ bool remote_is(const struct remote *remote, long status, const char *reason);
 /// Prints why the last request was refused.
 /// @return the exit code for it.
 int remote_refusal(const struct remote *remote, const struct remote_request *request);
+/// Prints the state of a document from the last response, which answered an edit.
+/// @return EXIT_FINE, or EXIT_DIFFERENT if the edit is on fewer disks than `replicas`.
+int remote_print_state(const struct remote *remote, const char *name, uint64_t replicas);
 
 #endif

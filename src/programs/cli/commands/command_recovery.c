@@ -1,13 +1,168 @@
 // SPDX-License-Identifier: MIT
-// weft recovery rm: removes many copies with few requests.
+// weft recovery ls, cat, restore, rm: the copies that are kept of deleted or replaced text.
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/moment.h"
+#include "programs/cli/arguments.h"
 #include "programs/cli/output.h"
+#include "programs/cli/source/remote.h"
 #include "programs/cli/source/shards.h"
 #include "programs/cli/source/source.h"
+
+// ---------------------------------------------------------------------------------------------- ls
+
+static void recovery_row(void *context, const struct source_recovery *recovery)
+{
+    char time[TIME_BYTES];
+    time_format(time, recovery->wall_ms);
+    output_row(context, json_pack("{s:s, s:s, s:s, s:I, s:I, s:I}", "document", recovery->document,
+                                  "time", time, "epoch", recovery->epoch, "parts",
+                                  (json_int_t)recovery->parts, "bytes", (json_int_t)recovery->bytes,
+                                  "wall_ms", (json_int_t)recovery->wall_ms));
+}
+
+static int run_recovery_ls(const struct arguments *arguments)
+{
+    static const char *const columns[] = {"document", "time", "epoch", "parts", "bytes", NULL};
+    struct source source;
+    struct output output;
+    int code = source_open(&source, arguments_word(arguments, 0));
+    if (code == EXIT_FINE) {
+        output_begin(&output, arguments, columns);
+        code = source_recoveries(&source, arguments_word(arguments, 1), recovery_row, &output);
+        code = output_end(&output, code);
+    }
+    source_close(&source);
+    return code;
+}
+
+const struct command recovery_ls_command = {
+    .name = "recovery ls",
+    .arguments = "URL|DIR|FILE [DOC]",
+    .summary =
+        "List recovery copies: edits that were kept when their document was deleted or replaced.",
+    .examples = {"weft recovery ls http://127.0.0.1:9338", "weft recovery ls ./data notes"},
+    .positional_min = 1,
+    .positional_max = 2,
+    .formatted = true,
+    .run = run_recovery_ls,
+};
+
+// --------------------------------------------------------------------------------------------- cat
+
+#define EPOCHS_MAX 256
+
+/// The epochs that have recovery copies, or the first of them.
+struct epochs {
+    char epochs[EPOCHS_MAX][HEX_EPOCH_BYTES];
+    size_t count;
+};
+
+static void add_epoch(void *context, const struct source_recovery *recovery)
+{
+    struct epochs *epochs = context;
+    if (epochs->count < EPOCHS_MAX)
+        memcpy(epochs->epochs[epochs->count++], recovery->epoch, HEX_EPOCH_BYTES);
+}
+
+static int cat_recovery(struct source *source, const char *name, const char *epoch)
+{
+    struct weft_buffer text;
+    weft_buffer_init(&text, NULL);
+    int code = source_recovery_text(source, name, epoch, &text);
+    if (code == EXIT_FINE)
+        print_text(&text);
+    weft_buffer_finish(&text);
+    return code;
+}
+
+static int run_recovery_cat(const struct arguments *arguments)
+{
+    const char *name = arguments_word(arguments, 1);
+    const char *epoch = arguments_word(arguments, 2);
+    struct epochs epochs = {.count = 0};
+    struct source source;
+    int code = source_open(&source, arguments_word(arguments, 0));
+    if (code == EXIT_FINE && epoch) {
+        code = cat_recovery(&source, name, epoch);
+    } else if (code == EXIT_FINE) {
+        code = source_recoveries(&source, name, add_epoch, &epochs);
+        if (code == EXIT_FINE && epochs.count == 0)
+            code =
+                print_error(EXIT_DIFFERENT, "%s: \"%s\" has no recovery copy", source.text, name);
+        if (epochs.count > 1)
+            remark("these are %zu copies, one after the other; weft recovery ls lists them, add an "
+                   "EPOCH to choose one",
+                   epochs.count);
+        for (size_t i = 0; code == EXIT_FINE && i < epochs.count; i++)
+            code = cat_recovery(&source, name, epochs.epochs[i]);
+    }
+    source_close(&source);
+    return code;
+}
+
+const struct command recovery_cat_command = {
+    .name = "recovery cat",
+    .arguments = "URL|DIR|FILE DOC [EPOCH]",
+    .summary = "Print the text of one recovery copy, or of all copies of a document.",
+    .details = EPOCH_HELP,
+    .examples = {"weft recovery cat http://127.0.0.1:9338 notes",
+                 "weft recovery cat ./data notes 0000000000000001"},
+    .positional_min = 2,
+    .positional_max = 3,
+    .run = run_recovery_cat,
+};
+
+// ----------------------------------------------------------------------------------------- restore
+
+static int run_recovery_restore(const struct arguments *arguments)
+{
+    const char *name = arguments_word(arguments, 1);
+    char epoch[HEX_EPOCH_BYTES];
+    char subject[HEX_EPOCH_BYTES + 32];
+    struct remote remote;
+    uint64_t replicas = 1;
+    int code = arguments_number(&replicas, arguments, "replicas", CONFIG_COUNT, 1, 64);
+    if (code == EXIT_FINE)
+        code = source_fetch_epoch(epoch, arguments);
+    if (code != EXIT_FINE)
+        return code;
+    snprintf(subject, sizeof(subject), "recovery copy %s", epoch);
+    struct remote_request request = {.method = "POST",
+                                     .path = {"/v1/recovery/", name, "?epoch=", epoch},
+                                     .subject = subject,
+                                     .replicas = replicas};
+    code = remote_init(&remote, arguments_word(arguments, 0));
+    if (code == EXIT_FINE)
+        code = remote_expect(&remote, &request);
+    if (code == EXIT_FINE)
+        code = remote_print_state(&remote, name, replicas);
+    remote_finish(&remote);
+    return code;
+}
+
+static const struct command_option recovery_restore_options[] = {
+    {"replicas", 'r', "N", "wait until N disks have it; exit code 1 if that takes over 10 s"},
+    {.name = NULL},
+};
+
+const struct command recovery_restore_command = {
+    .name = "recovery restore",
+    .arguments = "URL|DIR DOC EPOCH",
+    .summary = "Restore a document from a recovery copy, on all nodes.",
+    .details = "The text comes back with its authors, labels and history. Text that was written "
+               "since the document was deleted stays beside it. Restoring twice changes nothing, "
+               "and the copy is kept.\n" EPOCH_HELP,
+    .options = recovery_restore_options,
+    .examples = {"weft recovery restore http://127.0.0.1:9338 notes 0000000000000001",
+                 "weft recovery restore http://127.0.0.1:9338 notes 0000000000000001 --replicas 2"},
+    .positional_min = 3,
+    .positional_max = 3,
+    .run = run_recovery_restore,
+};
+
+// ---------------------------------------------------------------------------------------------- rm
 
 #define BATCH_COPIES 500U
 

@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: MIT
+// weft diff: shows what changed between two versions of a document.
+#include <stdio.h>
+
+#include <weft/history.h>
+
+#include "programs/cli/arguments.h"
+#include "programs/cli/commands/copy.h"
+#include "programs/cli/commands/look.h"
+#include "programs/cli/diff_text.h"
+#include "programs/cli/ids.h"
+#include "programs/cli/notes.h"
+#include "programs/cli/output.h"
+#include "programs/cli/versions.h"
+
+struct diff {
+    struct output output;
+    struct diff_text text;
+    bool table;
+    bool different;
+};
+
+static json_t *span_json(const struct weft_diff_span *span)
+{
+    static const char *const kinds[] = {"kept", "inserted", "deleted"};
+    char id[ID_BYTES];
+    id_format(id, span->id);
+    json_t *text = output_text((struct span){span->text, span->text_size});
+    return json_pack("{s:s, s:s, s:I, s:I, s:I, s:o}", "kind", kinds[span->kind], "id", id,
+                     "length", (json_int_t)span->length, "before", (json_int_t)span->index_before,
+                     "after", (json_int_t)span->index_after, "text", text);
+}
+
+static bool show_span(void *context, const struct weft_diff_span *span)
+{
+    struct diff *diff = context;
+    diff->different |= span->kind != WEFT_DIFF_KEPT;
+    if (diff->table)
+        return diff_text_span(&diff->text, span);
+    output_row(&diff->output, span_json(span));
+    return true;
+}
+
+/// Identifies a row of formatting, wherever its text has moved.
+static json_t *formatting_key(const json_t *row)
+{
+    return json_sprintf("%s %s", json_string_value(json_object_get(row, "id")),
+                        json_string_value(json_object_get(row, "formatting")));
+}
+
+static json_t *formatting_set(const json_t *rows)
+{
+    json_t *set = json_object();
+    for (size_t i = 0; set && i < json_array_size(rows); i++) {
+        json_t *key = formatting_key(json_array_get(rows, i));
+        json_object_set_new(set, json_string_value(key), json_true());
+        json_decref(key);
+    }
+    return set;
+}
+
+/// Shows the formatting in `rows` that `others` does not have.
+static void show_formatting(struct diff *diff, const json_t *rows, const json_t *others, bool added)
+{
+    json_t *set = formatting_set(others);
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_array_get(rows, i);
+        json_t *key = formatting_key(row);
+        bool is_common = json_object_get(set, json_string_value(key)) != NULL;
+        json_decref(key);
+        if (is_common)
+            continue;
+        diff->different = true;
+        if (!diff->table) {
+            json_object_set_new(row, "kind", json_string(added ? "formatted" : "unformatted"));
+            output_row(&diff->output, json_incref(row));
+            continue;
+        }
+        printf("%s", added ? "{+" : "[-");
+        print_tame(json_string_value(json_object_get(row, "formatting")));
+        printf("%s \"", added ? "+}" : "-]");
+        print_tame(json_string_value(json_object_get(row, "text")));
+        printf("\"\n");
+    }
+    json_decref(set);
+}
+
+static int diff_formatting(struct diff *diff, const struct look *look,
+                           const struct weft_buffer *after)
+{
+    json_t *old = NULL;
+    json_t *new = NULL;
+    enum weft_status status = notes_formatting(&old, look->doc, &look->version);
+    if (status == WEFT_OK)
+        status = notes_formatting(&new, look->doc, after);
+    if (status == WEFT_OK) {
+        show_formatting(diff, old, new, false);
+        show_formatting(diff, new, old, true);
+    }
+    json_decref(old);
+    json_decref(new);
+    return print_status_error(status);
+}
+
+static int diff(const struct look *look, const struct weft_buffer *after)
+{
+    struct diff diff = {.table = look->arguments->format == FORMAT_TABLE};
+    if (diff.table)
+        diff_text_init(&diff.text,
+                       (struct diff_style){.words = output_for_people(look->arguments),
+                                           .colour = *output_colour(COLOUR_NONE) != '\0'});
+    else
+        output_begin(&diff.output, look->arguments, NULL);
+    int code = print_status_error(weft_doc_visit_diff(look->doc, WEFT_SCALARS, look->version.data,
+                                                      look->version.size, after->data, after->size,
+                                                      show_span, &diff));
+    if (diff.table && !diff_text_finish(&diff.text))
+        code = print_error(EXIT_REFUSED, "out of memory");
+    if (code == EXIT_FINE)
+        code = diff_formatting(&diff, look, after);
+    if (!diff.table)
+        code = output_end(&diff.output, code);
+    return code == EXIT_FINE && diff.different ? EXIT_DIFFERENT : code;
+}
+
+int copy_print_changes(const struct arguments *arguments, struct weft_doc *doc,
+                       const struct weft_buffer *version)
+{
+    struct look look = {.arguments = arguments, .doc = doc, .version = *version};
+    struct weft_buffer now;
+    weft_buffer_init(&now, NULL);
+    int code = print_status_error(weft_doc_version(&now, doc));
+    if (code == EXIT_FINE)
+        code = diff(&look, &now);
+    weft_buffer_finish(&now);
+    if (code != EXIT_FINE && code != EXIT_DIFFERENT)
+        return code;
+    return print_status_error(notes_print_comments(doc, span_of_buffer(version)));
+}
+
+static int run_diff(const struct arguments *arguments)
+{
+    struct look look;
+    struct weft_buffer after;
+    if (!arguments_has(arguments, "from"))
+        return print_error(EXIT_USAGE, "--from is missing. " VERSION_HELP);
+    weft_buffer_init(&after, NULL);
+    int code = look_open(&look, arguments, "from", TIME_BEFORE);
+    if (code == EXIT_FINE)
+        code = version_read(&after, look.doc, &look.times, look.name, "to",
+                            arguments_value(arguments, "to"), TIME_LAST);
+    if (code == EXIT_FINE)
+        code = diff(&look, &after);
+    weft_buffer_finish(&after);
+    look_close(&look);
+    return code;
+}
+
+static const struct command_option diff_options[] = {
+    {"from", '\0', "VERSION", "the earlier version"},
+    {"to", '\0', "VERSION", "the later version; default: the latest"},
+    {.name = NULL},
+};
+
+const struct command diff_command = {
+    .name = "diff",
+    .arguments = "URL|DIR|FILE DOC --from VERSION [--to VERSION]",
+    .summary = "Compare two versions of a document.",
+    .details = "Prints the changed lines, with [-deleted-] and {+inserted+} text, then the changes "
+               "of formatting. Exit code 1 means that "
+               "there are differences. Programs can use -o ndjson.\n" VERSION_HELP,
+    .options = diff_options,
+    .examples = {"weft diff http://127.0.0.1:9338 notes --from 4817eb1d899ef435:12",
+                 "weft diff ./data notes --from '' -o ndjson"},
+    .positional_min = 2,
+    .positional_max = 2,
+    .formatted = true,
+    .run = run_diff,
+};
