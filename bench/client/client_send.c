@@ -11,7 +11,6 @@
 
 #include <weft/version.h>
 
-#include "codec/forks.h"
 #include "codec/format_level.h"
 
 // At most 32 bytes each, so a delta of own edits is below every frame limit.

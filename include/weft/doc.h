@@ -279,6 +279,19 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_doc_delta_own(struct weft_buffer *o
                                                            const struct weft_doc *doc,
                                                            uint64_t agent, uint64_t seq_from);
 
+/// How many atoms are sent again before the ones that the other replica lacks.
+#define WEFT_OVERLAP_ATOMS 16
+/// Appends `version`, but without the last WEFT_OVERLAP_ATOMS atoms of each agent that has more of
+/// them here. A delta since the result repeats these atoms, so the receiver can check that the new
+/// ones continue its own history of that agent.
+/// @param own Shorten this agent in any case, because somebody else may have used its ids; 0 for
+/// none.
+/// @param version Untrusted.
+/// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
+WEFT_API WEFT_MUST_USE enum weft_status weft_doc_overlap(struct weft_buffer *out,
+                                                         const struct weft_doc *doc, uint64_t own,
+                                                         const uint8_t *version, size_t size);
+
 /// Reads everything that a version lacks as a series of deltas of limited size, in causal order.
 /// The document may change in the meantime; the reader then includes the new operations.
 struct weft_delta_reader;

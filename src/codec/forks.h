@@ -18,6 +18,8 @@
 // Cuts are encoded as u64 agent, u64 seq, u64 heir, little-endian, by ascending agent. Merging
 // keeps the smaller seq, then the smaller heir; the heir that loses is cut at 0, except against
 // WEFT_HEIR_EACH. Replicas that exchange their cuts end with the same set.
+//
+// This is how nodes heal documents, so it is not part of libweft's API. May include: weft/.
 #ifndef WEFT_CODEC_FORKS_H
 #define WEFT_CODEC_FORKS_H
 
@@ -74,18 +76,6 @@ WEFT_MUST_USE enum weft_status weft_cuts_follow(bool *changed_out, struct weft_b
 /// @return WEFT_OK; WEFT_NOT_FOUND if the agent has fewer atoms. Cost: O(next).
 WEFT_MUST_USE enum weft_status weft_doc_chain_at(uint8_t chain_out[32], struct weft_doc *doc,
                                                  uint64_t agent, uint64_t next);
-
-/// How many atoms are sent again before the ones that the other replica lacks.
-#define WEFT_OVERLAP_ATOMS 16
-/// Appends `version`, but without the last WEFT_OVERLAP_ATOMS atoms of each agent that has more of
-/// them here. A delta since the result repeats these atoms, so the receiver can check that the new
-/// ones continue its own branch.
-/// @param own Shorten this agent in any case, because somebody else may have used its ids; 0 for
-/// none.
-/// @param version Untrusted.
-/// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
-WEFT_MUST_USE enum weft_status weft_doc_overlap(struct weft_buffer *out, const struct weft_doc *doc,
-                                                uint64_t own, const uint8_t *version, size_t size);
 
 /// Returns the heir of the branch that begins with atom `seq` of `agent`.
 /// @param chain The chain over the branch's first seq + 1 atoms.

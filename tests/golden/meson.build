@@ -10,10 +10,10 @@ test('golden',
 test('second_reader', import('python').find_installation('python3'), args: files('check_reader.py'),
   env: {
     'WEFT_BINARY': weft_binary.full_path(),
-    'WEFT_LIBRARY': libweft.full_path(),
+    'WEFT_LIBRARY': test_libweft.full_path(),
     'WEFT_PRELOAD': get_option('b_sanitize') == 'none' ? '' :
       run_command(cc, '-print-file-name=libasan.so', check: true).stdout().strip(),
     'PYTHONDONTWRITEBYTECODE': '1',
     'PYTHONPATH': meson.project_source_root() / 'tests/integration',
   },
-  depends: libweft, suite: 'golden', timeout: 300, protocol: 'tap')
+  depends: test_libweft, suite: 'golden', timeout: 300, protocol: 'tap')

@@ -32,7 +32,7 @@ asan_runtime = sanitized ? run_command(cc, '-print-file-name=libasan.so', check:
 scenario_env = {
   'WEFT_BINARY': weft_binary.full_path(),
   'WEFT_NEXT': weft_next.full_path(),
-  'WEFT_LIBRARY': libweft.full_path(),
+  'WEFT_LIBRARY': test_libweft.full_path(),
   'WEFT_RECORDER': weft_recorder.full_path(),
   'WEFT_OTHER_SYSTEM': weft_other_system.full_path(),
   'WEFT_SOURCE': meson.project_source_root(),
@@ -83,17 +83,17 @@ scenarios = [
 long_scenarios = ['handover', 'shard_commands', 'sync', 'programs', 'files', 'kills', 'resharding']
 foreach scenario : scenarios
   test(scenario[0], python, args: files(scenario[1]), env: scenario_env + scenario[2],
-    depends: [weft_binary, libweft, weft_recorder, weft_other_system, weft_next],
+    depends: [weft_binary, test_libweft, weft_recorder, weft_other_system, weft_next],
     suite: scenario[0] in long_scenarios ? ['integration', 'full'] : 'integration',
     timeout: scenario[0] == 'resharding' ? 900 : 300, protocol: 'tap', priority: 5)
   if scenario[3] != {}
     test('torture_' + scenario[0], python, args: files(scenario[1]), env: scenario_env + scenario[3],
-      depends: [weft_binary, libweft, weft_recorder],
+      depends: [weft_binary, test_libweft, weft_recorder],
       suite: 'torture', timeout: 3600, protocol: 'tap', is_parallel: false)
   endif
 endforeach
 # It measures time, so malloc and free must not fill every block, as meson would have them do. It has a suite of
 # its own, because it alone needs a machine that does nothing else.
 test('attack', python, args: files('attack.py'), env: scenario_env + {'MALLOC_PERTURB_': '0'},
-  depends: [weft_binary, libweft],
+  depends: [weft_binary, test_libweft],
   suite: 'attack', timeout: 3600, protocol: 'tap', is_parallel: false)

@@ -9,7 +9,6 @@
 
 #include "base/memory.h"
 #include "codec/delta.h"
-#include "codec/forks.h"
 
 #include "cluster.h"
 #include "sim_client.h"

@@ -28,3 +28,10 @@ test_small_dep = declare_dependency(
   include_directories: root_inc,
   compile_args: '-DWEFT_SMALL_NODES',
   dependencies: [sodium, xxhash, msgpack, criterion])
+
+# libweft with a few of its private functions, for the tests in Python.
+test_libweft = shared_library('weft_test', 'exports.c',
+  include_directories: root_inc,
+  link_whole: libweft_parts,
+  dependencies: sodium,
+  link_args: shared)

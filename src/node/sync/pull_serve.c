@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/spans.h"
-#include "codec/forks.h"
 #include "node/basics/basics.h"
 #include "node/basics/queue.h"
 #include "node/members/members.h"

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/spans.h"
-#include "codec/forks.h"
 #include "node/basics/basics.h"
 #include "node/members/members.h"
 #include "node/rooms/room.h"

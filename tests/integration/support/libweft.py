@@ -68,6 +68,11 @@ class WeftError(Exception):
         self.status = status
 
 
+def _private(name):
+    """A function that tests/support/exports.c exports."""
+    return ctypes.CFUNCTYPE(ctypes.c_int).in_dll(_lib, "test_" + name)
+
+
 def _check(status):
     if status != 0:
         raise WeftError(status)
@@ -127,17 +132,18 @@ class Document:
     def find_cut(self, delta):
         """The agent, seq and heir that resolve the first conflict with a delta."""
         at, cut, size = _Id(), (ctypes.c_uint64 * 3)(), ctypes.c_size_t(len(delta))
-        _lib.weft_doc_check_delta(ctypes.byref(at), self._doc, None, ctypes.c_size_t(0), delta, size)
-        _check(_lib.weft_doc_find_cut(cut, self._doc, at, delta, size))
+        _private("weft_doc_check_delta")(ctypes.byref(at), self._doc, None, ctypes.c_size_t(0), delta, size)
+        _check(_private("weft_doc_find_cut")(cut, self._doc, at, delta, size))
         return tuple(cut)
 
     def heal(self, cuts):
         """Removes what a list of cuts removes. Returns all cuts afterwards."""
         buffer, healed = _Buffer(), ctypes.c_void_p()
         _lib.weft_buffer_init(ctypes.byref(buffer), None)
+        add, rebuild = _private("weft_cuts_add"), _private("weft_doc_rebuild")
         for cut in cuts:
-            _check(_lib.weft_cuts_add(ctypes.byref(ctypes.c_bool()), ctypes.byref(buffer), struct.pack("3Q", *cut)))
-        _check(_lib.weft_doc_rebuild(ctypes.byref(healed), (ctypes.c_uint64 * 2)(), ctypes.byref(buffer), self._doc))
+            _check(add(ctypes.byref(ctypes.c_bool()), ctypes.byref(buffer), struct.pack("3Q", *cut)))
+        _check(rebuild(ctypes.byref(healed), (ctypes.c_uint64 * 2)(), ctypes.byref(buffer), self._doc))
         if healed:
             _lib.weft_doc_destroy(self._doc)
             self._doc = healed
