@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Shared by rebuilding and by applying within cuts: divides runs into pieces that are completely on
-// one side of a cut. May include: doc/doc_impl.h.
+// one side of a cut. May include: codec/forks.h, doc/doc_impl.h.
 #ifndef WEFT_DOC_FORK_H
 #define WEFT_DOC_FORK_H
 

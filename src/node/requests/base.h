@@ -58,8 +58,8 @@ struct base_edit {
 };
 
 /// Makes the edit of a PUT or PATCH on a version, and merges it into the room's document. A PUT,
-/// and a PATCH that only finds and replaces, merge as rich/merge/merge_doc.h says. Others merge like
-/// typed keys.
+/// and a PATCH that only finds and replaces, merge as rich/merge/merge_doc.h says. Others merge
+/// like typed keys.
 /// @return As the request's handler, and WEFT_CONFLICT: the agent has made another edit there.
 /// Cost: as weft_doc_checkout(), unless the version is the current one.
 WEFT_MUST_USE enum weft_status base_edit(struct base_edit *edit, struct node *node,

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Heals forks: removes the operations beyond a document's cuts, and keeps them readable in recovery
-// copies (codec/forks.h). A document's cuts are stored in its epoch record, merged whenever two nodes
-// compare chains (chains.h), and end with the epoch. Private to node/. May include: node/state.h.
+// copies (codec/forks.h). A document's cuts are stored in its epoch record, merged whenever two
+// nodes compare chains (chains.h), and end with the epoch. Private to node/. May include:
+// codec/forks.h, node/state.h.
 #ifndef WEFT_NODE_HEAL_H
 #define WEFT_NODE_HEAL_H
 

@@ -6,7 +6,7 @@
 //   sync_file.c    makes one pair equal
 //
 // A path is relative to the folder, and a name includes the prefix.
-// May include: base/, programs/cli/, jansson, POSIX.
+// May include: base/, programs/cli/, programs/sync/, jansson, POSIX.
 #ifndef WEFT_PROGRAMS_SYNC_H
 #define WEFT_PROGRAMS_SYNC_H
 

@@ -17,7 +17,7 @@
 //   images       address in the text -> hash of that file when it was last synced, or ""
 //   reupload     the rich document lacks the hash of an image
 //
-// May include: programs/cli/.
+// May include: programs/cli/, programs/sync/.
 #ifndef WEFT_PROGRAMS_SYNC_JOB_H
 #define WEFT_PROGRAMS_SYNC_JOB_H
 

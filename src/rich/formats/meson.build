@@ -14,9 +14,9 @@ format_sources = files(
 )
 format_lib = static_library('weft_format', format_sources,
   include_directories: root_inc,
-  dependencies: [rich_dep, xxhash, cmark],
+  dependencies: [rich_dep, cmark],
   gnu_symbol_visibility: 'hidden')
 format_dep = declare_dependency(
   link_with: format_lib,
   include_directories: root_inc,
-  dependencies: [rich_dep, xxhash, cmark])
+  dependencies: [rich_dep, cmark])

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Implements rich/merge/merge.h. The edits of both sides are put into groups that do not affect each
-// other: first the edits of lines, and then those of the words in each such group.
+// Implements rich/merge/merge.h. The edits of both sides are put into groups that do not affect
+// each other: first the edits of lines, and then those of the words in each such group.
 #include "rich/merge/merge.h"
 
 #include "base/spans.h"

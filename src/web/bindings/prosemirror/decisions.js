@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Recognizes that a change accepts or rejects a suggested replacement. Each of the two deletes one of its texts, so the
-// client has to know about them (client/rich/merges.js). Suggestions are the marks `insertion` and `deletion`, or attributes
-// with these names for the break before a block.
+// client has to know about them (client/rich/merges.js). Suggestions are the marks `insertion` and `deletion`, or
+// attributes with these names for the break before a block.
 import { LINE, rangesOf } from "./pair.js";
 
 // The attributes of the suggestion of one kind that a token belongs to; undefined if there is none.
