@@ -8,10 +8,6 @@
 # For tests that take longer to compile than to run. The libraries that they test stay optimised.
 quick_build = {'override_options': ['optimization=0']}
 
-# The size limits of the WebAssembly modules are tight, and meant for clang 14, which builds the packages. The tools of
-# Debian 13 make the modules about 2 % larger, so other versions may exceed the limits by this factor.
-size_tolerance = {'WEFT_SIZE_TOLERANCE': core_found and core_clang.version().startswith('14.') ? '1' : '1.05'}
-
 subdir('support')
 subdir('unit')
 subdir('property')

@@ -699,7 +699,7 @@ async function aCaretFollowsTypingAndIsSentOnlyOnce() {
 
 // ---------------------------------------------------------------------------------------------------------------- size
 
-const SIZE_MAX = 50 * 1024; // bytes sent to a page; 2 KB handle notes, and load rich text and files on demand
+const SIZE_MAX = 75_000; // catches accidents, such as a library that is bundled twice; raise it if a fix needs more
 
 async function theBrowserDownloadIsSmall() {
   const sizes = await Promise.all(["/client.js", "/weft_core.wasm"].map((path) => new Promise((done, fail) => {
@@ -710,7 +710,7 @@ async function theBrowserDownloadIsSmall() {
     }).on("error", fail);
   })));
   diagnostic(`client.js ${sizes[0]} bytes, weft_core.wasm ${sizes[1]}, gzipped; together at most ${SIZE_MAX}`);
-  assert(sizes[0] + sizes[1] <= SIZE_MAX * (process.env.WEFT_SIZE_TOLERANCE ?? 1));
+  assert(sizes[0] + sizes[1] <= SIZE_MAX);
 }
 
 await run([

@@ -6,9 +6,9 @@ native_history = executable('native_history', 'history.c', dependencies: rich_de
 wasm_node = find_program('node', 'nodejs', required: core_needs)
 if core_found and wasm_node.found()
   test('wasm_core', wasm_node,
-    args: [files('check.mjs'), files('../../src/web/core/complete.js'), core_modules['weft_core'],
+    args: [files('check.mjs'), core_modules['weft_core'],
            core_modules['weft_core_full'], native_history, meson.current_source_dir() / '../golden'],
-    env: size_tolerance, suite: ['golden', 'full'], timeout: 120, protocol: 'tap')
+    suite: ['golden', 'full'], timeout: 120, protocol: 'tap')
 endif
 
 big_endian_gcc = find_program('s390x-linux-gnu-gcc', required: false)

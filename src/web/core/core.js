@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // JavaScript wrapper for the parts of libweft that the client uses. It instantiates weft_core.wasm, or
-// weft_core_full.wasm, which is needed for a document's history (history.js); complete.js wraps the rest of that
-// module. Positions and lengths are UTF-16 units, as in every JavaScript string; agents and seqs are BigInt; bytes are
+// weft_core_full.wasm, which is needed for a document's history (history.js) and for rich text (rich.js).
+// Positions and lengths are UTF-16 units, as in every JavaScript string; agents and seqs are BigInt; bytes are
 // Uint8Arrays, copied out of the module's memory. All documents of a Core share that memory, so destroy() them.
 //
 //     const core = await Core.load(fetch("weft_core.wasm"))      // or bytes, or a WebAssembly.Module

@@ -9,7 +9,7 @@ import { Moments } from "../../../src/web/client/history/moments.js";
 import { describeMoments } from "../../../src/web/client/history/moment_descriptions.js";
 import { runsOf } from "../../../src/web/client/history/phrases.js";
 import { whoWrote } from "../../../src/web/client/history/who.js";
-import { Core } from "../../../src/web/core/complete.js";
+import { Core } from "../../wasm/complete.mjs";
 import { RichDocument } from "../../../src/web/core/rich.js";
 
 const core = await Core.load(fs.readFileSync(process.argv[2]));

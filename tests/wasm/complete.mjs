@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The full API of weft_core_full.wasm: core.js, plus the parts that the client doesn't need.
-import { check, Core, Document, position } from "./core.js";
-import { authors, blameAt, diff, people, restore, textAt } from "./history.js";
+import { check, Core, Document, position } from "../../src/web/core/core.js";
+import { authors, blameAt, diff, people, restore, textAt } from "../../src/web/core/history.js";
 
-export { CoreError } from "./core.js";
+export { CoreError } from "../../src/web/core/core.js";
 
 const ORDER = ["equal", "before", "after", "concurrent"];
 
