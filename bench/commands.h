@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The commands of weft-bench. src/programs/cli/commands/command_measure.c has their options and
+// The commands of weft-bench. src/programs/cli/commands/command_bench.c has their options and
 // help. Each function returns an exit code, and has printed any error.
 #ifndef WEFT_BENCH_COMMANDS_H
 #define WEFT_BENCH_COMMANDS_H

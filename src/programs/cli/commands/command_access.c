@@ -5,6 +5,7 @@
 #include <jansson.h>
 
 #include "base/spans.h"
+#include "io/access/claims.h"
 #include "node/access/access.h"
 #include "node/access/rules.h"
 #include "programs/cli/arguments.h"

@@ -71,7 +71,7 @@ int copy_target_put_file(struct copy_target *target, const char *name, const cha
                          struct span bytes);
 
 /// Prints how a document has changed since a version, like weft diff, and its new comments. It is
-/// in command_past.c.
+/// in command_diff.c.
 int copy_print_changes(const struct arguments *arguments, struct weft_doc *doc,
                        const struct weft_buffer *version);
 
