@@ -19,6 +19,8 @@ doc_sources = files(
   'diff/words.c',
   'history/author_text.c',
   'history/authors.c',
+  'history/concurrency.c',
+  'history/conflicts.c',
   'history/history.c',
   'history/labels.c',
   'history/past.c',

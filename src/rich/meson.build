@@ -2,6 +2,7 @@
 rich_sources = files(
   'rich_align.c',
   'rich_comments.c',
+  'rich_conflicts.c',
   'rich_copy.c',
   'rich_decisions.c',
   'rich_edit.c',

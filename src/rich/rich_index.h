@@ -211,6 +211,19 @@ uint64_t rich_marks_rank(struct rga *rga, uint64_t atom);
 bool rich_marks_find_moves(struct weft_buffer *out, uint64_t *budget, struct rich_index *index,
                            uint64_t first, uint64_t last);
 
+/// Atoms [first, first + length) that were moved, and the copy of the first. A writer can claim any
+/// atoms, so these need not be elements.
+struct rich_moved {
+    uint64_t first;
+    uint64_t copy;
+    uint64_t length;
+};
+
+/// Returns what a note with $moved has taken from between two elements, both included.
+/// @param budget As for rich_marks_find_moves().
+struct rich_moved rich_moves_clip(const struct rich_index *index, uint32_t note, uint64_t first,
+                                  uint64_t last, uint64_t *budget);
+
 /// Like weft_rich_follow(), for a document whose index is up to date.
 /// @param budget As for rich_marks_find_moves().
 enum weft_status rich_moves_follow(struct weft_id *first, struct weft_id *last, uint64_t *budget,

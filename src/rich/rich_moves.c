@@ -53,6 +53,16 @@ static uint64_t count_before(struct rga *rga, const struct rich_note *note, uint
     return low;
 }
 
+struct rich_moved rich_moves_clip(const struct rich_index *index, uint32_t note, uint64_t first,
+                                  uint64_t last, uint64_t *budget)
+{
+    const struct rich_note *move = rich_note_at(index, note);
+    uint64_t from = count_before(index->rga, move, first, false, budget);
+    uint64_t end = count_before(index->rga, move, last, true, budget);
+    return (struct rich_moved){move->refs[0] + from, copy_of(index, note) + from,
+                               from < end ? end - from : 0};
+}
+
 // Some elements, from the first to the last.
 struct range {
     uint64_t atoms[2];
@@ -71,23 +81,23 @@ static struct range find_copy(const struct rich_index *index, const struct weft_
     uint32_t chosen = RICH_NONE;
     for (size_t i = 0; i < notes->size / sizeof(*all) && *budget > 0; i++) {
         const struct rich_note *note = rich_note_at(index, all[i]);
-        uint64_t from = count_before(index->rga, note, range->atoms[0], false, budget);
-        uint64_t end = count_before(index->rga, note, range->atoms[1], true, budget);
-        if (from >= end)
+        struct rich_moved moved =
+            rich_moves_clip(index, all[i], range->atoms[0], range->atoms[1], budget);
+        if (moved.length == 0)
             continue;
-        uint64_t rank = rich_marks_rank(index->rga, note->refs[0] + from);
+        uint64_t rank = rich_marks_rank(index->rga, moved.first);
         if (chosen == RICH_NONE || rank < start ||
             (rank == start && rich_index_is_newer(index, all[i], chosen))) {
             start = rank;
             chosen = all[i];
-            copy = (struct range){{copy_of(index, chosen) + from}, 0};
+            copy = (struct range){{moved.copy}, 0};
         }
         // The notes of one move have consecutive ids and Lamport times.
         const struct rich_note *model = rich_note_at(index, chosen);
         if (note->atom - model->atom == (uint64_t)note->lamport - model->lamport &&
             note->atom - model->atom == (uint64_t)all[i] - chosen) {
-            copy.atoms[1] = copy_of(index, all[i]) + end - 1;
-            copy.count += end - from;
+            copy.atoms[1] = moved.copy + moved.length - 1;
+            copy.count += moved.length;
         }
     }
     return copy;

@@ -37,3 +37,6 @@ test('kinds', executable('test_kinds', 'test_kinds.c', dependencies: test_suppor
 
 test('work', executable('test_work', 'test_work.c', dependencies: test_support_dep, kwargs: quick_build),
   suite: 'unit', args: ['--tap=/dev/stdout', '--quiet'], protocol: 'tap', timeout: 300)
+
+test('conflicts', executable('test_conflicts', 'test_conflicts.c', dependencies: test_support_dep, kwargs: quick_build),
+  suite: 'unit', args: ['--tap=/dev/stdout', '--quiet'], protocol: 'tap', timeout: 300)

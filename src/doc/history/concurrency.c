@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: MIT
+// Implements doc/history/concurrency.h.
+#include "doc/history/concurrency.h"
+
+#include "codec/version.h"
+#include "crdt/filter.h"
+#include "doc/doc_impl.h"
+
+enum { WORD_LENGTH_MAX = 128 }; // edits with more scalars between them are not in one word
+
+// Walks backwards through the arrivals, or through one agent's own atoms.
+struct walk {
+    struct rga *rga;
+    uint32_t agent;
+    bool is_own;
+    uint64_t floor; // where the walk ends: a number of atoms in the log, or an own seq
+    uint64_t left;  // the same for where it is
+    uint32_t row;
+
+    // The current step: atoms [first, op_seq_end(op)).
+    const struct op *op;
+    uint32_t first;
+};
+
+static struct walk walk_arrivals(struct rga *rga, uint32_t agent, uint64_t since)
+{
+    return (struct walk){.rga = rga,
+                         .agent = agent,
+                         .floor = since,
+                         .left = rga->log.atoms,
+                         .row = rga->log.ops.count};
+}
+
+static struct walk walk_own(struct rga *rga, uint32_t agent, uint64_t seq)
+{
+    uint64_t next = agent == AGENT_NONE ? 0 : agents_at(&rga->agents, agent)->next;
+    return (struct walk){.rga = rga, .agent = agent, .is_own = true, .floor = seq, .left = next};
+}
+
+static bool walk_next(struct walk *walk)
+{
+    struct oplog *log = &walk->rga->log;
+    while (walk->left > walk->floor) {
+        walk->row =
+            walk->is_own ? oplog_find(log, walk->agent, (uint32_t)walk->left - 1) : walk->row - 1;
+        walk->op = oplog_at(log, walk->row);
+        uint32_t length = op_length(walk->op);
+        if (length > walk->left - walk->floor)
+            length = (uint32_t)(walk->left - walk->floor);
+        walk->first = op_seq_end(walk->op) - length;
+        walk->left -= length;
+        if (walk->is_own || walk->op->agent != walk->agent)
+            return true;
+    }
+    return false;
+}
+
+// Authors' names and initial content have fixed times, and a receipt says only what a node had.
+static bool has_true_time(const struct rga *rga, const struct op *op)
+{
+    return op_kind(op) != WEFT_RUN_AUTHOR && op_kind(op) != WEFT_RUN_RECEIPT &&
+           !(agents_id(&rga->agents, op->agent) & WEFT_AGENT_RESERVED_BIT);
+}
+
+uint64_t concurrency_first_unseen(const struct weft_doc *doc, uint64_t since, uint64_t agent)
+{
+    struct rga *rga = doc_rga(doc);
+    struct walk own = walk_own(rga, agents_find(&rga->agents, agent), 0);
+    uint64_t unseen = own.left;
+    uint32_t earliest = UINT32_MAX;
+    for (struct walk walk = walk_arrivals(rga, own.agent, since); unseen > 0 && walk_next(&walk);) {
+        uint32_t lamport = walk.op->lamport + (walk.first - walk.op->seq);
+        if (lamport < earliest && has_true_time(rga, walk.op))
+            earliest = lamport;
+    }
+    while (walk_next(&own) && own.op->lamport + op_length(own.op) > earliest)
+        unseen = own.first + (earliest > own.op->lamport ? earliest - own.op->lamport : 0);
+    return unseen;
+}
+
+// ----------------------------------------------------------------------------- where the edits are
+
+// Positions [first, last] of the current text, in scalars.
+struct extent {
+    uint64_t first;
+    uint64_t last;
+};
+
+static const struct extent NOWHERE = {UINT32_MAX, 0};
+
+// Widens an extent by a step of a walk. An undelete is rare, and counts as being everywhere.
+static struct extent widen(struct extent extent, const struct weft_doc *doc,
+                           const struct walk *walk)
+{
+    const struct op *op = walk->op;
+    struct covers_range elements = {op->agent, walk->first, op_seq_end(op)};
+    if (op_kind(op) == WEFT_RUN_DELETE)
+        elements = rga_deleted_range(op, elements.first, elements.end);
+    else if (op_kind(op) != WEFT_RUN_INSERT)
+        return op_kind(op) == WEFT_RUN_UNDELETE ? (struct extent){0, UINT32_MAX} : extent;
+    uint32_t ends[] = {elements.first, elements.end - 1};
+    for (int i = 0; i < 2; i++) {
+        struct weft_id id = {agents_id(&walk->rga->agents, elements.agent), ends[i]};
+        uint64_t index;
+        if (weft_doc_index_of(&index, NULL, doc, WEFT_SCALARS, id) != WEFT_OK)
+            continue;
+        extent.first = index < extent.first ? index : extent.first;
+        extent.last = index > extent.last ? index : extent.last;
+    }
+    return extent;
+}
+
+// Notes have no extent here. They matter only if one side has moved what the other has formatted.
+static bool may_conflict(const struct weft_doc *doc, struct walk own, struct walk arrivals)
+{
+    struct extent ours = NOWHERE;
+    bool has_notes = false;
+    while (walk_next(&own)) {
+        ours = widen(ours, doc, &own);
+        has_notes |= op_kind(own.op) == WEFT_RUN_NOTES;
+    }
+    while (walk_next(&arrivals)) {
+        struct extent theirs = widen(NOWHERE, doc, &arrivals);
+        if (op_kind(arrivals.op) == WEFT_RUN_NOTES
+                ? has_notes
+                : theirs.first <= ours.last + WORD_LENGTH_MAX &&
+                      ours.first <= theirs.last + WORD_LENGTH_MAX)
+            return true;
+    }
+    return false;
+}
+
+// ---------------------------------------------------------------------------------------- versions
+
+// Adds the elements to a version that a step refers to, because its author has seen them.
+static void admit_targets(struct filter *version, const struct walk *walk)
+{
+    const struct op *op = walk->op;
+    if (op_kind(op) > WEFT_RUN_DELETE || op->target_agent == AGENT_NONE)
+        return;
+    uint32_t end = op_kind(op) == WEFT_RUN_INSERT
+                       ? op->target_seq + 1
+                       : rga_deleted_range(op, walk->first, op_seq_end(op)).end;
+    if (version->next[op->target_agent] < end)
+        version->next[op->target_agent] = end;
+}
+
+static enum weft_status put_version(struct weft_buffer *out, const struct filter *version)
+{
+    const struct agents *agents = &version->rga->agents;
+    uint64_t count = 0;
+    for (uint32_t agent = 0; agent < version->agents; agent++)
+        count += version->next[agent] > 0;
+    enum weft_status status = version_put_count(out, count);
+    for (struct ordmap_at at = ordmap_first(&agents->by_id);
+         at.node != ORDMAP_NONE && status == WEFT_OK; at = ordmap_next(&agents->by_id, at)) {
+        uint32_t agent = ordmap_value(&agents->by_id, at);
+        struct version_entry entry = {agents_id(agents, agent), version->next[agent]};
+        if (entry.next > 0)
+            status = version_put(out, entry);
+    }
+    return status;
+}
+
+// Appends the version of the side that has made `edits`, and has not seen `others`.
+static enum weft_status put_side(struct weft_buffer *out, struct walk edits, struct walk others)
+{
+    struct filter version;
+    if (!filter_init(&version, edits.rga))
+        return WEFT_NO_MEMORY;
+    for (uint32_t agent = 0; agent < version.agents; agent++)
+        version.next[agent] = agents_at(&edits.rga->agents, agent)->next;
+    while (walk_next(&others))
+        version.next[others.op->agent] = others.first;
+    while (walk_next(&edits))
+        admit_targets(&version, &edits);
+    enum weft_status status = put_version(out, &version);
+    filter_finish(&version);
+    return status;
+}
+
+enum weft_status concurrency_versions(struct weft_buffer *ours_out, struct weft_buffer *theirs_out,
+                                      const struct weft_doc *doc, uint64_t since,
+                                      struct weft_id unseen)
+{
+    struct rga *rga = doc_rga(doc);
+    struct walk own = walk_own(rga, agents_find(&rga->agents, unseen.agent), unseen.seq);
+    struct walk arrivals = walk_arrivals(rga, own.agent, since);
+    if (!may_conflict(doc, own, arrivals))
+        return WEFT_NOT_FOUND;
+    enum weft_status status = put_side(ours_out, own, arrivals);
+    return status ? status : put_side(theirs_out, arrivals, own);
+}

@@ -1,0 +1,316 @@
+// SPDX-License-Identifier: MIT
+// Implements doc/history/conflicts.h.
+#include "doc/history/conflicts.h"
+
+#include <stdlib.h>
+
+#include <weft/cursor.h>
+
+#include "base/spans.h"
+#include "base/utf8.h"
+#include "crdt/filter.h"
+#include "doc/doc_impl.h"
+
+enum view { OURS = CONFLICT_OURS, THEIRS = CONFLICT_THEIRS, MERGED, BASE, VIEW_COUNT };
+enum { ALL_VIEWS = (1 << VIEW_COUNT) - 1 };
+
+// Elements with consecutive ids that the same views show.
+struct part {
+    struct weft_id id;
+    uint32_t length;
+    uint32_t views; // one bit for each
+    struct span text;
+};
+
+struct line {
+    struct span text;
+    enum view view;
+};
+
+struct scan {
+    const struct conflict_search *search;
+    struct filter filters[VIEW_COUNT];
+    struct weft_buffer texts[BASE]; // scratch: the hunk in each view but the base
+    struct weft_buffer lines;       // scratch: struct line
+
+    // The hunk so far.
+    struct part line_break;   // right before it; its length is 0 if there is none
+    struct weft_buffer parts; // struct part
+    bool is_changed;
+    bool both_deleted; // both sides have deleted one of its elements, or a line break beside it
+};
+
+static bool shows(const struct part *part, enum view view)
+{
+    return part->views >> view & 1;
+}
+
+static bool is_deleted_in(const struct part *part, enum view view)
+{
+    return shows(part, BASE) && !shows(part, view);
+}
+
+static struct weft_id last_id(const struct part *part)
+{
+    return (struct weft_id){part->id.agent, part->id.seq + part->length - 1};
+}
+
+bool conflicts_find_range(struct conflict_range *range_out, const struct conflict_search *search,
+                          struct weft_id first, struct weft_id last)
+{
+    struct weft_cursor start = {.id = first, .side = WEFT_BEFORE};
+    struct weft_cursor end = {.id = last, .side = WEFT_AFTER};
+    struct conflict_range range;
+    if (weft_doc_cursor_index(&range.start, search->doc, search->unit, start) ||
+        weft_doc_cursor_index(&range.end, search->doc, search->unit, end) ||
+        range.start > range.end)
+        return false;
+    *range_out = range;
+    return true;
+}
+
+// ---------------------------------------------------------------------------------- judging a hunk
+
+static int compare_lines(const void *a, const void *b)
+{
+    return span_compare(((const struct line *)a)->text, ((const struct line *)b)->text);
+}
+
+// Finds out whether the merge has some line more often than either side. Such a line is garbled, or
+// both sides have added it.
+static enum weft_status has_surplus_line(bool *found_out, struct scan *scan)
+{
+    scan->lines.size = 0;
+    for (enum view view = OURS; view <= MERGED; view++) {
+        for (struct span rest = span_of_buffer(&scan->texts[view]); rest.size > 0;) {
+            struct line line = {span_split(&rest, '\n'), view};
+            if (line.text.size > 0 && weft_buffer_append(&scan->lines, &line, sizeof(line)))
+                return WEFT_NO_MEMORY;
+        }
+    }
+    struct line *lines = (void *)scan->lines.data;
+    size_t count = scan->lines.size / sizeof(*lines);
+    if (count > 0)
+        qsort(lines, count, sizeof(*lines), compare_lines);
+    *found_out = false;
+    for (size_t first = 0, end = 0; first < count && !*found_out; first = end) {
+        size_t counts[BASE] = {0};
+        while (end < count && span_equal(lines[end].text, lines[first].text))
+            counts[lines[end++].view]++;
+        *found_out = counts[MERGED] > counts[OURS] && counts[MERGED] > counts[THEIRS];
+    }
+    return WEFT_OK;
+}
+
+static enum weft_status judge(struct conflict_hunk *hunk, struct scan *scan)
+{
+    struct span merged = span_of_buffer(&scan->texts[MERGED]);
+    hunk->is_conflict = !span_equal(merged, hunk->sides[OURS].text) &&
+                        !span_equal(merged, hunk->sides[THEIRS].text);
+    if (!hunk->is_conflict || scan->both_deleted || merged.size == 0)
+        return WEFT_OK;
+    return has_surplus_line(&hunk->is_conflict, scan);
+}
+
+// Returns whether the parts from one to another, which may be earlier, begin with a line break in
+// each view that shows any of them.
+static bool begins_line(const struct part *from, const struct part *to, int step)
+{
+    uint32_t seen = 0;
+    for (const struct part *part = from;; part += step) {
+        if (part->views & ~seen && part->text.data[step > 0 ? 0 : part->text.size - 1] != '\n')
+            return false;
+        seen |= part->views;
+        if (part == to)
+            return true;
+    }
+}
+
+// Returns the new end of a hunk without an unchanged word that is on another line than the changes.
+static const struct part *trim(const struct part *end, const struct part *other_end, int step)
+{
+    const struct part *changed = end;
+    while (changed->views == ALL_VIEWS)
+        changed += step;
+    return begins_line(changed, other_end, step) ? changed : end;
+}
+
+static enum weft_status visit_hunk(struct scan *scan)
+{
+    const struct part *parts = (const void *)scan->parts.data;
+    size_t count = scan->parts.size / sizeof(*parts);
+    const struct part *last = &parts[count - 1];
+    struct conflict_hunk hunk = {
+        .first = scan->line_break.length > 0 ? scan->line_break.id : parts[0].id,
+        .last = last_id(last),
+    };
+    parts = trim(parts, last, 1);
+    last = trim(last, parts, -1);
+    for (enum view view = OURS; view <= MERGED; view++) {
+        scan->texts[view].size = 0;
+        for (const struct part *part = parts; part <= last; part++)
+            if (shows(part, view) &&
+                weft_buffer_append(&scan->texts[view], part->text.data, part->text.size))
+                return WEFT_NO_MEMORY;
+    }
+    for (enum view side = OURS; side <= THEIRS; side++) {
+        hunk.sides[side].text = span_of_buffer(&scan->texts[side]);
+        // An empty line consists of its line break alone.
+        hunk.sides[side].has_deleted =
+            scan->texts[side].size == 0 && is_deleted_in(&scan->line_break, side);
+        for (const struct part *part = parts; part <= last; part++) {
+            hunk.sides[side].has_changed |= shows(part, side) != shows(part, BASE);
+            hunk.sides[side].has_deleted |= is_deleted_in(part, side);
+        }
+    }
+    conflicts_find_range(&hunk.range, scan->search, parts[0].id, last_id(last));
+    enum weft_status status = judge(&hunk, scan);
+    return status ? status : scan->search->visit(scan->search->context, &hunk);
+}
+
+// ------------------------------------------------------------------------------ cutting into hunks
+
+static enum weft_status end_hunk(struct scan *scan)
+{
+    enum weft_status status = scan->is_changed ? visit_hunk(scan) : WEFT_OK;
+    scan->line_break = (struct part){.length = 0};
+    scan->parts.size = 0;
+    scan->is_changed = scan->both_deleted = false;
+    return status;
+}
+
+static enum weft_status extend_hunk(struct scan *scan, const struct part *part)
+{
+    if (part->length == 0)
+        return WEFT_OK;
+    scan->is_changed |= part->views != ALL_VIEWS;
+    scan->both_deleted |= is_deleted_in(part, OURS) && is_deleted_in(part, THEIRS);
+    return weft_buffer_append(&scan->parts, part, sizeof(*part));
+}
+
+// Lines that both sides have deleted form one hunk, with whatever has replaced them.
+static enum weft_status add_separator(struct scan *scan, const struct part *separator)
+{
+    bool both_deleted = is_deleted_in(separator, OURS) && is_deleted_in(separator, THEIRS);
+    if (both_deleted && scan->both_deleted)
+        return extend_hunk(scan, separator);
+    scan->both_deleted |= both_deleted;
+    enum weft_status status = end_hunk(scan);
+    scan->both_deleted = both_deleted;
+    if (separator->text.data[0] == '\n')
+        scan->line_break = *separator;
+    return status;
+}
+
+// Chinese and Japanese have no spaces, so their punctuation counts too.
+static bool is_space(uint32_t scalar)
+{
+    return scalar <= ' ' || (scalar >= 0x3000 && scalar <= 0x3002) || scalar == 0xff01 ||
+           scalar == 0xff0c || scalar == 0xff1b || scalar == 0xff1f;
+}
+
+static enum weft_status add_part(struct scan *scan, const struct part *part)
+{
+    if (!shows(part, BASE))
+        return extend_hunk(scan, part);
+    struct part word = {.id = part->id, .views = part->views, .text = {part->text.data, 0}};
+    for (uint32_t i = 0; i < part->length; i++) {
+        const uint8_t *next = word.text.data + word.text.size;
+        uint32_t size = utf8_lead_size(*next);
+        if (part->views == ALL_VIEWS ? !is_space(utf8_decode(next)) : *next != '\n') {
+            word.length++;
+            word.text.size += size;
+            continue;
+        }
+        struct weft_id id = {part->id.agent, part->id.seq + i};
+        enum weft_status status = extend_hunk(scan, &word);
+        if (status == WEFT_OK)
+            status = add_separator(scan, &(struct part){id, 1, part->views, {next, size}});
+        if (status)
+            return status;
+        word = (struct part){{id.agent, id.seq + 1}, 0, part->views, {next + size, 0}};
+    }
+    return extend_hunk(scan, &word);
+}
+
+// Takes the elements from the start of a piece that all views treat like the first one.
+static struct part take_part(struct filter_piece *piece, const struct scan *scan)
+{
+    const struct rga *rga = scan->filters[BASE].rga;
+    const struct op *op = piece->op;
+    struct part part = {.id = {agents_id(&rga->agents, op->agent), op->seq + (piece->iv - op->iv)},
+                        .length = piece->length};
+    for (enum view view = OURS; view < VIEW_COUNT; view++) {
+        bool visible;
+        part.length =
+            filter_see(&scan->filters[view], op, piece->iv, part.length, piece->present, &visible);
+        part.views |= (uint32_t)visible << view;
+    }
+    if (part.views != 0)
+        part.text = text_view(&rga->text, piece->iv, part.length);
+    piece->iv += part.length;
+    piece->length -= part.length;
+    return part;
+}
+
+static enum weft_status scan_sequence(struct scan *scan)
+{
+    struct filter_walk walk = filter_walk_start(&scan->filters[BASE], NULL);
+    struct filter_piece piece = {.length = 0};
+    enum weft_status status = WEFT_OK;
+    while (status == WEFT_OK && (piece.length > 0 || filter_walk_next(&walk, &piece))) {
+        struct part part = take_part(&piece, scan);
+        if (part.views != 0)
+            status = add_part(scan, &part);
+    }
+    return status ? status : end_hunk(scan);
+}
+
+// ---------------------------------------------------------------------------------- the four views
+
+static enum weft_status open_views(struct filter filters[VIEW_COUNT],
+                                   const struct conflict_search *search)
+{
+    struct rga *rga = doc_rga(search->doc);
+    for (enum view side = OURS; side <= THEIRS; side++) {
+        struct filter filter;
+        enum weft_status status = history_admit(&filter, search->doc, search->versions[side]);
+        if (status)
+            return status;
+        filters[side] = filter;
+    }
+    if (!filter_init(&filters[MERGED], rga) || !filter_init(&filters[BASE], rga))
+        return WEFT_NO_MEMORY;
+    for (uint32_t agent = 0; agent < filters[BASE].agents; agent++) {
+        uint32_t ours = filters[OURS].next[agent];
+        uint32_t theirs = filters[THEIRS].next[agent];
+        filters[MERGED].next[agent] = ours > theirs ? ours : theirs;
+        filters[BASE].next[agent] = ours < theirs ? ours : theirs;
+    }
+    for (enum view view = OURS; view < VIEW_COUNT; view++)
+        if (!filter_build(&filters[view]))
+            return WEFT_NO_MEMORY;
+    return WEFT_OK;
+}
+
+enum weft_status conflicts_visit(const struct conflict_search *search)
+{
+    struct rga *rga = doc_rga(search->doc);
+    struct scan scan = {.search = search};
+    for (enum view view = OURS; view < VIEW_COUNT; view++)
+        filter_init_now(&scan.filters[view], rga);
+    for (enum view view = OURS; view <= MERGED; view++)
+        weft_buffer_init(&scan.texts[view], &rga->allocator);
+    weft_buffer_init(&scan.lines, &rga->allocator);
+    weft_buffer_init(&scan.parts, &rga->allocator);
+    enum weft_status status = open_views(scan.filters, search);
+    if (status == WEFT_OK)
+        status = scan_sequence(&scan);
+    weft_buffer_finish(&scan.parts);
+    weft_buffer_finish(&scan.lines);
+    for (enum view view = OURS; view <= MERGED; view++)
+        weft_buffer_finish(&scan.texts[view]);
+    for (enum view view = OURS; view < VIEW_COUNT; view++)
+        filter_finish(&scan.filters[view]);
+    return status;
+}

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: MIT
+// Finds the places where the two sides of a merge have changed the same words. It only reads.
+//
+//     base     Pay 120 euros    what both versions have
+//     ours     Pay 150 euros
+//     theirs   Pay 125 euros
+//     merged   Pay 155 euros    nobody wrote this word
+//
+// The sequence is cut into *hunks*: at the spaces that both sides have kept, and at the line breaks
+// of the base. A hunk is a conflict if its merged text is that of neither side, unless each side
+// has only contributed whole lines of its own. rich/rich_conflicts.h adds the conflicts of moves.
+// See docs/decisions/0230-conflicts-are-shown.md. May include: base, weft/.
+#ifndef WEFT_DOC_HISTORY_CONFLICTS_H
+#define WEFT_DOC_HISTORY_CONFLICTS_H
+
+#include <weft/doc.h>
+
+#include "base/bytes.h"
+
+enum conflict_side { CONFLICT_OURS, CONFLICT_THEIRS, CONFLICT_SIDES };
+
+/// [start, end) of the current text, in the unit of the search.
+struct conflict_range {
+    uint64_t start;
+    uint64_t end;
+};
+
+/// A hunk that at least one side has changed. Its pointers are borrowed until the visitor returns.
+struct conflict_hunk {
+    bool is_conflict;
+    struct conflict_range range; // may be empty
+    struct weft_id first;        // its first element, or the line break right before that
+    struct weft_id last;
+    struct {
+        struct span text; // what this side had there, as UTF-8
+        bool has_changed;
+        bool has_deleted;
+        bool has_moved; // only rich_conflicts_visit() sets this, and the copies
+    } sides[CONFLICT_SIDES];
+    const struct conflict_range *copies; // where the moved text is now, in the order of the text
+    size_t copy_count;
+};
+
+struct conflict_search {
+    const struct weft_doc *doc; // has both versions, and perhaps more
+    enum weft_unit unit;
+    struct span versions[CONFLICT_SIDES]; // untrusted
+    /// Any status other than WEFT_OK ends the search. It must not change the document.
+    enum weft_status (*visit)(void *context, const struct conflict_hunk *hunk);
+    void *context;
+};
+
+/// Visits the changed hunks in document order, whether or not they are conflicts.
+/// @return WEFT_OK, WEFT_MALFORMED, WEFT_BEHIND, WEFT_NO_MEMORY, or the status of the visitor.
+/// Cost: about three times that of weft_doc_text_at().
+WEFT_MUST_USE enum weft_status conflicts_visit(const struct conflict_search *search);
+
+/// Finds where the elements from `first` to `last` are in the current text.
+/// @return false if they are not elements in document order.
+bool conflicts_find_range(struct conflict_range *range_out, const struct conflict_search *search,
+                          struct weft_id first, struct weft_id last);
+
+#endif
