@@ -219,6 +219,24 @@ def drafts():
             expect(call(node, "GET", target, Accept="text/markdown"), b"# Our plan\n\nLeave on **Monday**.\n", target)
 
 
+def conflicts():
+    """words that both sides have changed, and moves that have met an edit, are printed; also in a dry run"""
+    with two_clusters() as (folder, home, ship):
+        put_rich(home, "plan", "Pay 120 now\n\nCall Eve\n\nBuy many stamps\n\nGo home early\n")
+        copy(home.url, "plan", ship.url)
+        put_rich(home, "plan", "Pay 120 now\n\nBuy many stamps\n\nGo home early\n\nCall Eve\n")
+        for node, splices in ((home, [[6, 1, "5"]]), (ship, [[7, 1, "5"], [17, 0, " up"]])):
+            call(node, "PATCH", "plan", "", json.dumps(splices), Content_Type="application/json")
+        copy(home.url, "plan", f"{folder}/home.weft")
+        wanted = ('plan: conflict in line 2\n  target: "150"\n  source: "125"\n  merged: "155"\n',
+                  '  target: nothing (text was moved away)\n  source: "Call up Eve"\n  merged: " up"\n  moved to line')
+        for target in ((home.url, "--dry-run"), (f"{folder}/home.weft",), (home.url,)):
+            done = weft("copy", ship.url, "plan", *target)
+            expect([part in done.stdout.decode() for part in wanted], [True, True], done.stdout.decode())
+            expect(b"2 conflicts" in done.stderr, True, done.stderr.decode())
+        expect(weft("copy", home.url, "plan", ship.url).stdout, b"", "copying the result back")
+
+
 def refusals():
     """unrelated, renewed and forked histories are refused, and so are names that were deleted or erased"""
     with two_clusters() as (folder, home, ship):
@@ -447,5 +465,6 @@ def with_shards():
             weft("verify", "--all", "--nodes", f"{other.folder}/all.weft,{place}")
 
 
-run(whole_documents, both_ways, interrupted, drafts, refusals, too_large, archives_merge, with_access_control,
+run(whole_documents, both_ways, interrupted, drafts, conflicts,
+    refusals, too_large, archives_merge, with_access_control,
     hostile_imports, a_link_sets_no_times, with_shards)

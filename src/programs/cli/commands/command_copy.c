@@ -19,6 +19,7 @@ struct copying {
     struct source source;
     struct copy_target target;
     size_t counts[OUTCOME_COUNT];
+    size_t conflicts;
 };
 
 /// One document on its way.
@@ -27,6 +28,7 @@ struct job {
     struct copy_state there;
     uint64_t operations; // that the target lacked
     size_t files;
+    bool has_diverged; // each side had operations that the other lacked
 };
 
 // ----------------------------------------------------------------------------------------- history
@@ -76,6 +78,7 @@ static int read_source(struct weft_epoch *epoch_out, struct copying *copying, st
 struct comparison {
     bool has_common_agent;     // apart from the reserved ones of initial content
     bool has_other_initial;    // the sides differ in their initial content, or have none
+    bool is_target_ahead;      // it has operations that the source lacks
     struct weft_buffer shared; // the version after which the delta begins
 };
 
@@ -105,6 +108,7 @@ static enum weft_status compare(struct comparison *comparison, const struct job 
         bool is_initial = agent & WEFT_AGENT_RESERVED_BIT;
         comparison->has_common_agent |= !is_initial && next > 0;
         comparison->has_other_initial |= is_initial && next == 0;
+        comparison->is_target_ahead |= b.agent == agent && b.next > next;
         // The delta repeats each agent's last atoms, so the target notices if they are not its own.
         uint64_t overlap = is_initial ? 0 : WEFT_OVERLAP_ATOMS;
         count += next > overlap;
@@ -207,8 +211,13 @@ static int copy_history(struct copying *copying, struct job *job)
     if (code == EXIT_FINE)
         code = print_status_error(
             times_add_since(&times, &job->here.times, span_of_buffer(&job->there.version)));
+    job->has_diverged = comparison.is_target_ahead && job->operations > 0;
+    if (code == EXIT_FINE && job->has_diverged && !job->there.doc) // to find the conflicts
+        code = copy_state_load(&job->there, &copying->target.source);
     if (code == EXIT_FINE)
         code = copy_target_merge(&copying->target, &job->there, span_of_buffer(&delta), &times);
+    if (code == EXIT_FINE && job->has_diverged)
+        code = copy_print_conflicts(&copying->conflicts, &job->there, &job->here.version);
     times_finish(&times);
     weft_buffer_finish(&delta);
     weft_buffer_finish(&comparison.shared);
@@ -356,6 +365,9 @@ static int run_copy(const struct arguments *arguments)
     if (code == EXIT_FINE)
         code = prefix ? copy_all(&copying, prefix, new_name)
                       : copy_document(&copying, name, "", new_name);
+    if (copying.conflicts > 0)
+        remark("%zu conflict%s: both sides changed the same words, so check the merged text",
+               copying.conflicts, copying.conflicts == 1 ? "" : "s");
     bool discards = must_stop(&copying, code) || json_object_size(copying.target.written) == 0;
     bool has_written = json_object_size(copying.target.written) > 0 && strcmp(target, "-") != 0;
     int close_code = copy_target_close(&copying.target, discards);

@@ -3,6 +3,7 @@
 //
 //   command_copy.c   decides what the target lacks, and whether the two histories may be merged
 //   copy_target.c    reads and writes the two kinds of targets
+//   copy_conflicts.c prints where both sides have changed the same words
 //
 // Functions return an exit code, and have printed the reason (docs/decisions/0220).
 #ifndef WEFT_PROGRAMS_CLI_COPY_H
@@ -69,6 +70,11 @@ int copy_target_lacks_file(bool *lacks_out, struct copy_target *target, const ch
                            const char *hash);
 int copy_target_put_file(struct copy_target *target, const char *name, const char *hash,
                          struct span bytes);
+
+/// Prints the conflicts of a merge on stdout, and adds their number to `count`.
+/// @param target Its `doc` is merged, but its `version` is still the old one.
+int copy_print_conflicts(size_t *count, const struct copy_state *target,
+                         const struct weft_buffer *source_version);
 
 /// Prints how a document has changed since a version, like weft diff, and its new comments. It is
 /// in command_diff.c.
