@@ -29,18 +29,29 @@ export function refuse() {
   return true;
 }
 
+// A selection of cells has a range for each. Its `from` and `to` are only those of the first, so this strikes the rest.
+function suggestEmptyingOtherCells(tr, { ranges }, origin) {
+  for (const { $from, $to } of ranges.slice(1)) {
+    const range = textRange(tr.doc, tr.mapping.map($from.pos), tr.mapping.map($to.pos));
+    if (range !== null) suggest(tr, range.from, range.to, [], origin);
+  }
+}
+
 // Suggests one replacement. backward: the caret goes before what was deleted.
 function replace(view, from, to, lines, backward = false) {
-  const { tr } = view.state;
-  const range = textRange(tr.doc, from, to);
+  const { tr, selection } = view.state;
+  const origin = fresh();
+  suggestEmptyingOtherCells(tr, selection, origin);
+  const range = textRange(tr.doc, tr.mapping.map(from), tr.mapping.map(to));
   if (range === null) return refuse();
-  const end = suggest(tr, range.from, range.to, lines, fresh());
+  const end = suggest(tr, range.from, range.to, lines, origin);
   tr.setSelection(Selection.near(tr.doc.resolve(backward ? range.from : end)));
   view.dispatch(tr.setMeta(ALLOWED, true).scrollIntoView());
   return true;
 }
 
 const replaceSelection = (view, lines) => replace(view, view.state.selection.from, view.state.selection.to, lines);
+const hasSeveralCells = ({ state }) => state.selection.ranges.length > 1;
 
 // Handles Backspace (-1) and Delete (1). Within a line, the browser knows best what they delete.
 function erase(view, direction) {
@@ -86,15 +97,16 @@ const handlers = {
     return replace(view, from, to, [[schema.text(text, storedMarks ?? doc.resolve(from).marks())]]);
   },
 
+  // In Editing, pasting fills each selected cell, and dragging moves cells. Neither can be suggested.
   handlePaste: (view, event, slice) =>
-    linesOf(slice).flat().length === 0 ? refuse() : replaceSelection(view, linesOf(slice)),
+    linesOf(slice).flat().length === 0 || hasSeveralCells(view) ? refuse() : replaceSelection(view, linesOf(slice)),
 
   handleDrop(view, event, slice, moved) {
     const { tr, selection } = view.state;
     const lines = linesOf(slice);
     const target = view.posAtCoords({ left: event.clientX, top: event.clientY });
     const place = target && textRange(tr.doc, target.pos, target.pos);
-    if (!place || lines.flat().length === 0) return refuse();
+    if (!place || lines.flat().length === 0 || (moved && hasSeveralCells(view))) return refuse();
     if (moved) suggest(tr, selection.from, selection.to, [], fresh());
     const pos = tr.mapping.map(place.from);
     const end = suggest(tr, pos, pos, lines, fresh());
@@ -108,6 +120,7 @@ const events = {
   // An input method stops if its text moves into another element, so it must begin inside the mark. Browsers expect its
   // text where the selection began, so selected text is replaced only at the end.
   compositionstart(view) {
+    if (hasSeveralCells(view)) replaceSelection(view, []);
     const { empty, from: start, to } = view.state.selection;
     const range = empty ? null : textRange(view.state.doc, start, to);
     if (range) {
