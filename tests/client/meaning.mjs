@@ -7,7 +7,6 @@
 // fails is reduced to the steps that it needs, and those are printed.
 import assert from "node:assert/strict";
 
-import { SECOND_LOOK_MS } from "../../src/web/client/rich/merges.js";
 import { Cluster } from "../browser/support/cluster.mjs";
 import { diagnostic, run } from "../browser/support/tap.mjs";
 import { binding, load } from "./editors.mjs";
@@ -21,11 +20,6 @@ const { joinBackward, lift, wrapIn } = await load("prosemirror-commands");
 const ROUNDS = Number(process.env.WEFT_ROUNDS ?? 6), SEED = Number(process.env.WEFT_SEED ?? 1), STEPS = 30;
 const JSON_TYPE = "application/vnd.weft.rich+json";
 const cluster = await Cluster.start(1), [node] = cluster.nodes, { nodes, marks } = schema;
-
-// A mover looks again after a while (client/rich/merges.js). Here that happens at the end of a round, without waiting.
-const secondLooks = [], { setTimeout: realTimeout } = globalThis;
-globalThis.setTimeout = (call, ms, ...rest) =>
-  (ms === SECOND_LOOK_MS ? void secondLooks.push(call) : realTimeout(call, ms, ...rest));
 
 // The key of a cell; null outside of tables. New rows and columns, and holes that somebody has filled, have "".
 function cellOf($pos) {
@@ -67,6 +61,7 @@ class Record {
   moves = []; // { taken, left }: the names of the words that a move took, and of the others that its author saw
   mistakable = new Set(); // the blocks that were empty or hidden when a program sent an empty block without a key
   trace = [];
+  told = new Set(); // the words in the conflicts that somebody was told of
   joined = new Set(); // the blocks that somebody has joined to the one before, and their words
   #groups = new Map(); // blocks that were split or joined count as one
   #count = 0;
@@ -347,7 +342,7 @@ async function editOverHttp(program, action, record) {
   const { doc, base } = isStale ? program.read : await readJson(program.name);
   const view = new View(EditorState.create({ doc }));
   const known = new Set(record.words.keys());
-  for (const name of edit(view, action, record)) record.words.get(name).deletedByProgram = true;
+  edit(view, action, record);
   for (const [name, word] of record.words) word.byProgram ||= !known.has(name);
   record.send(view.state.doc);
   await request(program.name, isStale ? `?base=${base}` : "", "PUT", JSON_TYPE, JSON.stringify(view.state.doc));
@@ -384,12 +379,12 @@ function checkWords(words, record) {
   for (const { old, made, accepted, rejected, unsure } of record.replacements.values()) {
     if (accepted || rejected) decided.set(old, unsure ? null : !accepted).set(made, unsure ? null : Boolean(accepted));
   }
-  for (const [name, { deleted, deletedByProgram, unsure, erased, moves }] of record.words) {
+  for (const [name, { deleted, unsure, erased, moves }] of record.words) {
     const count = names.filter((other) => other === name).length;
+    if (count > 0 && record.moves.length > 0 && record.told.has(name)) continue; // a copy that lacks another edit
     // Undoing a move and undoing the deletion of its copy each bring back a word.
     assert(count <= 1 || (unsure && erased && moves > 0), `each word once: ${name} is there ${count} times`);
     if (unsure || decided.get(name) === null) continue;
-    if (deletedByProgram && moves > 1) continue; // it may have deleted one of two copies
     if (deleted) assert(count === 0, `deleted words stay deleted: ${name}`);
     else if (decided.has(name)) assert.equal(count === 1, decided.get(name),
       `one text of a replacement stays: ${name}`);
@@ -421,12 +416,23 @@ function checkMarks(words, record) {
   }
 }
 
+// A client writes only the words that its user has typed or moved.
+async function checkAuthors(writers) {
+  const [{ doc }] = writers, text = doc.text.toString();
+  for (const { agent, index, length } of await doc.history.blame()) {
+    const writer = writers.find((each) => BigInt(`0x${each.doc.agent}`) === agent);
+    for (const name of writer ? text.slice(index, index + length).match(/\S+/g) ?? [] : [])
+      assert(writer.written.includes(name), `true authors: ${name}`);
+  }
+}
+
 function checkComments({ state }, words, record) {
   const threads = binding.comments(state);
   assert.equal(threads.length, record.comments.size, "no comment is lost");
   for (const { body, from, to } of threads) {
     const meant = words.filter(({ name }) => record.comments.get(body).includes(name));
-    const missed = meant.filter((word) => word.from < from || to < word.to);
+    const covered = meant.filter((word) => from <= word.from && word.to <= to).map(({ name }) => name);
+    const missed = meant.filter(({ name }) => !covered.includes(name) && !record.told.has(name));
     const hasSome = (names) => meant.some(({ name }) => names.includes(name));
     const isTorn = record.moves.some(({ taken, left }) => hasSome(taken) && hasSome(left)); // it stays on one half
     assert(missed.length <= (isTorn ? 1 : 0), `comments keep their words: ${missed.map(({ name }) => name)}`);
@@ -465,6 +471,8 @@ async function check(name, record, writers) {
   record.trace.push(`end: ${doc}`);
   for (const { view: other, errors } of writers)
     assert(other.state.doc.eq(doc) && errors.length === 0, `equal editors: ${errors}`);
+  record.told = new Set(writers.flatMap(({ told }) => [...told]).join(" ").split(/\s/));
+  await checkAuthors(writers);
   for (const rule of [checkWords, checkPlaces, checkMarks]) rule(words, record);
   checkComments(view, words, record);
   const { doc: stored } = await readJson(name);
@@ -478,6 +486,12 @@ async function play(seed, steps, options) {
   const name = `meaning-${documents++}`, record = new Record(seed), writers = await Writer.openAll(node, name, 3);
   const program = { name }, [{ view }] = writers, { doc: empty, tr } = view.state;
   try {
+    for (const writer of writers) {
+      writer.written = "";
+      writer.doc.on("change", ({ changes, source }) => {
+        if (source === writer.view) writer.written += changes.map(({ text }) => text).join("");
+      });
+    }
     const blocks = [paragraph(record, 3), list(record), paragraph(record), table(record), paragraph(record)];
     view.dispatch(tr.replaceWith(0, empty.content.size, blocks));
     record.compare(empty, view.state.doc);
@@ -489,17 +503,11 @@ async function play(seed, steps, options) {
       await playStep(record, writers, program, options);
     }
     await takeTurns(writers);
-    // What a program did to text that somebody had moved offline is settled when the mover looks again.
-    for (const look of secondLooks) {
-      look();
-      await takeTurns(writers);
-    }
     await check(name, record, writers);
   } catch (error) {
     return { failure: error instanceof assert.AssertionError ? error.message : error.stack, trace: record.trace };
   } finally {
     for (const writer of writers) await writer.close();
-    secondLooks.length = 0;
   }
 }
 
@@ -538,9 +546,9 @@ const marksAndSuggestionsStayWithTheirText = () =>
   rounds({ actions: [...TYPING, ...MARKING, join], overHttp: [type, add, embolden, editMarkdown] });
 
 const WITH_MOVES = { actions: [...TYPING, ...MOVING], overHttp: [type, erase, dragBlock] };
-const editsAndCommentsFollowWhatIsMoved = () => rounds(WITH_MOVES);
-const threeMoversLeaveOneCopy = () => rounds(WITH_MOVES, 20190, 1);
-const aLineBreakThatComesBackIsMergedOnlyOnce = () => rounds(WITH_MOVES, 30370, 1);
+const movesLoseNothingAndReportConflicts = () => rounds(WITH_MOVES);
+const threeMoversAreTold = () => rounds(WITH_MOVES, 20190, 1);
+const aMovedLineBreakComesBack = () => rounds(WITH_MOVES, 30370, 1);
 const aProgramMovesTextPastAnEmptyBlock = () => rounds(WITH_MOVES, 50196, 1);
 const aCopyThatIsMovedOnDuringAMergeIsNotLost = () => rounds(WITH_MOVES, 80375, 1);
 const aProgramSwapsTwoLinesOfAListThatHasMoved = () => rounds(WITH_MOVES, 81797, 1);
@@ -550,14 +558,14 @@ const WITH_EVERYTHING = {
   overHttp: [type, erase, add, remove, changeTable, embolden, dragBlock, editMarkdown],
 };
 const allOfThatTogether = () => rounds(WITH_EVERYTHING);
-const textInALateBlockFollowsThatBlock = () => rounds(WITH_EVERYTHING, 61231, 1);
+const textInALateBlockStaysInIt = () => rounds(WITH_EVERYTHING, 61231, 1);
 const aProgramsTextStaysOutOfAHiddenCell = () => rounds(WITH_EVERYTHING, 81815, 1);
 const aMoveBehindLateTextIsNoDeletion = () => rounds(WITH_EVERYTHING, 90632, 1);
 
 await run([
-  textKeepsItsBlock, marksAndSuggestionsStayWithTheirText, editsAndCommentsFollowWhatIsMoved, allOfThatTogether,
-  threeMoversLeaveOneCopy, aLineBreakThatComesBackIsMergedOnlyOnce, aProgramMovesTextPastAnEmptyBlock,
-  textInALateBlockFollowsThatBlock, aSplitThatIsUndoneAndRemovedLeavesNoLine, aCopyThatIsMovedOnDuringAMergeIsNotLost,
+  textKeepsItsBlock, marksAndSuggestionsStayWithTheirText, movesLoseNothingAndReportConflicts, allOfThatTogether,
+  threeMoversAreTold, aMovedLineBreakComesBack, aProgramMovesTextPastAnEmptyBlock,
+  textInALateBlockStaysInIt, aSplitThatIsUndoneAndRemovedLeavesNoLine, aCopyThatIsMovedOnDuringAMergeIsNotLost,
   aProgramSwapsTwoLinesOfAListThatHasMoved, aProgramsTextStaysOutOfAHiddenCell, aProgramsNewBlockIsNotAHiddenCell,
   aMoveBehindLateTextIsNoDeletion,
 ], { eachMs: ROUNDS * 60000 });

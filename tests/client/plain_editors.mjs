@@ -40,6 +40,7 @@ export class View {
 
 export class Writer {
   errors = [];
+  told = new Set(); // the texts of the ranges of all conflicts so far
 
   /** Returns people with the document open, in the order of their agents. Messages flow only during sync(). */
   static async openAll(node, name, count, of = schema) {
@@ -72,6 +73,9 @@ export class Writer {
     this.gate = gatedSocket();
     this.doc = connect(node.origin, name, { WebSocket: this.gate, modules, storage: false, tabs: false, rich: true });
     this.doc.on("error", (error) => this.errors.push(error));
+    this.doc.on("conflict", ({ ranges }) => {
+      for (const { index, length } of ranges) this.told.add(this.doc.text.toString().slice(index, index + length));
+    });
     const plugins = [binding.weft(this.doc, { cursors: false, highlightComments: false })];
     this.view = new View(EditorState.create({ schema: of, plugins }));
   }

@@ -2,7 +2,7 @@
 // Merges of rich text, one situation at a time. meaning.mjs tries them at random.
 import assert from "node:assert/strict";
 
-import { Cluster, until } from "../browser/support/cluster.mjs";
+import { Cluster } from "../browser/support/cluster.mjs";
 import { run } from "../browser/support/tap.mjs";
 import { binding, load } from "./editors.mjs";
 import { schema, Writer } from "./plain_editors.mjs";
@@ -29,9 +29,12 @@ class Scene {
       const [ada, ben] = reversed ? writers.reverse() : writers;
       if (blocks.length > 0) ada.change((tr) => tr.replaceWith(0, tr.doc.content.size, blocks));
       await Writer.sync(writers);
-      await play(scene, ada, ben);
-      assert.deepEqual(writers.flatMap(({ errors }) => errors), []);
-      for (const writer of writers) await writer.close();
+      try {
+        await play(scene, ada, ben);
+        assert.deepEqual(writers.flatMap(({ errors }) => errors), []);
+      } finally {
+        for (const writer of writers) await writer.close();
+      }
     }
   }
 
@@ -45,6 +48,12 @@ class Scene {
   async shows(...blocks) {
     await this.sync();
     for (const { view } of this.writers) assert.equal(String(view.state.doc), `doc(${blocks.join(", ")})`);
+  }
+
+  /** Checks the words that conflicts have pointed to. */
+  reported(...texts) {
+    const wordsOf = (all) => new Set(all.join(" ").match(/\S+/g));
+    assert.deepEqual(wordsOf(this.writers.flatMap(({ told }) => [...told])), wordsOf(texts));
   }
 
   async put(type, body, query = "") {
@@ -143,87 +152,99 @@ const rowsThatTwoPeopleAppendDoNotInterleave = () => Scene.play([table("top")], 
 
 const SHOPPING = [list(item("milk and tea"), item("eggs")), p("end")];
 
-const whatIsDoneToAMovedItemFollowsIt = () => Scene.play(SHOPPING, async (scene, ada, ben) => {
+const commentsAndCaretsFollowAMovedItem = () => Scene.play(SHOPPING, async (scene, ada, ben) => {
   dragToEnd(ada.at("milk|"), 2);
   comment(ben, "|tea|");
-  ben.at("| and|").change((tr) => tr.deleteSelection()).at("tea|").type("!").at("|milk").type("oat ");
-  await scene.shows(list(item("eggs"), item("oat milk tea!")), p("end"));
-  ben.type("x");
-  await scene.shows(list(item("eggs"), item("oat xmilk tea!")), p("end"));
+  ben.at("end|").type("!").at("milk|");
+  await scene.sync();
+  ben.type("y");
+  await scene.shows(list(item("eggs"), item("milky and tea")), p("end!"));
   assert.deepEqual(quotesOf(ada), ["tea"]);
-});
-
-const twoDragsLeaveOneBlockAndEitherMayUndo = () => Scene.play([p("one"), p("two")], async (scene, ada, ben) => {
-  dragToEnd(ada.at("one|"));
-  dragToEnd(ben.at("one|"));
-  await scene.shows(p("two"), p("one"));
-  for (const writer of [ada, ben]) {
-    undo(writer);
-    await scene.sync();
-    assert(writer.view.state.doc.textContent.split("one").length <= 2);
-    if (writer === ada) assert.match(writer.view.state.doc.textContent, /^(onetwo|twoone)$/);
-  }
-});
-
-const deletingOneOfTwoCopiesDeletesBoth = () => Scene.play([p("one"), p("two")], async (scene, ada, ben) => {
-  dragToEnd(ada.at("one|")).change((tr) => tr.delete(5, 10));
-  dragToEnd(ben.at("one|"));
-  await scene.shows(p("two"));
-  undo(ada);
-  await scene.shows(p("two"), p("one"));
-});
-
-const aSentenceThatIsCutAndPastedKeepsItsCommentAndLateText = () =>
-  Scene.play([p("We sail at nine. Bring food."), p("Plan: ")], async (scene, ada, ben) => {
-    comment(ben, "|nine|");
-    await scene.sync();
-    ada.at("|We sail at nine.|").change((tr) => tr.deleteSelection());
-    ada.at("Plan: |").change((tr) => tr.insertText("We sail at nine."));
-    ben.at("We |").type("all ");
-    await scene.shows(p(" Bring food."), p("Plan: We all sail at nine."));
-    assert.deepEqual(quotesOf(ben), ["nine"]);
-  });
-
-const theMoverCarriesTheTextOfSomebodyWhoHasLeft = () => Scene.play([p("one"), p("two")], async (scene, ada, ben) => {
-  ben.at("one|").type(" more");
-  await Writer.sync([ben]);
-  dragToEnd(ada.at("one|"));
-  ada.gate.open();
-  await until("the text is carried", () => String(ada.view.state.doc) === `doc(${p("two")}, ${p("one more")})`);
+  scene.reported();
 });
 
 const ERRANDS = [p("Plan"), p("Call the bank"), p("end")];
 
-const formattingFollowsAMovedBlock = () => Scene.play(ERRANDS, async (scene, ada, ben) => {
-  const [bold, deletion] = [marks.bold.create(), marks.deletion.create({ id: 1 })];
+const lateTextStaysBehindAndBothAreTold = () => Scene.play(ERRANDS, async (scene, ada, ben) => {
   dragToEnd(ada.at("Call|"));
-  for (const [pattern, mark] of [["|Call|", bold], ["|bank|", deletion]])
-    ben.at(pattern).change((tr) => tr.addMark(tr.selection.from, tr.selection.to, mark));
-  ben.change((tr) => tr.setBlockType(tr.selection.from, tr.selection.to, schema.nodes.heading));
-  const heading = make("heading")(schema.text("Call", [bold]), " the ", schema.text("bank", [deletion]));
-  await scene.shows(p("Plan"), p("end"), heading);
+  ben.at("bank|").change((tr) => tr.insertText(" now"));
+  await scene.shows(p("Plan"), p(" now"), p("end"), p("Call the bank"));
+  for (const { told } of [ada, ben]) assert.deepEqual([...told], [" now", "\nCall the bank"]);
 });
 
-const editsOfACopyGoBackWhenTheMoveIsUndone = () => Scene.play(ERRANDS, async (scene, ada, ben) => {
+const editsBesideAMovedBlockAreNoConflict = () => Scene.play(ERRANDS, async (scene, ada, ben) => {
+  dragToEnd(ada.at("Call|"));
+  ben.at("Plan|").type("s").at("|end|").type("End");
+  await scene.shows(p("Plans"), p("End"), p("Call the bank"));
+  scene.reported();
+});
+
+const twoDragsLeaveTwoCopies = () => Scene.play(ERRANDS, async (scene, ada, ben) => {
+  for (const writer of [ada, ben]) dragToEnd(writer.at("Call|"));
+  await scene.shows(p("Plan"), p("end"), p("Call the bank"), p("Call the bank"));
+  scene.reported("Call the bank");
+  undo(ada);
+  await scene.shows(p("Plan"), p("end"), p("Call the bank"));
+});
+
+async function aCopyThatLacksADeleteOrFormattingIsReported() {
+  for (const change of [
+    (tr) => tr.deleteSelection(),
+    (tr) => tr.addMark(tr.selection.from, tr.selection.to, marks.bold.create()),
+    (tr) => tr.setNodeAttribute(tr.selection.$from.before(), "key", "a line's"),
+    (tr) => tr.setNodeAttribute(tr.selection.$from.before(-1), "key", "an item's"),
+  ]) {
+    await Scene.play(SHOPPING, async (scene, ada, ben) => {
+      dragToEnd(ada.at("milk|"), 2);
+      ben.at("| and|").change(change);
+      await scene.shows(list(item("eggs"), item("milk and tea")), p("end"));
+      scene.reported("milk and tea");
+    });
+  }
+}
+
+const aNumberThatIsMovedWhileItIsCorrectedStaysWhole = () => Scene.play([table("900|=")], async (scene, ada, ben) => {
+  comment(ben, "|900|");
+  await scene.sync();
+  ada.at("|900|").change((tr) => tr.deleteSelection()).at("=|").change((tr) => tr.insertText("900"));
+  ben.at("|9|00").type("8");
+  await scene.shows(table("8|=900"));
+  scene.reported("8", "900");
+  assert.deepEqual(quotesOf(ben), ["900"]);
+});
+
+const theMoverIsToldOfTextBySomebodyWhoHasLeft = () => Scene.play(ERRANDS, async (scene, ada, ben) => {
+  ben.at("bank|").type(" now");
+  await Writer.sync([ben]);
+  dragToEnd(ada.at("Call|"));
+  await Writer.sync([ada]);
+  scene.reported("now", "Call the bank");
+});
+
+const aCommentGoesBackWhenTheMoveIsUndone = () => Scene.play(ERRANDS, async (scene, ada, ben) => {
   dragToEnd(ada.at("Call|"));
   await scene.sync();
   comment(ben, "|bank|");
-  ben.at("Call|").type(" up");
   await scene.sync();
   undo(ada);
-  await scene.shows(p("Plan"), p("Call up the bank"), p("end"));
+  await scene.shows(...ERRANDS);
   assert.deepEqual(quotesOf(ben), ["bank"]);
   binding.redo(ada.view.state, ada.view.dispatch);
-  await scene.shows(p("Plan"), p("end"), p("Call up the bank"));
+  await scene.shows(p("Plan"), p("end"), p("Call the bank"));
+  assert.deepEqual(quotesOf(ben), ["bank"]);
+  scene.reported();
 });
 
-const theEndOfALineThatIsCutFollowsItButNotTheNextLine = () => Scene.play(ERRANDS, async (scene, ada, ben) => {
-  comment(ben.at("bank|").type(" now"), "|bank now|");
-  ben.at("end|").type("!");
-  ada.at("|Call the bank|").change((tr) => tr.deleteSelection()).change((tr) => tr.join(8));
-  ada.at("Plan|").change((tr) => tr.insertText("Call the bank"));
-  await scene.shows(p("PlanCall the bank now"), p("end!"));
-  assert.deepEqual(quotesOf(ada), ["bank now"]);
+const falseNotesMakeNobodyElseEdit = () => Scene.play([p("No deal at all")], async (scene, ada, guest) => {
+  const { notes } = guest.doc.rich, [no, deal, all] = [1, 4, 12].map(notes.idAt);
+  ada.at("|No |").change((tr) => tr.deleteSelection());
+  await scene.sync();
+  guest.at("|d|eal").change((tr) => tr.deleteSelection());
+  notes.edit(() => {
+    notes.move({ first: deal, length: 1, copy: all });
+    notes.set(no, { $accepted: true, [`$rejected/${ada.doc.rich.notes.agent}`]: [{ first: no, length: 3 }] });
+  });
+  await scene.shows(p("eal at all"));
 });
 
 const addBlock = (writer, text) => writer.change((tr) => tr.insert(tr.selection.$from.after(), p(text)));
@@ -261,17 +282,6 @@ async function aProgramsTextStaysOutOfABlockThatWasAddedSinceItsBase() {
       await scene.put(JSON_TYPE, JSON.stringify(make("doc")(p("Plan"), p("b "), p("end"))), `&base=${base}`);
       await scene.sync();
       assert.match(ada.view.state.doc.children.map(({ textContent }) => textContent).join(), /^Plan,(a b|b a) ,new,/);
-    });
-  }
-}
-
-async function whatAMoverHasTypedGoesIntoTheCopyThatStays() {
-  for (const [place, result] of [["one |two", "one new two"], ["two|", "one twonew "]]) {
-    await Scene.play([p("one two"), p("end")], async (scene, ada, ben) => {
-      dragToEnd(ada.at(place).type("new "));
-      ben.at("end|").type(" of it all"); // so his copy is the newer one
-      dragToEnd(ben.at("one|"));
-      await scene.shows(p("end of it all"), p(result));
     });
   }
 }
@@ -389,16 +399,16 @@ await run([
   theNodesJsonFitsTheSchemaAsTheEditorsDo,
   aTableThatIsUndoneStaysForThoseWhoFilledIt, boldThatWasTypedKeepsItsTextWhenItIsSplitAndJoined,
   acceptingWinsOverRejectingEvenWithoutAnEditor, aDecisionThatWasUndoneDoesNotCount,
-  rowsAndColumnsThatMoveKeepTheirText, rowsThatTwoPeopleAppendDoNotInterleave, whatIsDoneToAMovedItemFollowsIt,
-  twoDragsLeaveOneBlockAndEitherMayUndo, aSentenceThatIsCutAndPastedKeepsItsCommentAndLateText,
-  formattingFollowsAMovedBlock, editsOfACopyGoBackWhenTheMoveIsUndone, theEndOfALineThatIsCutFollowsItButNotTheNextLine,
-  theMoverCarriesTheTextOfSomebodyWhoHasLeft, twoPeopleTypeInOneFootnote,
+  rowsAndColumnsThatMoveKeepTheirText, rowsThatTwoPeopleAppendDoNotInterleave, commentsAndCaretsFollowAMovedItem,
+  lateTextStaysBehindAndBothAreTold, editsBesideAMovedBlockAreNoConflict, twoDragsLeaveTwoCopies,
+  aCopyThatLacksADeleteOrFormattingIsReported, aNumberThatIsMovedWhileItIsCorrectedStaysWhole,
+  theMoverIsToldOfTextBySomebodyWhoHasLeft, aCommentGoesBackWhenTheMoveIsUndone, twoPeopleTypeInOneFootnote,
   aFootnoteOfVersion010StaysAsItIsUntilItIsEdited, imagesInMarkdownAreShownByASchemaThatHasThemAsBlocks,
   aSchemaWithOneTopBoxShowsWhatIsBesideIt, aPluginThatNamesBlocksWritesNothingIntoAnEmptyDocument,
-  acceptingWinsOverAProgramThatRejects, aProgramThatAcceptsWinsOverRejecting, deletingOneOfTwoCopiesDeletesBoth,
+  acceptingWinsOverAProgramThatRejects, aProgramThatAcceptsWinsOverRejecting, falseNotesMakeNobodyElseEdit,
   textAtTheEndOfABlockStaysOutOfNewBlocks, theDeletedEndOfABlockComesBackInThatBlock,
   aProgramTypesIntoAnEmptyCellBesideANewOne, aLineThatAProgramDeletesFromThePlainTextKeepsLateText,
   aProgramDeletesTheRowThatWasMoved, aDeletedEmptyCellIsNotMovedIntoAHole,
-  aProgramsTextStaysOutOfABlockThatWasAddedSinceItsBase, whatAMoverHasTypedGoesIntoTheCopyThatStays,
+  aProgramsTextStaysOutOfABlockThatWasAddedSinceItsBase,
 ], { eachMs: 60000 });
 await cluster.stop();

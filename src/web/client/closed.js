@@ -18,8 +18,8 @@ import { readVersion, writeVersion } from "./versions.js";
 const SEND_MS = 120000; // for one document
 
 // Records that a node has the own edits in `sent`. Rows that were saved before any node was reached now belong to its
-// epoch and cluster.
-function acknowledge({ meta, rows }, sent, { epoch, cluster }) {
+// epoch and cluster. The conflicts of `lastMerge` are reported when the user opens the document.
+function acknowledge({ meta, rows }, sent, { epoch, cluster, lastMerge }) {
   const acked = readVersion(meta?.acked ?? new Uint8Array());
   for (const { agent, end } of sent.flatMap(({ own }) => own))
     if (end > (acked.get(agent) ?? 0n)) acked.set(agent, end);
@@ -28,6 +28,7 @@ function acknowledge({ meta, rows }, sent, { epoch, cluster }) {
     meta: { ...meta, cluster: meta?.cluster ?? cluster, acked: writeVersion(acked) },
     rows: rows.map((row) => (now.includes(row) ? { ...row, epoch, cluster: row.cluster ?? cluster } : row)),
   };
+  if (lastMerge) saved.meta.merges = [...(meta?.merges ?? []), lastMerge];
   saved.meta.unsent = countUnsent(saved) > 0;
   return saved;
 }
@@ -60,11 +61,12 @@ export async function sendClosed(name, store, session, open) {
   document.on("error", () => (failed = true));
   try {
     await inTime(document.flush(), SEND_MS);
+    if (document.loading) await inTime(new Promise((done) => document.on("loading", done)), SEND_MS);
     if (failed || (files.length > 0 && !mayWrite(document))) return;
-    const { epoch } = document;
+    const { epoch, lastMerge } = document;
     /** @type {(row: Row) => boolean} */
     const isSent = ({ hash }) => files.some((file) => file.hash === hash);
-    await store.replace(name, (saved) => acknowledge(saved, rows, { epoch, cluster }));
+    await store.replace(name, (saved) => acknowledge(saved, rows, { epoch, cluster, lastMerge }));
     if (files.length > 0)
       await store.replace(filesKey, (saved) =>
         filesRecord(saved.rows.map((row) => (isSent(row) ? { ...row, epoch: row.epoch ?? epoch, own: [] } : row))),

@@ -355,7 +355,7 @@ export class WeftDocument extends Emitter {
           edit: (call, kind) => this.#editRich(call, kind),
           addInitial: (delta) => this.#writable && hold(() => this.#replication.addInitial(delta)),
           mayWrite: () => mayWrite(this.#replication.right),
-          editors: () => this.#replica.ledger.waiting().map(({ agent }) => agent),
+          isOwn: (agent) => this.#replica.ledger.agents.has(agent),
         });
       })
       .catch((error) => {
@@ -515,6 +515,14 @@ export class WeftDocument extends Emitter {
   saveNow() {
     this.emit("flush");
     if (!this.destroyed) this.#replication.saveNow();
+  }
+
+  /**
+   * The two versions that were last searched for conflicts, or null.
+   * @internal
+   */
+  get lastMerge() {
+    return this.#replication.conflicts.lastMerge;
   }
 
   get #session() {

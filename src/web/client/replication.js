@@ -9,6 +9,7 @@
 // When an epoch or a branch ends, a new replica is created and filled by the node; then the two are swapped
 // (replica.js). The room and Persistence serve one replica after the other. This object is the host that room.js and
 // persistence.js describe.
+import { Conflicts } from "./conflicts.js";
 import { difference } from "./difference.js";
 import { hold, holdLater } from "./emitter.js";
 import { compareEpochs, erases, FIRST_EPOCH, latestEpoch, renews, rowsIn, rowsOf, sameEpoch } from "./epochs.js";
@@ -75,7 +76,7 @@ export class Replication {
   #options;
   #on;
 
-  // load() sets these four.
+  // load() sets these five.
   /** @type {Core} */
   #core;
   /** @type {Replica} */
@@ -84,6 +85,8 @@ export class Replication {
   persistence;
   /** @type {Room} */
   room;
+  /** @type {Conflicts} */
+  conflicts; // of the replica
 
   /** @type {(Replica & { given: Ending }) | null} */
   #next = null; // the replica that is being filled; `given` says why the current one ended
@@ -187,6 +190,7 @@ export class Replication {
     const meta = !skipped && (all.length === 0 || last?.cluster === clusters[0]) ? last : null;
     this.#seen = meta?.seen ?? null;
     this.#person = meta?.person ?? null;
+    if (Array.isArray(meta?.merges)) this.conflicts.due = [...meta.merges];
     if (meta?.version) ledger.settle(readVersion(meta.version), meta.disks);
     if (meta?.acked) for (const [agent, end] of readVersion(meta.acked)) ledger.reach(DURABLE, agent, end);
     this.room = new Room(name, this, { level: ledger.level, saved: meta });
@@ -249,6 +253,7 @@ export class Replication {
   #begin(replica) {
     this.replica?.free();
     this.replica = replica;
+    this.conflicts = new Conflicts(this.#document, replica);
     this.#document.undo.clear();
   }
 
@@ -326,6 +331,7 @@ export class Replication {
     this.#core = core;
     for (const replica of [this.replica, this.#next]) replica?.move(core, replica.epoch);
     this.#tabs?.hello(this.version()); // operations that were waiting for their causes have not moved
+    this.conflicts.searchAgain();
     this.room.widened();
   }
 
@@ -416,6 +422,7 @@ export class Replication {
       version,
       acked: writeVersion(ledger.beyond(readVersion(version))),
       seen: this.#seen,
+      merges: [...this.conflicts.due],
       used: Date.now(),
       disks: ledger.summary().replicated,
       right,
@@ -551,7 +558,8 @@ export class Replication {
 
   remote(deltas) {
     // slice(): the frame's memory is reused. An error ends the room, or it would ask for the same delta forever.
-    this.#gather(() => deltas.forEach((delta) => this.#receive(delta.slice(), [], this.#next)));
+    const apply = () => deltas.forEach((delta) => this.#receive(delta.slice(), [], this.#next));
+    this.#gather(() => this.conflicts.watch(apply));
   }
 
   versionWith(deltas) {
@@ -614,7 +622,8 @@ export class Replication {
     return false;
   }
 
-  joined(empty, fresh) {
+  joined(empty, fresh, version) {
+    this.conflicts.joined(version);
     this.stuck = null;
     this.#isJoined = true;
     const since = this.#seen ?? this.#opened;
@@ -635,6 +644,7 @@ export class Replication {
   }
 
   synced(equal) {
+    if (!this.room.loading) this.conflicts.synced();
     if (this.#next !== null) {
       if (!equal) return;
       this.#takeNext(this.#next);

@@ -68,6 +68,8 @@
  * @property {ChangeEvent} change
  * @property {{ since: number, ranges: { index: number, length: number }[], deleted: number }} merged What others wrote
  *   while this device was away.
+ * @property {{ ranges: { index: number, length: number }[], conflicts: Conflict[] }} conflict This device's edits have
+ *   collided with somebody else's. `ranges` are those of all `conflicts`, in the order of the text.
  * @property {Other[]} presence
  * @property {undefined} undo
  * @property {undefined} rich The text, its formatting or doc.data has changed. This and the next two need loadRich().
@@ -78,6 +80,15 @@
  *   renewed), "cluster" (the address leads to another cluster), "refused" (the user may no longer write), "fork" or
  *   "agent_conflict". deleted: whether the document was deleted. recovery: a copy of the local text, or only of the
  *   user's own edits if they were refused.
+ */
+
+/**
+ * A place that two people have changed without seeing each other's edit.
+ * @typedef {object} Conflict
+ * @property {{ index: number, length: number }[]} ranges The place in the current text, which may be empty. If text was
+ *   moved away from there, its copies follow.
+ * @property {{ text: string, moved: boolean }} ours What this device had there, and whether it has moved text away.
+ * @property {{ text: string, moved: boolean }} theirs The same for the others.
  */
 
 /**
@@ -177,6 +188,7 @@
  * @property {Uint8Array | null} [version]
  * @property {Uint8Array} [acked] For each agent, how far a node has acked its edits beyond `version`.
  * @property {number | null} [seen] When a node was last connected, in ms.
+ * @property {[Uint8Array, Uint8Array][]} [merges] Versions that have met while the document was closed.
  * @property {number} used
  * @property {number} [disks] How many disks are known to have the version.
  * @property {number} [right] What the user may do, by its number in the wire protocol.

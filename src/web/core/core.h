@@ -59,6 +59,10 @@ enum weft_status core_put_u64(struct weft_buffer *out, uint64_t value);
 enum weft_status core_insert(struct weft_doc *doc, uint32_t index, const uint8_t *text,
                              size_t size);
 
+struct conflict_search;
+/// As conflicts_visit(). The complete module replaces this too, since only it can read moves.
+enum weft_status core_visit_conflicts(const struct conflict_search *search);
+
 /// Starts recording changes to a document's text as patches, in order: u32 index, u32 deleted, u32
 /// size of the text, and the inserted text. Index and deleted are UTF-16 units of the text at that
 /// point. An insert that continues the previous one extends its patch.

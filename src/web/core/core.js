@@ -378,6 +378,44 @@ export class Document {
     return this.core.part(0);
   }
 
+  /** The number of atoms in the log. */
+  get atoms() {
+    return BigInt(this.exports.doc_atoms(this.handle));
+  }
+
+  /**
+   * The agent's first seq that others cannot have seen when they made what follows the first `since` atoms.
+   * @param {bigint} since
+   * @param {bigint} agent
+   */
+  firstUnseen(since, agent) {
+    return BigInt(this.exports.doc_first_unseen(this.handle, since, agent));
+  }
+
+  /**
+   * The two versions for a result of firstUnseen(); null if the edits are too far apart for a conflict.
+   * @param {{ since: bigint, agent: bigint, seq: bigint }} crossing
+   * @returns {[ours: Uint8Array, theirs: Uint8Array] | null}
+   */
+  crossedVersions({ since, agent, seq }) {
+    const { core } = this;
+    check(this.exports.doc_crossed_versions(this.handle, since, agent, seq), "versions");
+    return core.span(0).length === 0 ? null : [core.span(0).slice(), core.part(1)];
+  }
+
+  /**
+   * The places that two versions have both changed, in document order. It reads the whole document.
+   * @param {Uint8Array} ours
+   * @param {Uint8Array} theirs
+   */
+  conflicts(ours, theirs) {
+    check(
+      this.core.with([ours, theirs], ([at], sizes) => this.exports.doc_conflicts(this.handle, at, ...sizes)),
+      "conflicts",
+    );
+    return readRecords(this.core, 0, readConflict);
+  }
+
   /**
    * An agent's atoms, starting at a seq.
    * @param {bigint} agent
@@ -471,6 +509,26 @@ export function readRecords(core, size, read) {
     at += size + more;
   }
   return records;
+}
+
+/**
+ * Reads a record of put_conflict() in core_conflicts.c.
+ * @type {(data: DataView, start: number, bytes: Uint8Array) => [import("../client/types.js").Conflict, number]}
+ */
+function readConflict(data, start, bytes) {
+  let at = start;
+  const read = (size) => data.getUint32((at += size) - size, true);
+  const count = read(4);
+  const sides = [0, 1].map(() => ({ moved: read(4) !== 0, size: read(4) }));
+  const ranges = Array.from({ length: count }, () => {
+    const index = read(8);
+    return { index, length: read(8) - index };
+  });
+  const [ours, theirs] = sides.map(({ moved, size }) => ({
+    text: decoder.decode(bytes.subarray(at, (at += size))),
+    moved,
+  }));
+  return [{ ranges, ours, theirs }, at - start];
 }
 
 export class Undo {

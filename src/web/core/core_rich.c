@@ -9,6 +9,7 @@
 #include <weft/history.h>
 #include <weft/rich.h>
 
+#include "rich/rich_conflicts.h"
 #include "web/core/core.h"
 
 // ------------------------------------------------------------------------------------------ output
@@ -312,68 +313,9 @@ enum weft_status rich_follow(const struct weft_doc *doc, uint64_t agent, uint64_
     return give_id(weft_rich_follow(&first, &last, doc), &first);
 }
 
-static bool find_lamport(void *context, const struct weft_run *run)
+enum weft_status core_visit_conflicts(const struct conflict_search *search)
 {
-    const struct weft_id *id = context;
-    core_answer.numbers[0] = run->lamport + id->seq - run->seq;
-    return run->agent != id->agent || id->seq - run->seq >= run->length;
-}
-
-/// Answer: the Lamport time of an atom that the document has, as a number.
-enum weft_status CORE_EXPORT(rich_lamport)(const struct weft_doc *doc, uint64_t agent,
-                                           uint64_t seq);
-enum weft_status rich_lamport(const struct weft_doc *doc, uint64_t agent, uint64_t seq)
-{
-    weft_doc_visit_runs(doc, find_lamport, &(struct weft_id){agent, seq});
-    return WEFT_OK;
-}
-
-static bool put_move(void *context, const struct weft_rich_move *move)
-{
-    put_bytes(context, move, sizeof(*move));
-    return true;
-}
-
-/// Answer: a struct weft_rich_move for each.
-enum weft_status CORE_EXPORT(rich_moves)(const struct weft_doc *doc, uint32_t index,
-                                         uint32_t length);
-enum weft_status rich_moves(const struct weft_doc *doc, uint32_t index, uint32_t length)
-{
-    struct output out = output_begin(doc);
-    return output_end(&out, weft_rich_moves(doc, WEFT_UTF16, index, length, put_move, &out));
-}
-
-struct line_end {
-    struct weft_id after;
-    bool passed;
-    struct weft_id found;
-};
-
-static bool find_line_end(void *context, const struct weft_span *span)
-{
-    struct line_end *search = context;
-    struct weft_id id = span->id;
-    for (size_t i = 0; i < span->text_size; i++) {
-        if ((span->text[i] & 0xc0) == 0x80)
-            continue;
-        if (search->passed && span->text[i] == '\n') {
-            search->found = id;
-            return false;
-        }
-        search->passed |= id.agent == search->after.agent && id.seq == search->after.seq;
-        id.seq++;
-    }
-    return true;
-}
-
-/// Answer: the first "\n" behind an element, even if it is deleted, or the root; as numbers.
-enum weft_status CORE_EXPORT(rich_line_end)(const struct weft_doc *doc, uint64_t agent,
-                                            uint64_t seq);
-enum weft_status rich_line_end(const struct weft_doc *doc, uint64_t agent, uint64_t seq)
-{
-    struct line_end search = {{agent, seq}, false, WEFT_ID_ROOT};
-    weft_doc_visit_spans(doc, find_line_end, &search);
-    return give_id(WEFT_OK, &search.found);
+    return rich_conflicts_visit(search);
 }
 
 // A search for what names an agent's elements [first, end).
@@ -383,36 +325,22 @@ struct naming {
     uint64_t end;
 };
 
-static bool is_wanted(const struct naming *naming, struct weft_id id)
-{
-    return id.agent == naming->first.agent && id.seq >= naming->first.seq && id.seq < naming->end;
-}
-
 static bool put_note(void *context, const struct weft_rich_note *note)
 {
     struct naming *naming = context;
-    const struct weft_rich_value *own_end = weft_rich_values_find(note->values, "$last");
-    struct weft_id last = own_end && own_end->type == WEFT_RICH_REF ? own_end->ref : note->to.id;
-    bool is_mark = note->form == WEFT_NOTE_MARK;
-    if (note->in_force && (is_mark || note->form == WEFT_NOTE_SET) &&
-        (is_wanted(naming, note->from.id) || (is_mark && is_wanted(naming, last)))) {
+    if (note->in_force && note->form == WEFT_NOTE_SET &&
+        note->from.id.agent == naming->first.agent && note->from.id.seq == naming->first.seq) {
         put_id(&naming->out, note->id);
-        put_id(&naming->out, note->from.id);
-        put_u32(&naming->out, note->from.side == WEFT_AFTER);
-        put_id(&naming->out, is_mark ? last : WEFT_ID_ROOT);
         put_values(&naming->out, note->values);
     }
     return true;
 }
 
-/// Answer: for each SET and MARK in force that names one of an agent's elements [first, end): id |
-/// its subject or first element | u32 whether a mark begins after that | its last element | values.
-enum weft_status CORE_EXPORT(rich_notes)(const struct weft_doc *doc, uint64_t agent, uint64_t first,
-                                         uint64_t end);
-enum weft_status rich_notes(const struct weft_doc *doc, uint64_t agent, uint64_t first,
-                            uint64_t end)
+/// Answer: for each SET in force with this subject: id | values.
+enum weft_status CORE_EXPORT(rich_notes)(const struct weft_doc *doc, uint64_t agent, uint64_t seq);
+enum weft_status rich_notes(const struct weft_doc *doc, uint64_t agent, uint64_t seq)
 {
-    struct naming naming = {output_begin(doc), {agent, first}, end};
+    struct naming naming = {output_begin(doc), {agent, seq}, seq + 1};
     return output_end(&naming.out, weft_rich_notes(doc, put_note, &naming));
 }
 

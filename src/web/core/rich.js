@@ -30,10 +30,9 @@ import { canonicalJson } from "./json.js";
  */
 /** @typedef {{ first: string, length: number }} Run elements with consecutive ids */
 /**
- * A run that was deleted, and the copy of its first element. `until` is enum weft_rich_until.
- * @typedef {Run & { copy: string, until: string | null }} Move
+ * A run that was deleted, and the copy of its first element.
+ * @typedef {Run & { copy: string }} Move
  */
-/** @typedef {Move & { note: string, lamport: number }} RecordedMove */
 
 export const ROOT = "root";
 export const REFERENCES = new Set(["$parent", "$column", "$from", "$to"]);
@@ -45,7 +44,6 @@ const NODE_LINE = 2; // enum weft_rich_node_kind
 const RUN_NOTES = 3; // enum weft_run_kind
 const RUN_BYTES = 56; // of struct run in core_past.c
 const CHANGES = ["root", "element", "box", "marks", "comment", "move"];
-const UNTIL = [null, "next", "line"];
 const MOVE_WORDS = 9; // of struct weft_rich_move, which consists of 64-bit words
 const BLAME_BYTES = 28; // of put_blame() in core_past.c
 const [UNDELETE, DELETE_BACKWARD] = [2, 3]; // see rich_deletes()
@@ -173,10 +171,6 @@ class Reader {
   }
 
   /** Reads the lower half of a 64-bit word. */
-  word() {
-    return this.data.getUint32((this.at += 8) - 8, true);
-  }
-
   id() {
     const agent = this.data.getBigUint64((this.at += 16) - 16, true);
     const isShort = this.data.getUint32(this.at - 4, true) === 0;
@@ -215,10 +209,9 @@ class Reader {
 
   /**
    * A value of the wrong type for its key is left out.
-   * @param {boolean} removals whether such a key, and one that was removed, is there with `undefined`
    * @returns {Values}
    */
-  values(removals = false) {
+  values() {
     const values = Object.create(NO_KEYS);
     for (let count = this.number(); count > 0; count--) {
       const key = this.string();
@@ -226,7 +219,6 @@ class Reader {
       let value;
       if (type !== NONE) value = type === REF ? this.id() : JSON.parse(this.string());
       if ((type === REF) === REFERENCES.has(key) && (key !== "$type" || typeof value === "string")) values[key] = value;
-      else if (removals) values[key] = undefined;
     }
     return values;
   }
@@ -324,15 +316,6 @@ export class RichDocument {
   }
 
   /**
-   * The element at an index, which may be two units long.
-   * @param {number} index
-   */
-  charAt(index) {
-    const { doc } = this;
-    return this.read(index, doc.indexOfCursor({ ...doc.cursorAt(index, "before"), side: "after" }));
-  }
-
-  /**
    * The elements of a range.
    * @param {number} from
    * @param {number} to
@@ -347,53 +330,13 @@ export class RichDocument {
   }
 
   /**
-   * The latest copy of an element that was moved; otherwise the element.
-   * @param {string} id
-   */
-  follow(id) {
-    this.#call("rich_follow", ...parseId(id));
-    return formatId(this.core.number(0), this.core.number(1));
-  }
-
-  /**
-   * The same for a cursor.
+   * Moves a cursor to the latest copy of its element, if that was moved.
    * @param {Cursor} cursor
    * @returns {Cursor}
    */
   followCursor({ agent, seq, side }) {
     this.#call("rich_follow", agent, seq);
     return { agent: this.core.number(0), seq: this.core.number(1), side };
-  }
-
-  /**
-   * The Lamport time of an element or a note. It reads the whole log.
-   * @param {string} id
-   */
-  lamportOf(id) {
-    this.#call("rich_lamport", ...parseId(id));
-    return this.core.count(0);
-  }
-
-  /**
-   * What has been moved away from a range, or from its ends.
-   * @param {number} from
-   * @param {number} to
-   * @returns {RecordedMove[]}
-   */
-  moves(from, to) {
-    return this.#list(
-      (reader) => ({
-        first: reader.id(),
-        copy: reader.id(),
-        length: reader.word(),
-        until: UNTIL[reader.word()],
-        note: reader.id(),
-        lamport: reader.word(),
-      }),
-      "rich_moves",
-      position(from),
-      position(to - from),
-    );
   }
 
   /**
@@ -416,29 +359,11 @@ export class RichDocument {
   }
 
   /**
-   * The notes in force that format any of some elements, and perhaps a few more, in the order in which they arrived.
-   * `first` is the subject, or the first element of a mark. Only marks have a `last`. It reads all notes.
-   * @param {Run[]} runs
+   * The notes in force that set values of a subject, in the order in which they arrived. It reads all notes.
+   * @param {string} subject
    */
-  notesOn(runs) {
-    const read = (/** @type {Reader} */ reader) => ({
-      id: reader.id(),
-      first: reader.id(),
-      isAfter: reader.number() !== 0,
-      last: orNull(reader.id()),
-      values: reader.values(true),
-    });
-    return spansOf(runs).flatMap((span) => this.#list(read, "rich_notes", ...span));
-  }
-
-  /**
-   * The index of the first "\n" behind an element, even if that is deleted. It reads the whole text.
-   * @param {string} id
-   */
-  lineEnd(id) {
-    this.#call("rich_line_end", ...parseId(id));
-    const found = formatId(this.core.number(0), this.core.number(1));
-    return found === ROOT ? this.doc.length : this.indexOf(found);
+  notesOf(subject) {
+    return this.#list((reader) => ({ id: reader.id(), values: reader.values() }), "rich_notes", ...parseId(subject));
   }
 
   /** @param {string} id */
@@ -646,9 +571,9 @@ export class RichDocument {
         setData: (key, json) =>
           this.#callWithBytes("rich_set", writer, encodeValues([[key, json]], String), 0n, ROOT_SEQ),
         mark: (from, to, values) => this.#callWithValues("rich_mark", writer, values, ...cursor(from), ...cursor(to)),
-        move: ({ first, copy, length, until }) => {
+        move: ({ first, copy, length }) => {
           const words = new BigUint64Array(MOVE_WORDS);
-          words.set([...parseId(first), ...parseId(copy), BigInt(length), BigInt(UNTIL.indexOf(until))]);
+          words.set([...parseId(first), ...parseId(copy), BigInt(length)]);
           check(
             this.core.with([new Uint8Array(words.buffer)], ([at]) => this.doc.exports.rich_move(writer, at)),
             "move",

@@ -306,8 +306,7 @@ export class Binding {
   }
 
   // Gives lines their "\n" back if they are gone with the user's text in them, or through the user's undo. Then the
-  // plain text has these lines too. Others leave that to this user, who may move the text instead
-  // (client/rich/merges.js).
+  // plain text has these lines too. Others leave that to this user.
   #mendOwn(isUndo) {
     this.#refresh();
     const notes = this.#notes;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Recognizes that a change accepts or rejects a suggested replacement. Each of the two deletes one of its texts, so the
-// client has to know about them (client/rich/merges.js). Suggestions are the marks `insertion` and `deletion`, or
+// client has to know about them (client/rich/decisions.js). Suggestions are the marks `insertion` and `deletion`, or
 // attributes with these names for the break before a block.
 import { LINE, rangesOf } from "./pair.js";
 

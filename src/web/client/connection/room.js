@@ -22,7 +22,7 @@
 //     meet(clusters, person)  clusters: the node's cluster ids, its own first. person: the node's id for the user, or
 //                             null. Returns true if the local text belongs to another cluster, so the room must not
 //                             send it; null if it belongs to another person
-//     joined(empty, fresh), closed()   fresh: this device has never had any of the node's content
+//     joined(empty, fresh, version), closed()   fresh: this device has never had any of the node's content
 //     loading(loading)        whether the node is sending history
 //     synced(equal)           whether the node held exactly what is here, at a SYNC_POINT
 //     save()                  token and tokenVersion of the room changed: save them for the next JOIN
@@ -483,7 +483,7 @@ export class Room {
     this.#nodeVersion = current ? readVersion(this.#tokenVersion) : new Map([...this.#base, ...readVersion(version)]);
     if (token.length > 0) this.#token = token.slice();
     if (!(flags & UNSAVED)) this.#confirm();
-    this.host.joined(empty, empty || known === null);
+    this.host.joined(empty, empty || known === null, this.#nodeVersion);
     this.#retryMs = RETRY_MS;
     this.#allow(right || MANAGE);
     for (const orphan of this.orphans.values()) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Recognizes moved text. Editors move by deleting and inserting, at once or with a clipboard in between. So inserted
-// lines that equal lines which were just deleted count as their copies.
+// lines that equal lines which were just deleted count as their copies. Comments and carets follow a move, but no
+// client ever changes text because of one.
 
 /** @import { Move, Run } from "../../core/rich.js" */
 
@@ -11,6 +12,7 @@
 /** @typedef {{ text: string, id: string }} Insertion `id` is that of the first element */
 
 const CUTS_MAX = 8; // people tidy up between cutting and pasting
+const UNDOABLE_MAX = 64;
 const CUT_LENGTH_MIN = 3; // shorter text counts as moved only within one edit
 
 /**
@@ -61,50 +63,30 @@ function match(cut, copies, lengthMin) {
 }
 
 /** @returns {Move[]} */
-function movesOf({ runs, endsLine }, parts) {
-  const length = runs.reduce((sum, run) => sum + run.length, 0);
+function movesOf({ runs }, parts) {
   const moves = [];
   let index = 0;
   let offset = 0; // of runs[index]
-  parts.forEach(({ start, end, copy }, i) => {
+  for (const { start, end, copy } of parts) {
     for (let at = start; at < end;) {
       while (offset + runs[index].length <= at) offset += runs[index++].length;
-      const stop = Math.min(end, offset + runs[index].length);
-      const last = end === length && endsLine ? "line" : null;
-      moves.push({
-        first: idAfter(runs[index].first, at - offset),
-        length: stop - at,
-        copy: idAfter(copy, at - start),
-        until: stop < end || parts[i + 1]?.start === end ? "next" : last,
-      });
-      at = stop;
+      const length = Math.min(end, offset + runs[index].length) - at;
+      const move = { first: idAfter(runs[index].first, at - offset), length, copy: idAfter(copy, at - start) };
+      const last = moves.at(-1);
+      if (last && idAfter(last.first, last.length) === move.first && idAfter(last.copy, last.length) === move.copy)
+        last.length += length;
+      else moves.push(move);
+      at += length;
     }
-  });
-  return moves;
-}
-
-/**
- * Joins the neighbours among some moves that continue each other.
- * @param {Move[]} moves
- */
-export function joinMoves(moves) {
-  /** @type {Move[]} */
-  const joined = [];
-  for (const move of moves) {
-    const last = joined.at(-1);
-    const continues =
-      last?.until === "next" &&
-      idAfter(last.first, last.length) === move.first &&
-      idAfter(last.copy, last.length) === move.copy;
-    if (continues) Object.assign(last, { length: last.length + move.length, until: move.until });
-    else joined.push(move);
   }
-  return joined;
+  return moves;
 }
 
 export class Clipboard {
   /** @type {Cut[]} */
   #cuts = []; // of earlier edits, newest first
+  /** @type {Move[][]} */
+  #undoable = []; // the moves of the latest edits
 
   get isEmpty() {
     return this.#cuts.length === 0;
@@ -135,6 +117,23 @@ export class Clipboard {
       ...cuts.filter((cut) => isLeft(cut, cut.endsLine ? 0 : 1)),
       ...this.#cuts.filter((cut) => isLeft(cut, CUT_LENGTH_MIN)),
     ].slice(0, CUTS_MAX);
-    return joinMoves(moves.flat());
+    const all = moves.flat();
+    if (all.length > 0) this.#undoable = [...this.#undoable.slice(1 - UNDOABLE_MAX), all];
+    return all;
+  }
+
+  /**
+   * Undoing a move is a move back, which comments and carets follow. Returns those that are due after an undo.
+   * @param {(id: string) => boolean} isVisible
+   */
+  findUndoneMoves(isVisible) {
+    // A single element may be a "\n" that has stayed for somebody else's text.
+    const isShown = (moves, end) => {
+      const longest = moves.reduce((a, b) => (b.length >= a.length ? b : a));
+      return isVisible(idAfter(longest[end], longest.length - 1));
+    };
+    const undone = this.#undoable.filter((moves) => isShown(moves, "first") && !isShown(moves, "copy"));
+    this.#undoable = this.#undoable.filter((moves) => !undone.includes(moves));
+    return undone.flat().map(({ first, length, copy }) => ({ first: copy, length, copy: first }));
   }
 }

@@ -3,7 +3,7 @@
 // This is the interface between the client and bindings/prosemirror; applications use rich.js instead.
 import { canonicalJson } from "../../core/json.js";
 import { REFERENCES, RichDocument } from "../../core/rich.js";
-import { Merges } from "./merges.js";
+import { Decisions } from "./decisions.js";
 import { Clipboard } from "./moves.js";
 
 /** @import { Cursor, Document, Patch } from "../../core/core.js" */
@@ -18,7 +18,7 @@ import { Clipboard } from "./moves.js";
  * @property {(call: () => Patch[] | null, kind?: "comment") => void} edit makes `call` an edit
  * @property {(delta: Uint8Array) => void} addInitial adds initial content
  * @property {() => boolean} mayWrite
- * @property {() => bigint[]} editors returns the agents whose edits on this device are not saved by a node yet
+ * @property {(agent: bigint) => boolean} isOwn whether an agent has edited on this device, as far as this page knows
  */
 
 /**
@@ -133,7 +133,7 @@ export class Notes {
   #changedKeys = new Set(); // of #data, since the last event
   /** @type {Set<Watcher>} */
   #watchers = new Set();
-  #merges;
+  #decisions;
   #clipboard = new Clipboard();
   /** @type {Edit | null} */
   #pending = null; // during edit(): what the core gets after all edits of the text
@@ -145,7 +145,8 @@ export class Notes {
   constructor(document, host) {
     this.#document = document;
     this.#host = host;
-    this.#merges = new Merges(document, host, this);
+    this.#decisions = new Decisions(document, host, this);
+    document.on("change", ({ origin }) => origin === "undo" && this.#recordUndoneMoves());
     this.#reported = this.core;
     this.#changedKeys.clear();
   }
@@ -159,7 +160,7 @@ export class Notes {
       const entries = new Map(this.#core.data());
       for (const key of this.#data.keys()) entries.set(key, entries.get(key));
       this.#updateData(entries);
-      this.#merges.reset();
+      this.#decisions.reset();
       this.#clipboard = new Clipboard();
       this.reset();
     }
@@ -187,8 +188,8 @@ export class Notes {
   structure = () => this.core.structure();
   /** @type {RichDocument["axis"]} */
   axis = (table, shape) => (this.#isNew(table) ? [] : this.core.axis(table, shape));
-  /** @type {Merges["isOwn"]} */
-  isOwn = (id) => this.#merges.isOwn(id);
+  /** @type {(id: string) => boolean} whether an element or a note was written on this device */
+  isOwn = (id) => this.#host.isOwn(BigInt(`0x${id.split(".")[0]}`));
 
   /**
    * During edit(), this is the only method that sees the pending notes.
@@ -275,9 +276,8 @@ export class Notes {
    * insert afterwards.
    * @param {number} index
    * @param {number} length
-   * @param {boolean} isPart whether it is only a part of its line, even if the rest of that is deleted
    */
-  delete(index, length, isPart = false) {
+  delete(index, length) {
     const end = index + length;
     if (this.core.isRich()) {
       const text = this.read(index, end);
@@ -289,7 +289,7 @@ export class Notes {
         if (endsLine) this.set(line.id, { $gone: true });
         else this.#editing.joins.push(line.id);
       }
-      this.#editing.cuts.push({ text, runs: this.core.runs(index, end), endsLine: endsLine && !isPart });
+      this.#editing.cuts.push({ text, runs: this.core.runs(index, end), endsLine });
     }
     this.#document.text.delete(index, length);
   }
@@ -299,7 +299,12 @@ export class Notes {
     if (cuts.length + insertions.length === 0) return;
     const moves = this.#clipboard.findMoves(cuts, insertions, (id) => this.core.isVisible(id));
     for (const move of moves) this.move(move);
-    if (moves.length > 0) this.#merges.moved(moves);
+  }
+
+  #recordUndoneMoves() {
+    const { core } = this;
+    const moves = this.#clipboard.findUndoneMoves((id) => core.isVisible(id));
+    if (moves.length > 0) this.#document.undo.ignore(() => this.edit(() => moves.forEach((move) => this.move(move))));
   }
 
   /**
@@ -338,21 +343,6 @@ export class Notes {
   }
 
   /**
-   * Gives a range exactly these marks. They do not grow.
-   * @param {number} from
-   * @param {number} to
-   * @param {Values} wanted
-   */
-  setMarks(from, to, wanted) {
-    for (const { start, end, marks } of this.marks(from, to)) {
-      for (const key of Object.keys({ ...marks, ...wanted })) {
-        const isSame = key in marks && key in wanted && canonicalJson(marks[key]) === canonicalJson(wanted[key]);
-        if (!isSame) this.mark(key, wanted[key], start, "before", end, "after");
-      }
-    }
-  }
-
-  /**
    * Records a move that insert() and delete() cannot recognize.
    * @param {Move} move
    */
@@ -366,7 +356,7 @@ export class Notes {
    * @param {boolean} accepted
    */
   decide(ranges, accepted) {
-    this.#merges.decided(
+    this.#decisions.record(
       ranges.flatMap(({ index, size }) => this.core.runs(index, index + size)),
       accepted,
     );
@@ -451,7 +441,7 @@ export class Notes {
     for (const { entries } of notes) this.#updateData(entries);
     const keys = [...this.#changedKeys];
     this.#changedKeys.clear();
-    this.#merges.changed(notes);
+    this.#decisions.changed(notes);
     const has = (wanted) => replaced || notes.some(({ kind }) => kind === wanted);
     if (replaced || edits.length > 0 || notes.some(({ kind }) => kind !== "comment")) {
       for (const watcher of this.#watchers) watcher.add(edits, notes);

@@ -17,6 +17,8 @@ export class Ledger {
   level;
   /** @type {(Edits & { id: number, level: number })[]} */
   entries = []; // oldest first; the id is that of an entry's first edit
+  /** @type {Set<bigint>} */
+  agents = new Set(); // all that have ever had an entry
   ids = 0;
   reached = 0; // the level that all edits have reached
   /** @type {Vector} */
@@ -31,6 +33,7 @@ export class Ledger {
   add({ agent, end, at, edits }) {
     const last = this.entries.at(-1);
     const isFull = this.entries.length >= APART_MAX;
+    this.agents.add(agent);
     this.ids++;
     if (isFull && last?.agent === agent && last.level === NOWHERE) {
       last.end = end;
@@ -109,6 +112,16 @@ export class Ledger {
    */
   hasReached(level, id) {
     return this.entries.every((entry) => entry.id > id || entry.level >= level);
+  }
+
+  /**
+   * Whether a node has acked an agent's edits below a seq, at any level.
+   * @param {bigint} agent
+   * @param {bigint} end
+   */
+  isReceived(agent, end) {
+    const entry = this.entries.find((each) => each.agent === agent && each.level === NOWHERE);
+    return entry === undefined || entry.end > end;
   }
 
   /** The entries that no node has on disk. They are saved, so that they still count as pending after a restart. */

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: MIT
+// Reports where this device's edits have collided with other people's. It only reads.
+//
+// The core finds the conflicts between two versions. This file decides which two versions have met:
+//
+//     after joining      the node's version says which own edits it lacks, so nobody in its history has seen those
+//     while connected    the Lamport time of an edit proves that its author had not seen some own edits; further edits
+//                        count as well until the node has acked those
+//
+// So people who take turns never get a conflict. See docs/decisions/0230-conflicts-are-shown.md.
+import { readVersion, writeVersion } from "./versions.js";
+
+/** @import { Document } from "../core/core.js" */
+/** @import { Replica } from "./replica.js" */
+/** @import { WeftDocument } from "./types.js" */
+/** @import { Vector } from "./versions.js" */
+
+/**
+ * Edits that have crossed on the way: the agent's atoms [seq, end), and what has followed the first `since` atoms.
+ * @typedef {{ doc: Document, agent: bigint, seq: bigint, end: bigint, since: bigint }} Crossing
+ */
+
+/** @typedef {[ours: Uint8Array, theirs: Uint8Array]} Merge the two versions that have met */
+
+/** Watches one replica. */
+export class Conflicts {
+  #document;
+  #replica;
+  /** @type {Vector | null} */
+  #unsent = null; // until the node's history is here: where the own edits begin that the node lacked
+  /** @type {Merge | null} */
+  lastMerge = null;
+  /** @type {Merge[]} */
+  due = []; // made while the document was closed (closed.js); they are searched when their edits are here
+  /** @type {Crossing | null} */
+  #crossing = null;
+  /** @type {Set<string>} */
+  #reported = new Set(); // the conflicts of the last merge, as JSON; it is searched again as more edits arrive
+
+  /**
+   * @param {WeftDocument} document
+   * @param {Replica} replica
+   */
+  constructor(document, replica) {
+    this.#document = document;
+    this.#replica = replica;
+  }
+
+  /** @param {Vector} version the node's */
+  joined(version) {
+    const { ledger, tabEdits } = this.#replica;
+    this.#crossing = null;
+    this.#unsent ??= new Map(); // an earlier connection may have sent our edits, and ended before the history came
+    for (const { agent, end } of [...ledger.waiting(), ...tabEdits]) {
+      const next = version.get(agent) ?? 0n;
+      if (next < end && !this.#unsent.has(agent)) this.#unsent.set(agent, next);
+    }
+  }
+
+  /** The node's history is complete. */
+  synced() {
+    this.#unsent = null;
+    for (const merge of this.due.splice(0)) {
+      try {
+        this.#search(merge);
+      } catch {
+        // the saved versions are damaged, or the node has lost those edits
+      }
+    }
+  }
+
+  /** @param {() => void} apply applies edits from a node */
+  watch(apply) {
+    const { doc } = this.#replica;
+    const unsent = this.#unsent;
+    const ours = unsent?.size ? doc.version() : null;
+    const since = doc.atoms;
+    apply();
+    if (doc.atoms === since) return;
+    if (unsent === null) this.#checkCrossing(since);
+    else if (ours !== null) this.#search([ours, writeVersion(new Map([...readVersion(doc.version()), ...unsent]))]);
+  }
+
+  /** The replica has moved to the complete core, which also finds the conflicts of moves. */
+  searchAgain() {
+    if (this.lastMerge !== null) this.#search(this.lastMerge);
+  }
+
+  #checkCrossing(since) {
+    const { doc, agent, ledger } = this.#replica;
+    const end = doc.nextSeq(agent);
+    if (end === 0n) return;
+    const seq = doc.firstUnseen(since, agent);
+    const last = this.#crossing;
+    const continues =
+      last?.doc === doc &&
+      last.agent === agent &&
+      ((seq < end && end === last.end) || !ledger.isReceived(agent, last.end));
+    if (!continues) this.#crossing = seq < end ? { doc, agent, seq, end, since } : null;
+    const versions = this.#crossing && doc.crossedVersions(this.#crossing);
+    if (versions) this.#search(versions);
+  }
+
+  /** @param {Merge} versions */
+  #search(versions) {
+    const document = this.#document;
+    const cursorsOf = ({ index, length }) => [
+      document.cursor(index, length > 0 ? "before" : "after"),
+      document.cursor(index + length, "after"),
+    ];
+    const found = this.#replica.doc
+      .conflicts(...versions)
+      .map((conflict) => ({ ...conflict, ranges: conflict.ranges.map(cursorsOf) }));
+    const keys = found.map((conflict) => JSON.stringify(conflict));
+    const fresh = found.filter((_, i) => !this.#reported.has(keys[i]));
+    this.lastMerge = versions;
+    this.#reported = new Set(keys);
+    if (fresh.length > 0) queueMicrotask(() => this.#report(fresh)); // editors show the change first
+  }
+
+  #report(found) {
+    const document = this.#document;
+    const rangeOf = (cursors) => {
+      const [index, end] = cursors.map((cursor) => document.position(cursor));
+      return index === null || end === null ? [] : [{ index, length: end - index }];
+    };
+    const conflicts = found
+      .map((conflict) => ({ ...conflict, ranges: conflict.ranges.flatMap(rangeOf) }))
+      .filter(({ ranges }) => ranges.length > 0);
+    const ranges = conflicts.flatMap((conflict) => conflict.ranges).sort((a, b) => a.index - b.index);
+    if (conflicts.length > 0) document.emit("conflict", { ranges, conflicts });
+  }
+}
