@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# Tests the browser side in Chromium, driven by playwright-core; skipped if either is missing. ./dev test runs three
+# Tests the browser side in Chromium, driven by playwright-core; skipped if either is missing. ./dev test runs four
 # programs in the headless shell, and ./dev test full the others in the whole browser. ./dev test release also runs the
 # suites `bindings` and `page` in other browsers.
 chromium = find_program('chromium-headless-shell', 'chromium', required: false)
@@ -8,9 +8,10 @@ if web_found and chromium.found()
     'WEFT_BINARY': weft_binary.full_path(),
     'WEFT_CORE': core_modules['weft_core'].full_path(),
   }
-  browser_first_tier = ['client', 'bindings_codemirror', 'editor_tools']
+  browser_first_tier = ['client', 'bindings_codemirror', 'editor_tools', 'editor_alone']
   browser_page = ['editor_rich', 'editor_images', 'editor_review', 'editor_list', 'editor_titles', 'editor_team']
-  foreach name : ['editor', 'editor_rich', 'editor_tools', 'editor_offline', 'editor_documents', 'client', 'cluster',
+  foreach name : ['editor_alone', 'editor_conflicts',
+      'editor', 'editor_rich', 'editor_tools', 'editor_offline', 'editor_documents', 'client', 'cluster',
       'bindings_textarea', 'bindings_monaco', 'bindings_codemirror', 'bindings_tiptap', 'login', 'random',
       'surroundings', 'editor_list', 'editor_titles', 'editor_review', 'editor_images', 'editor_import', 'editor_team',
       'shards']

@@ -3,7 +3,9 @@
 //
 //     WEFT_BINARY=build/weft node tests/browser/pictures.mjs
 import { fileURLToPath } from "node:url";
-import { becomes, colleague, create, leave, node, PHONE, ready, runWithTeam, select, weft } from "./support/team.mjs";
+import {
+  becomes, colleague, create, leave, node, PHONE, ready, runWithTeam, select, setOffline, weft,
+} from "./support/team.mjs";
 
 const NAME = "Room booking";
 const MARKDOWN = `From March, members book rooms **online** instead of on the paper list.
@@ -96,4 +98,22 @@ async function takePictures() {
   await leave(anna, berta);
 }
 
-await runWithTeam([takePictures]);
+async function takeConflict() {
+  await create("Rooms for March", MARKDOWN);
+  const [anna, berta] = await Promise.all(["Anna", "Berta"].map((name) =>
+    colleague(name, "write", "Rooms for March").then(ready)));
+  await setOffline(berta, true);
+  for (const [page, price] of [[anna, "150"], [berta, "125"]]) {
+    await select(page, "120");
+    await page.keyboard.type(price);
+  }
+  await setOffline(berta, false);
+  await anna.waitForSelector(".conflict-details");
+  await leave(berta);
+  await anna.setViewportSize({ width: 1280, height: 720 });
+  await anna.waitForSelector(".weft-caret", { state: "detached" });
+  await take(anna, "conflict-light");
+  await leave(anna);
+}
+
+await runWithTeam([takePictures, takeConflict]);

@@ -11,6 +11,7 @@ import { remember, remembered, storageKey } from "../shell/dom.js";
  * @typedef {object} Memory
  * @property {Mode} [mode]
  * @property {Draft[]} [drafts]
+ * @property {import("./conflicts.js").SavedConflict[]} [conflicts] that the user has not dismissed yet
  * @property {boolean} [starred]
  * @property {number} [leftMs] when the user last had the document on screen, by the clock of the nodes
  */
@@ -24,7 +25,7 @@ export const allMemories = () => new Map(remembered("documents", []));
 export const memoryOf = (name) => allMemories().get(name) ?? {};
 
 /**
- * Changes some of what is remembered about a document. Stars and unsent comments are never forgotten.
+ * Changes some of what is remembered about a document. Stars, unsent comments and conflicts are never forgotten.
  * @param {string} name
  * @param {Memory} changes
  */
@@ -32,9 +33,24 @@ export function updateMemory(name, changes) {
   const all = allMemories();
   const memory = { ...all.get(name), ...changes };
   all.delete(name);
-  const [oldest] = [...all].find(([, { starred, drafts = [] }]) => !starred && drafts.length === 0) ?? [];
+  const [oldest] =
+    [...all].find(([, { starred, conflicts, drafts = [] }]) => !starred && !conflicts && drafts.length === 0) ?? [];
   if (all.size >= DOCUMENTS_MAX && oldest !== undefined) all.delete(oldest);
   remember("documents", [...all.set(name, memory)]);
+}
+
+/**
+ * Calls a listener when another tab changes one thing that is remembered. Returns a function that removes it.
+ * @param {string} name
+ * @param {keyof Memory} field
+ * @param {() => void} listener
+ */
+export function watchMemory(name, field, listener) {
+  const read = (json) => JSON.stringify(new Map(JSON.parse(json)).get(name)?.[field]);
+  const compare = (/** @type {StorageEvent} */ { key, oldValue, newValue }) =>
+    key === storageKey("documents") && read(oldValue) !== read(newValue) && listener();
+  addEventListener("storage", compare);
+  return () => removeEventListener("storage", compare);
 }
 
 /**

@@ -36,12 +36,13 @@ const marks = StateField.define({
   provide: (field) => EditorView.decorations.from(field),
 });
 
-// ranges: [{ index, length, attributes }], in order.
-function markRanges(view, ranges) {
+// Replaces the marks of one kind. ranges: [{ index, length, attributes }].
+function markRanges(view, ranges, kind = "") {
   const made = ranges
     .filter(({ length }) => length > 0)
-    .map(({ index, length, attributes }) => Decoration.mark({ attributes }).range(index, index + length));
-  view.dispatch({ effects: setMarks.of(Decoration.set(made)) });
+    .map(({ index, length, attributes }) => Decoration.mark({ attributes, kind }).range(index, index + length));
+  const filter = (from, to, { spec }) => spec.kind !== kind;
+  view.dispatch({ effects: setMarks.of(view.state.field(marks).update({ filter, add: made, sort: true })) });
 }
 
 // CodeMirror's search lacks this message.
@@ -221,17 +222,19 @@ export class Editor extends Text {
   }
 
   /**
-   * Highlights ranges of the document's text, instead of those so far.
-   * @param {{ index: number, length: number }[]} ranges
+   * Highlights ranges of the document's text, instead of the earlier ones of that kind.
+   * @param {{ index: number, length: number, isCurrent?: boolean }[]} ranges
+   * @param {"merged" | "conflict"} kind
    */
-  highlight(ranges) {
+  highlight(ranges, kind = "merged") {
     catchUp(this.view);
     markRanges(
       this.view,
-      ranges.map(({ index, length }) => {
+      ranges.map(({ index, length, isCurrent }) => {
         const [from, to] = [index, index + length].map((position) => shownAt(this.view, position));
-        return { index: from, length: to - from, attributes: { class: "merged" } };
+        return { index: from, length: to - from, attributes: { class: isCurrent ? `${kind} current-place` : kind } };
       }),
+      kind,
     );
   }
 
@@ -242,7 +245,9 @@ export class Editor extends Text {
   goToHighlight(number) {
     const { state } = this.view;
     const starts = [];
-    state.field(marks).between(0, state.doc.length, (from) => void starts.push(from));
+    state.field(marks).between(0, state.doc.length, (from, to, { spec }) => {
+      if (spec.kind === "merged") starts.push(from);
+    });
     if (starts.length > 0) this.#select(starts[number % starts.length]);
   }
 

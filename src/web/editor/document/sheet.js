@@ -8,6 +8,7 @@ import { watchSockets } from "../shell/blocked.js";
 import { $, element } from "../shell/dom.js";
 import { download } from "../shell/download.js";
 import { caughtUp, findEarly, removeEarly } from "../shell/early_text.js";
+import { recordConflicts, showConflicts } from "./conflicts.js";
 import { Heading } from "./heading.js";
 import { isUnwritten, kindOf, loaded, loadKind } from "./kinds.js";
 import { promptForName, me, postponeQuestion, pickFreeColor } from "../account/me.js";
@@ -24,7 +25,7 @@ import { setTrashed } from "../shell/trash.js";
 import { isUnsafe, closeWhenSent } from "../shell/unsent.js";
 import { Viewer } from "./viewer.js";
 import { adviceOn, BLOCKED, isDangerous, remedyFor } from "../shell/words.js";
-import { savedPlace, savePlace, updateMemory } from "./memory.js";
+import { savedPlace, savePlace, updateMemory, watchMemory } from "./memory.js";
 import { nodeTime } from "../shell/nodes.js";
 
 /** @import { Copy, Other, WeftError } from "../../client/index.js" */
@@ -60,6 +61,7 @@ export class Sheet {
   caret = Infinity; // where it was before the text was deleted
   blocked = false; // see BLOCKED
   match = takeMatch();
+  lacksConflicts = false; // another tab, or this one before a reload, has found some in edits that are not here yet
   isClosed = false;
 
   /**
@@ -71,6 +73,7 @@ export class Sheet {
    */
   constructor(name, { urls, count, offline }) {
     const doc = connect(urls, name, { replicas: count, author: me.author, connect: !offline, ...credentialsFor(name) });
+    recordConflicts(doc);
     this.name = name;
     this.doc = doc;
     if (findEarly() === null) $("sheet").dataset.kind = isRandomName(name) ? "rich" : ""; // a guess, for now
@@ -83,7 +86,7 @@ export class Sheet {
       restore: (copy, caret) => this.restoreCopy(copy, caret),
       replaced: () => {
         // These refer to the old text.
-        for (const kind of ["restored", "gone_back", "merged", "there"]) removeNotice(kind);
+        for (const kind of ["restored", "gone_back", "merged", "conflict", "there"]) removeNotice(kind);
         this.showPast(false); // it shows the old document's history
       },
     });
@@ -109,6 +112,9 @@ export class Sheet {
       watchSockets(doc, (blocked) => this.onBlocked(blocked)),
       doc.on("presence", (others) => this.onPresence(others)),
       doc.on("error", (error) => this.onError(error)),
+      doc.on("conflict", () => this.updateConflicts()),
+      watchMemory(name, "conflicts", () => this.updateConflicts()),
+      doc.on("synced", (synced) => synced && this.lacksConflicts && this.updateConflicts()),
       doc.on("merged", async (merged) => {
         await this.opened;
         await this.begun;
@@ -162,6 +168,11 @@ export class Sheet {
       editor.dom.addEventListener(event, () => editor.highlight([]), { once: true });
   }
 
+  async updateConflicts() {
+    await this.begun;
+    if (this.editor !== null && !this.isClosed) this.lacksConflicts = !showConflicts(this.doc, this.editor);
+  }
+
   followKind() {
     const { doc, editor, isClosed } = this;
     if (!isClosed && !doc.destroyed && editor !== null && editor.kind !== kindOf(doc)) this.begin();
@@ -195,6 +206,7 @@ export class Sheet {
     this.updateAccess();
     if (writes) editor.focus();
     await null; // the rich editor fills itself in a microtask
+    this.updateConflicts();
     if (place !== null) editor.scrollTo(place);
     if (writes || hadFocus || (matchMedia("(pointer: fine)").matches && !this.heading.hasFocus)) editor.focus();
   }

@@ -232,20 +232,30 @@ export class Editor extends Text {
     this.#select(positions(this.editor.state)(index) ?? 0);
   }
 
-  /** @param {{ index: number, length: number }[]} ranges */
-  highlight(ranges) {
+  /**
+   * Highlights ranges of the document's text, instead of the earlier ones of that kind.
+   * @param {{ index: number, length: number, isCurrent?: boolean }[]} ranges
+   * @param {"merged" | "conflict"} kind
+   */
+  highlight(ranges, kind = "merged") {
     const positionOf = positions(this.editor.state);
-    this.setMarks(
-      ranges.flatMap(({ index, length }) => {
-        const [from, to] = [index, index + length].map(positionOf);
-        return from !== null && to !== null && from < to ? [Decoration.inline(from, to, { class: "merged" })] : [];
-      }),
-    );
+    const added = ranges.flatMap(({ index, length, isCurrent }) => {
+      const [from, to] = [index, index + length].map(positionOf);
+      const attributes = { class: isCurrent ? `${kind} current-place` : kind };
+      return from !== null && to !== null && from < to ? [Decoration.inline(from, to, attributes, { kind })] : [];
+    });
+    this.setMarks([...this.#highlights.filter(({ spec }) => spec.kind !== kind), ...added]);
+  }
+
+  get #highlights() {
+    return marks.getState(this.editor.state)?.find() ?? [];
   }
 
   /** @param {number} number */
   goToHighlight(number) {
-    const starts = (marks.getState(this.editor.state)?.find() ?? []).map(({ from }) => from).sort((a, b) => a - b);
+    const starts = this.#highlights
+      .flatMap(({ from, spec }) => (spec.kind === "merged" ? from : []))
+      .sort((a, b) => a - b);
     if (starts.length > 0) this.#select(starts[number % starts.length]);
   }
 

@@ -10,10 +10,13 @@ const SHOWN_MS = 8000;
 /** @type {Map<string, HTMLElement>} the cards, by kind */
 const shown = new Map();
 
-/** @param {string} kind */
+/**
+ * Returns whether there was one.
+ * @param {string} kind
+ */
 export function removeNotice(kind) {
   shown.get(kind)?.remove();
-  shown.delete(kind);
+  return shown.delete(kind);
 }
 
 // Closes a card after a while, unless it is hovered or has the focus.
@@ -25,16 +28,17 @@ function expire(card, close) {
 }
 
 /**
- * Shows a notice, replacing any earlier one of the same kind.
+ * Shows a notice, replacing any earlier one of the same kind. Returns its card.
  *
  * @param {string} kind
  * @param {string} text
  * @param {object} [options]
  * @param {"" | "bad"} [options.tone] "bad" if something may be lost; screen readers then announce it at once
+ * @param {HTMLElement} [options.details] shown below the text
  * @param {Actions} [options.actions]
  * @param {() => void} [options.done] called when the notice is dismissed
  */
-export function notice(kind, text, { tone = "", actions = {}, done = () => {} } = {}) {
+export function notice(kind, text, { tone = "", details, actions = {}, done = () => {} } = {}) {
   const close = () => {
     removeNotice(kind);
     done();
@@ -49,11 +53,13 @@ export function notice(kind, text, { tone = "", actions = {}, done = () => {} } 
     ...buttons,
     element("button", { type: "button", className: "icon", "aria-label": "Dismiss", onclick: close }, "✕"),
   );
+  if (details) card.append(details);
   if (tone === "bad") card.setAttribute("role", "alert");
   removeNotice(kind);
   shown.set(kind, card);
   $("notices").append(card);
   if (buttons.length === 0 && tone !== "bad") expire(card, close);
+  return card;
 }
 
 export function clearNotices() {
