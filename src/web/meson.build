@@ -18,7 +18,8 @@ if web_found
     input: ['bundle.mjs', core_modules['weft_core'], core_modules['weft_core_full']],
     output: ['web_assets.c', 'web_assets.bin'],
     depfile: 'web_assets.d',
-    command: [web_node, '@INPUT0@', '@OUTPUT0@', '@OUTPUT1@', '@DEPFILE@', '@INPUT1@', '@INPUT2@'])
+    command: [web_node, '@INPUT0@', '@OUTPUT0@', '@OUTPUT1@', '@DEPFILE@', '@INPUT1@', '@INPUT2@',
+      get_option('optimization')])
   web_sources = web_assets[0]
 
   # The npm package. Its types need tsc, which is a development dependency, so the program does not depend on it.
