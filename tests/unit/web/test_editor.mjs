@@ -9,7 +9,7 @@ import { changesOf } from "../../../src/web/editor/history/changes.js";
 import { colorOf, COLORS, colorsOf } from "../../../src/web/editor/shell/colors.js";
 import { restoreCopy } from "../../../src/web/editor/document/restore_copy.js";
 import {
-  adviceOn, ago, clock, day, mergedWords, moment, describeSaving, validateName,
+  adviceOn, ago, clock, day, mergedWords, moment, describeSaving, isDangerous, remedyFor, validateName,
 } from "../../../src/web/editor/shell/words.js";
 
 const now = new Date(2026, 4, 12, 9, 30).getTime(), earlier = new Date(2026, 4, 12, 9, 14).getTime();
@@ -82,6 +82,25 @@ function offlineShowsAtOnceAndDelaysOnlyWhenLongerThanUsual() {
   expect(patience.ms < least + 100, "it became a quick one");
   save(now, now + 3600000);
   expect(patience.ms < least + 100, "an outage is not what is usual");
+}
+
+function everyDocumentedErrorHasFittingAdvice() {
+  const read = (page) => readFileSync(new URL(`../../../docs/${page}`, import.meta.url), "utf8");
+  const errors = [...read("reference/wire-protocol.md").matchAll(/^\| (4[45]\d\d) \| (\w+) \|/gm)]
+    .map(([, code, reason]) => ({ reason, permanent: code < 4500 }));
+  assert(errors.length >= 24);
+  errors.push(...["signed_out", "wrong_user", "expired", "bad_url"].map((reason) => ({ reason, permanent: true })));
+  const fitting = { bad_request: /Reload/, bad_url: /Reload/, sharded: /Reload/, unauthorized: /access/,
+    no_document: /doesn't exist/, too_large: /size limit/, newer_format: /newer version/, too_many: /busy/,
+    upgrade_required: /new version/, storage_full: /full/, quarantined: /another server/, signed_out: /signed out/,
+    wrong_user: /Someone else/, expired: /sign in again/ };
+  for (const error of errors) {
+    const advice = adviceOn(error) ?? "";
+    assert.match(advice, fitting[error.reason] ?? /^$/, error.reason);
+    assert(!isDangerous(error), error.reason);
+    assert(!/Reload/.test(advice) || remedyFor(error) === "Reload", error.reason);
+  }
+  assert(isDangerous({ reason: "broken", permanent: true }) && isDangerous({ reason: "not_saved" }));
 }
 
 function errorsSayWhatToDoOrNothing() {
@@ -203,7 +222,7 @@ await run([theStatusShowsHowManyNodesConfirmedTheEdits, theStatusNeverClaimsASav
   oneWordSaysWhetherEditsAreSaved, pendingEditsAreCountedAndDated,
   listsSayHowLongAgoSomethingWas,
   offlineShowsAtOnceAndDelaysOnlyWhenLongerThanUsual,
-  errorsSayWhatToDoOrNothing, theEditorAcceptsAnyNameThatANodeAccepts,
+  everyDocumentedErrorHasFittingAdvice, errorsSayWhatToDoOrNothing, theEditorAcceptsAnyNameThatANodeAccepts,
   pastDatesAreWordedNaturally,
   changesAreMarkedAsAPersonWouldMakeThem, guestsShareTheColoursEvenly,
   anAuthorHasTheSameColourForEverybody, aRestoreWhoseAnswerWasLostIsNotAppliedTwice,
