@@ -83,10 +83,10 @@ async function someoneInManyGroupsSignsInAndStaysSignedIn() {
   await page.waitForSelector("#share_wrong:has-text('ends in an asterisk'), #share_view:enabled");
   expect(await page.isDisabled("#share_view"), "she would share all documents");
 
-  const followed = page.waitForResponse(/v1\/changes/);
+  const listed = page.waitForResponse(/v1\/docs\?/);
   await page.goto(node.origin);
-  expect(!(await followed).url().includes("pass="), "proxies would log her token");
-  expect((await followed).ok(), "the list does not follow changes");
+  expect(!(await listed).url().includes("pass="), "proxies would log her token");
+  expect((await listed).ok(), "she gets no list");
   await page.goto(address);
   await page.waitForSelector("[contenteditable=true]");
 

@@ -41,8 +41,11 @@ export function explainAccount() {
   );
 }
 
-/** Updates the account's controls in the menu, the list of documents, and the message that replaces a document. */
-export async function showAccount() {
+/**
+ * Updates the account's controls in the menu, the list of documents, and the message that replaces a document.
+ * @param {Promise<void>} [urgent] requests that go first
+ */
+export async function showAccount(urgent) {
   const show = () => {
     const name = myName();
     const isKnown = name !== null || signedIn() !== null;
@@ -62,12 +65,14 @@ export async function showAccount() {
   };
   show(); // at once, because the node may be down
   await entered;
-  login = await hasLogin();
+  show();
+  await urgent;
+  login = signedIn() !== null || (await hasLogin());
   show();
 }
 
 export function initAccount() {
-  $("menu").addEventListener("click", showAccount);
+  $("menu").addEventListener("click", () => showAccount());
   for (const button of queryAll(document, ".sign_in")) button.addEventListener("click", enter);
   for (const button of queryAll(document, ".sign_out")) button.addEventListener("click", leave);
 }

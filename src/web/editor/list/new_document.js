@@ -4,7 +4,7 @@ import { connect } from "../../client/index.js";
 import { go } from "../shell/address.js";
 import { remember, remembered } from "../shell/dom.js";
 import { me } from "../account/me.js";
-import { isRefusal, nodes, requestAny } from "../shell/nodes.js";
+import { isRefusal, nodes, requestAccess } from "../shell/nodes.js";
 import { notice } from "../shell/notices.js";
 import { credentialsFor, writablePattern } from "../account/passes.js";
 import { randomName } from "../shell/titles.js";
@@ -21,7 +21,7 @@ async function findPattern() {
   const linked = writablePattern();
   if (linked !== null || remembered("offline", false)) return linked ?? last;
   try {
-    const { right, writable = null } = await requestAny("v1/access/*");
+    const { right, writable = null } = await requestAccess();
     const pattern = right === "write" || right === "manage" ? "*" : writable;
     remember("writable", pattern);
     return pattern;

@@ -4,8 +4,8 @@
 import { checked } from "../../client/list.js";
 import { ownNode } from "./address.js";
 import { remember, remembered } from "./dom.js";
-import { signIn } from "../account/login.js";
-import { authorization, entered } from "../account/passes.js";
+import { signedIn, signIn } from "../account/login.js";
+import { authorization, entered, hasPasses } from "../account/passes.js";
 
 const REQUEST_MS = 5000;
 const PATIENCE_MS = 300; // if nodes are remembered
@@ -24,7 +24,8 @@ async function request() {
   await entered;
   const get = () => fetch("v1/cluster/members", { signal: AbortSignal.timeout?.(REQUEST_MS) });
   let response = await get();
-  if (response.status === 401) response = await get(); // the first was preloaded, perhaps before there was a cookie
+  // The first was preloaded, perhaps before there was a cookie.
+  if (response.status === 401 && (hasPasses() || signedIn())) response = await get();
   if (response.status === 401) await signIn();
   const skew = Date.parse(response.headers.get("Date") ?? "") - Date.now();
   if (Math.abs(skew) > SKEW_MS) skewMs = skew;
@@ -36,10 +37,11 @@ async function request() {
   remember("nodes", known);
 }
 
-const requested = request().catch(() => {}); // on page load; the node may be down
+/** @type {Promise<void> | null} */
+let requested = null;
 
 /**
- * Whether an error of requestAny() means that the user has no access.
+ * Whether an error of fetchAny() means that the user has no access.
  * @param {{ status?: number }} error
  */
 export const isRefusal = ({ status }) => status === 401 || status === 403;
@@ -62,14 +64,21 @@ export async function fetchAny(path, shard = null) {
   });
 }
 
-/**
- * Like fetchAny(), but resolves to the JSON.
- * @param {string} path
- */
-export const requestAny = async (path) => (await fetchAny(path)).json();
+/** @type {Promise<{ right: string, writable?: string }> | null} */
+let pendingAccess = null;
 
-/** Returns { urls, count } of the nodes. If some are remembered, it waits only briefly for an answer. */
+/** Resolves to the user's right to all documents. Callers share a request that is under way. */
+export const requestAccess = () =>
+  (pendingAccess ??= fetchAny("v1/access/*")
+    .then((response) => response.json())
+    .finally(() => (pendingAccess = null)));
+
+/**
+ * Returns { urls, count } of the nodes. If some are remembered, it waits only briefly for an answer. The first call
+ * asks the node, and leads to the login if the node demands that.
+ */
 export async function nodes() {
+  requested ??= request().catch(() => {}); // the node may be down
   const [page] = performance.getEntriesByType("navigation");
   const isSlow = page instanceof PerformanceNavigationTiming && page.responseStart - page.fetchStart > SLOW_MS;
   const patience = isSlow ? null : new Promise((done) => setTimeout(done, PATIENCE_MS));
