@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """Browsers and programs reach a node over TLS as they would without it."""
+import http.client
 import os
 import signal
 import socket
@@ -172,4 +173,19 @@ def certificates():
         editor.wait_acked()
 
 
-run(people_and_programs, certificates)
+def idle_connections():
+    """when descriptors run short, the connections that browsers leave open make room for newcomers"""
+    with Cluster(1) as cluster:
+        certificate, key = make_certificate(cluster.folder, "one")
+        cluster[0].prefix = ["prlimit", "--nofile=256"]  # enough for 64 connections
+        node, context = start(cluster, certificate, key), trust(certificate)
+        editor = Editor("d", tls=context).connect(node.address)
+        browsers = [http.client.HTTPSConnection(node.address, 9338, context=context, timeout=60) for _ in range(68)]
+        for browser in browsers:
+            browser.request("GET", "/v1/docs")
+            expect(browser.getresponse().read(), b"documents")
+        editor.note("<still connected>")
+        editor.wait_acked()
+
+
+run(people_and_programs, certificates, idle_connections)

@@ -11,12 +11,10 @@
 #define TURN_SHARED_NS (1 * MS) // the same while others edit
 #define WORK_BYTE_NS 50U        // a message may be handled later, so its size counts as work
 
-#define QUICK_NS (1 * MS)       // for shorter messages, the clock is as good as processor time
-#define STALL_NS (3 * MS)       // loading a usual document takes less
-#define STALL_UNIT_NS (MS / 20) // so a request of 5 ms is a burden of 200 ms
+#define QUICK_NS (1 * MS) // for shorter messages, the clock is as good as processor time
 #define BURDEN_BYTE_NS 1000U
 #define BURDEN_RUN_NS 30000U
-#define BURDEN_FREE_NS (1000 * MS)  // a large paste or download now and then costs no rest
+#define BURDEN_FREE_NS (1000 * MS)  // a large paste now and then costs no rest
 #define THROTTLE_NS_MAX (1000 * MS) // others may share the address
 
 static uint64_t least(uint64_t a, uint64_t b)
@@ -35,12 +33,11 @@ static struct cost measure(struct loop *loop, const struct owner *owner, uint64_
 }
 
 struct cost budget_measure_request(struct loop *loop, const struct owner *owner, uint64_t began_ns,
-                                   size_t body_size)
+                                   size_t edit_bytes)
 {
     struct cost cost = measure(loop, owner, began_ns);
-    cost.bytes = body_size;
-    cost.edit_bytes = body_size;
-    cost.is_request = true;
+    cost.bytes = edit_bytes;
+    cost.edit_bytes = edit_bytes;
     return cost;
 }
 
@@ -59,15 +56,11 @@ struct cost budget_measure_message(struct loop *loop, const struct owner *owner,
     return cost;
 }
 
-/// Returns the burden of a message. If a request takes twice as long, twice as many edits wait for
-/// it, each twice as long. A slow WebSocket message is no burden: it opens a document, and a rest
-/// would stop the typing of everybody at that address.
+/// Estimates the work that an edit causes later.
 static uint64_t burden_of(const struct cost *cost)
 {
-    uint64_t long_ns = cost->is_request ? least(cost->spent_ns, THROTTLE_NS_MAX) : 0;
     uint64_t more_runs = cost->edit_runs - least(cost->edit_runs, 1);
-    return (long_ns - least(long_ns, STALL_NS)) * long_ns / STALL_UNIT_NS +
-           cost->edit_bytes * BURDEN_BYTE_NS + more_runs * BURDEN_RUN_NS;
+    return cost->edit_bytes * BURDEN_BYTE_NS + more_runs * BURDEN_RUN_NS;
 }
 
 bool budget_charge(struct budget *budget, struct owner *owner, struct cost cost,

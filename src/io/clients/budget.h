@@ -6,8 +6,8 @@
 // goes on.
 //
 //   work     the processor time of messages. Keeps turns short, so that others get theirs.
-//   burden   what short turns do not protect others from: requests that take long, and large edits,
-//            which every node has to apply, merge and write. Counts only while others are editing.
+//   burden   what short turns do not protect others from: large edits, which every node has to
+//            apply, merge and write. Counts only while others are editing.
 //
 // So an owner with many cheap messages, such as an office, gets all the time that others leave.
 // See docs/decisions/0027-expensive-work-yields-to-typing.md. May include: io/loop.h,
@@ -33,14 +33,14 @@ struct cost {
     size_t bytes;
     size_t edit_bytes; // 0: it is no edit
     uint64_t edit_runs;
-    bool is_request;  // over HTTP
     bool others_edit; // at about this time
 };
 
 /// Returns the cost of an HTTP request that was just handled.
 /// @param began_ns When that began.
+/// @param edit_bytes The size of its body; 0 if it is no edit.
 struct cost budget_measure_request(struct loop *loop, const struct owner *owner, uint64_t began_ns,
-                                   size_t body_size);
+                                   size_t edit_bytes);
 /// The same for a WebSocket message, which may be empty. Notes it if the owner is editing.
 struct cost budget_measure_message(struct loop *loop, const struct owner *owner, uint64_t began_ns,
                                    struct span bytes);

@@ -10,13 +10,27 @@
 
 #define SCAN_MS 500
 
+static uint32_t count_connections(const struct clients *clients)
+{
+    uint32_t http = clients->config.http ? http_api_count(clients->config.http).connections : 0;
+    return clients->wsis + clients->accept_queue.waiting + clients->counts.pending_conns + http;
+}
+
 static bool admit(void *context)
 {
     struct clients *clients = context;
-    uint32_t http = clients->config.http ? http_api_count(clients->config.http).connections : 0;
-    uint32_t now =
-        clients->wsis + clients->accept_queue.waiting + clients->counts.pending_conns + http;
-    return now < clients->config.connections_max || clients_front_make_room(clients);
+    return count_connections(clients) < clients->config.connections_max ||
+           clients_front_make_room(clients);
+}
+
+/// Browsers keep their HTTP connections open after the page has loaded. When descriptors run short,
+/// these must not keep newcomers waiting.
+static void close_idle(struct clients *clients)
+{
+    uint32_t count = count_connections(clients);
+    uint32_t most = clients->config.connections_max - clients->config.connections_max / 8;
+    if (clients->config.http && count > most)
+        http_api_close_idle(clients->config.http, count - most);
 }
 
 static void client_accepted(void *context, int fd)
@@ -32,6 +46,7 @@ static void scan(uv_timer_t *timer)
     uint64_t now_ms = loop_now_ms(clients->config.loop);
     clients_front_scan(clients, now_ms);
     clients_socket_scan(clients, now_ms);
+    close_idle(clients);
     budget_forget(&clients->budget, &clients->places);
 }
 

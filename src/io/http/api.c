@@ -255,6 +255,8 @@ static void api_began(void *context, struct http_connection *connection,
     bool allowed = known && http_origin_allowed(&api->config.origins, head);
     if (allowed && route.kind != HTTP_ROUTE_ASSET)
         http_share(connection);
+    if (route.endpoint && !(route.endpoint->flags & ENDPOINT_PUBLIC) && !http_is_safe(head->method))
+        http_mark_edit(connection);
     if (route.endpoint && (route.endpoint->flags & ENDPOINT_ANY_HOST)) {
         dispatch(api, connection, &(struct request_params){.endpoint = route.endpoint});
     } else if (http_is_proxied(&api->config.origins, head)) {
@@ -645,6 +647,11 @@ void http_api_drain(struct http_api *api)
 {
     api->draining = true;
     http_drain(api->http);
+}
+
+void http_api_close_idle(struct http_api *api, uint32_t count)
+{
+    http_close_idle(api->http, count);
 }
 
 struct http_counts http_api_count(const struct http_api *api)

@@ -55,6 +55,7 @@ struct http_connection {
     bool chunked;     // the stream is sent in chunks
     bool blocked;     // the stream can take no more data
     bool ended;       // the peer sends nothing more
+    bool is_edit;     // see http_mark_edit()
     bool unread_body; // refused before its body arrived
     bool shared;      // a page of another origin may read the response
     bool trusted;     // from the control socket
@@ -91,9 +92,9 @@ struct http {
     uint64_t spent_ns;    // time spent on requests in this iteration
     struct budget budget;
     struct http_counts counts;
-    struct quota places; // connections, except closing ones
-    struct quota usages; // bytes
-    struct http_queue queues[QUOTA_OWNERS_MAX];
+    struct quota places;                           // connections, except closing ones
+    struct quota usages;                           // bytes
+    struct http_queue queues[QUOTA_OWNERS_MAX][2]; // by owner, and by `is_edit`
     uv_timer_t scan;
     uv_timer_t rest;
     uv_idle_t resume;

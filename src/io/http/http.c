@@ -34,7 +34,12 @@ static bool is_resuming(const struct http_connection *connection)
 
 static struct http_queue *queue_of(const struct http_connection *connection)
 {
-    return &connection->http->queues[connection->place.owner->number - 1];
+    return &connection->http->queues[connection->place.owner->number - 1][connection->is_edit];
+}
+
+static bool is_throttled(const struct http_connection *connection)
+{
+    return connection->is_edit && connection->place.owner->paused;
 }
 
 void http_enqueue(struct http_connection *connection)
@@ -70,7 +75,7 @@ static struct http_connection *next_in_queue(const struct http *http)
         struct http_connection *oldest =
             LIST_ITEM(queue->connections.first, struct http_connection, queue);
         const struct owner *owner = oldest->place.owner;
-        if (!owner->paused && (!next || owner->spent_ns < next->place.owner->spent_ns))
+        if (!is_throttled(oldest) && (!next || owner->spent_ns < next->place.owner->spent_ns))
             next = oldest;
     }
     return next;
@@ -264,17 +269,16 @@ static void serve(struct http_connection *connection)
     struct owner *owner = connection->place.owner;
     struct span body = {connection->body.data, connection->body.size};
     uint64_t began_ns = uv_hrtime();
+    size_t edit_bytes = connection->is_edit ? body.size : 0;
     uint64_t throttle_ms;
     if (connection->state == HTTP_DOWNLOADING)
         http->config.writable(http->config.context, connection);
     else
         http->config.received(http->config.context, connection, &connection->head, body);
-    struct cost cost = budget_measure_request(http->config.loop, owner, began_ns, body.size);
+    struct cost cost = budget_measure_request(http->config.loop, owner, began_ns, edit_bytes);
     http->spent_ns += uv_hrtime() - began_ns;
-    if (budget_charge(&http->budget, owner, cost, &throttle_ms)) {
-        uv_update_time(&http->config.loop->uv); // after a long request, others get as much time
+    if (budget_charge(&http->budget, owner, cost, &throttle_ms))
         budget_throttle(&http->rest, rested, throttle_ms);
-    }
 }
 
 /// Handles a complete request: serves it now, or in a later turn if this one has taken long.
@@ -287,8 +291,7 @@ static void deliver(struct http_connection *connection)
         http->turn_ns = http->config.loop->begun_ns;
         http->spent_ns = 0;
     }
-    if (list_is_empty(&http->waiting) && http->spent_ns < HTTP_TURN_NS &&
-        !connection->place.owner->paused)
+    if (list_is_empty(&http->waiting) && http->spent_ns < HTTP_TURN_NS && !is_throttled(connection))
         serve(connection);
     else
         http_enqueue(connection);
@@ -375,6 +378,7 @@ static void begin(struct http_connection *connection)
     connection->bodiless = head->method == HTTP_HEAD;
     connection->responded = false;
     connection->shared = false;
+    connection->is_edit = false;
     connection->unread_body = head->chunked || head->content_length > 0;
     connection->chunks = (struct http_chunks){.state = HTTP_CHUNKS_SIZE};
     connection->state = HTTP_BODY;
@@ -600,6 +604,19 @@ void http_adopt(struct http *http, int fd, bool trusted)
     connection->deadline_ms = loop_now_ms(http->config.loop) + HTTP_HEAD_MS;
 }
 
+void http_close_idle(struct http *http, uint32_t count)
+{
+    for (struct list_node *link = http->connections.first; link && count > 0; link = link->next) {
+        struct http_connection *each = connection_at(link);
+        bool was_used = each->in.capacity > 0;
+        if (each->state == HTTP_READING && was_used && each->in.size == 0 && !is_resuming(each) &&
+            !each->trusted) {
+            http_close(each);
+            count--;
+        }
+    }
+}
+
 void http_drain(struct http *http)
 {
     http->draining = true;
@@ -652,6 +669,11 @@ void http_destroy(struct http *http)
     uv_close((uv_handle_t *)&http->scan, handle_closed);
     uv_close((uv_handle_t *)&http->rest, handle_closed);
     uv_close((uv_handle_t *)&http->resume, handle_closed);
+}
+
+void http_mark_edit(struct http_connection *connection)
+{
+    connection->is_edit = true;
 }
 
 void http_set_tag(struct http_connection *connection, uint64_t tag)

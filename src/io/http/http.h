@@ -123,6 +123,12 @@ void http_stream_end(struct http_connection *connection);
 /// Returns the request's head. Valid until the response.
 const struct http_head *http_request_head(const struct http_connection *connection);
 
+/// Says that this request may change documents; call it in began(). Only such requests have to wait
+/// while their address is throttled (io/clients/budget.h).
+void http_mark_edit(struct http_connection *connection);
+/// Closes up to `count` connections that wait between two requests, oldest first.
+void http_close_idle(struct http *http, uint32_t count);
+
 /// Sets a number that the owner uses for this connection's request; 0 at first.
 void http_set_tag(struct http_connection *connection, uint64_t tag);
 uint64_t http_tag(const struct http_connection *connection);

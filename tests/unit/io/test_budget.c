@@ -55,13 +55,12 @@ Test(budget, an_office_opens_large_documents_at_full_speed_while_others_edit)
     cr_expect_geq(repeat(heavy, join, SECOND), 100);
 }
 
-Test(budget, slow_requests_get_all_the_time_unless_others_edit)
+Test(budget, slow_requests_get_all_the_time_even_while_others_edit)
 {
-    struct cost download = {.spent_ns = 5 * MS, .is_request = true};
-    cr_expect_geq(repeat(heavy, download, 10 * SECOND), 2000);
-    download.others_edit = true;
-    uint64_t count = repeat(heavy, download, 10 * SECOND);
-    cr_expect(count >= 40 && count <= 60, "%d times", (int)count);
+    for (uint64_t ms = 2; ms <= 250; ms *= 5) {
+        struct cost list = {.spent_ns = ms * MS, .others_edit = true};
+        cr_expect_geq(repeat(heavy, list, 10 * SECOND), 10000 / ms);
+    }
 }
 
 Test(budget, large_edits_are_limited_by_bytes_and_by_runs_while_others_edit)
@@ -77,9 +76,8 @@ Test(budget, large_edits_are_limited_by_bytes_and_by_runs_while_others_edit)
 Test(budget, one_large_download_costs_no_rest_beyond_its_turn)
 {
     uint64_t throttle_ms;
-    cr_assert(must_rest(heavy,
-                        (struct cost){.spent_ns = 15 * MS, .is_request = true, .others_edit = true},
-                        &throttle_ms));
+    cr_assert(
+        must_rest(heavy, (struct cost){.spent_ns = 15 * MS, .others_edit = true}, &throttle_ms));
     cr_expect_eq(throttle_ms, 0);
 }
 
