@@ -55,6 +55,7 @@ enum statement {
     MATCH,
     MATCH_TAG,
     NEXT_TAG,
+    TAGS_OF_NAMES,
     NEXT_NAME,
     READ_DOCUMENT,
     READ_HEADING,
@@ -80,6 +81,11 @@ static const char *const statements[STATEMENT_COUNT] = {
     [MATCH_TAG] = "SELECT id, tags.name, trashed, detail FROM tags CROSS JOIN documents USING (id)"
                   " WHERE tag = ?3 AND id < ?2 ORDER BY id DESC",
     [NEXT_TAG] = "SELECT tag FROM tags WHERE tag > ?1 ORDER BY tag LIMIT 1",
+    // The plus sign drops the column's affinity, with which SQLite could not search that index.
+    [TAGS_OF_NAMES] = "SELECT documents.id, documents.name, trashed, tag FROM documents"
+                      " LEFT JOIN tags INDEXED BY tags_of_documents"
+                      " ON tags.id = +documents.id AND tag > ?3 AND tag < ?4 || x'ff'"
+                      " WHERE documents.name BETWEEN ?1 AND ?1 || ?2",
     [NEXT_NAME] = "SELECT name FROM tags WHERE tag = ?1 AND name >= ?2 ORDER BY name LIMIT 1",
     [READ_DOCUMENT] = "SELECT name, (SELECT detail FROM tags WHERE tag = ?2 AND id = ?1)"
                       " FROM documents WHERE id = ?1",
@@ -668,35 +674,133 @@ static int list_tagged(struct page *page, uint64_t after)
     return code ? code : stepped;
 }
 
-/// Adds the tag in `text` to the page, if one of the query's documents has it.
-static int add_tag(struct page *page)
+// ----------------------------------------------------------------------------------- lists of tags
+
+// There are two ways to list somebody's tags: go through all tags and skip those of other people,
+// or collect the tags of their own documents. Which is cheaper is not known in advance, so both
+// advance together, and the first to finish gives the answer.
+
+#define COLLECTED_PER_TAG 12U // rows that cost about as much as looking at one tag
+
+struct tagged {
+    struct span tag;
+    uint64_t id;
+};
+
+/// The tags of the query's documents, as far as they have been collected.
+struct collection {
+    size_t pattern_index;
+    struct weft_buffer rows; // struct tagged; `tag` is set once the collection is done
+    struct weft_buffer tags; // of the rows, as a list
+    bool done;               // or failed
+    int code;
+};
+
+static void collect_row(struct collection *own, const struct page *page)
+{
+    sqlite3_stmt *statement = page->index->statements[TAGS_OF_NAMES];
+    if (!sqlite3_stmt_busy(statement)) {
+        struct span pattern = ((const struct span *)page->patterns.data)[own->pattern_index];
+        bool open = pattern.data[pattern.size - 1] == '*';
+        bind_text(statement, 1, (struct span){pattern.data, pattern.size - open});
+        bind_text(statement, 2, span_of_text(open ? "\xff" : ""));
+        bind_text(statement, 3, page->query->after_tag);
+        bind_text(statement, 4, page->query->tag);
+    }
+    if (sqlite3_step(statement) != SQLITE_ROW) {
+        own->code = sqlite3_reset(statement);
+        own->pattern_index++;
+    } else if (is_wanted(page, column_text(statement, 1), column_number(statement, 2))) {
+        struct tagged row = {.id = column_number(statement, 0)};
+        struct span tag = column_text(statement, 3);
+        if (tag.size > 0 &&
+            (weft_buffer_append(&own->rows, &row, sizeof(row)) || span_push(&own->tags, tag)))
+            own->code = SQLITE_NOMEM;
+    }
+    own->done = own->code || own->pattern_index == page->patterns.size / sizeof(struct span);
+}
+
+/// Adds a tag to the page, or ends the page.
+/// @param row The latest document with that tag, which gives the detail.
+static int push_tag(struct page *page, struct tagged row)
+{
+    sqlite3_stmt *statement = page->index->statements[READ_DOCUMENT];
+    int code = SQLITE_CORRUPT;
+    page->more = page->count++ == page->query->limit;
+    if (page->more)
+        return SQLITE_OK;
+    bind_number(statement, 1, row.id);
+    bind_text(statement, 2, row.tag);
+    if (sqlite3_step(statement) == SQLITE_ROW) {
+        bool failed =
+            span_push(page->hits, row.tag) || span_push(page->hits, column_text(statement, 1));
+        code = failed ? SQLITE_NOMEM : SQLITE_OK;
+    }
+    int stepped = sqlite3_reset(statement);
+    return stepped ? stepped : code;
+}
+
+static int compare_tagged(const void *a, const void *b)
+{
+    const struct tagged *left = a;
+    const struct tagged *right = b;
+    int order = span_compare(left->tag, right->tag);
+    return order != 0 ? order : (left->id < right->id) - (left->id > right->id);
+}
+
+/// Completes the page with the collected tags, from the one in `text` on.
+static int add_collected(struct page *page, struct collection *own)
+{
+    struct tagged *rows = (struct tagged *)own->rows.data;
+    size_t count = own->rows.size / sizeof(*rows);
+    int code = own->code;
+    if (code || count == 0)
+        return code;
+    for (size_t i = 0, at = 0; i < count; i++)
+        rows[i].tag = span_next(&own->tags, &at);
+    qsort(rows, count, sizeof(*rows), compare_tagged);
+    for (size_t i = 0; i < count && code == SQLITE_OK && !page->more; i++)
+        if (span_compare(rows[i].tag, span_of_buffer(&page->text)) >= 0 &&
+            (i == 0 || !span_equal(rows[i].tag, rows[i - 1].tag)))
+            code = push_tag(page, rows[i]);
+    return code;
+}
+
+/// Adds the tag in `text` to the page, if one of the query's documents has it. If the collection
+/// gets done first, it adds nothing.
+static int add_tag(struct page *page, struct collection *own)
 {
     sqlite3_stmt *statement = page->index->statements[MATCH_TAG];
-    bool failed = false;
+    struct span tag = span_of_buffer(&page->text);
     bool found;
-    int code = find_tag_in_patterns(&found, page, span_of_buffer(&page->text));
+    for (uint32_t i = 0; i < COLLECTED_PER_TAG && !own->done; i++)
+        collect_row(own, page);
+    int code = find_tag_in_patterns(&found, page, tag);
     if (code || !found)
         return code;
     bind_number(statement, 2, ID_END);
-    bind_text(statement, 3, span_of_buffer(&page->text));
-    if (step_tagged(page, statement)) {
-        page->more = page->count++ == page->query->limit;
-        failed = !page->more && (span_push(page->hits, span_of_buffer(&page->text)) ||
-                                 span_push(page->hits, column_text(statement, 3)));
+    bind_text(statement, 3, tag);
+    while (!own->done && sqlite3_step(statement) == SQLITE_ROW) {
+        if (is_wanted(page, column_text(statement, 1), column_number(statement, 2))) {
+            code = push_tag(page, (struct tagged){tag, column_number(statement, 0)});
+            break;
+        }
+        collect_row(own, page);
     }
     int stepped = sqlite3_reset(statement);
-    return failed ? SQLITE_NOMEM : stepped;
+    return code ? code : stepped;
 }
 
-/// Lists the tags themselves. It skips from each to the next, so a common tag costs no more than a
-/// rare one.
 static int list_tags(struct page *page)
 {
     sqlite3_stmt *next = page->index->statements[NEXT_TAG];
     struct span after = page->query->after_tag;
+    struct collection own = {0};
+    weft_buffer_init(&own.rows, NULL);
+    weft_buffer_init(&own.tags, NULL);
     int code = weft_buffer_append(&page->text, after.data, after.size) ? SQLITE_NOMEM : SQLITE_OK;
     page->last = 1;
-    for (bool found = true; found && code == SQLITE_OK && !page->more;) {
+    for (bool found = true; found && code == SQLITE_OK && !page->more && !own.done;) {
         sqlite3_bind_text(next, 1, (const char *)page->text.data, (int)page->text.size,
                           SQLITE_TRANSIENT);
         found = sqlite3_step(next) == SQLITE_ROW;
@@ -706,8 +810,13 @@ static int list_tags(struct page *page)
         bool failed = found && weft_buffer_append(&page->text, tag.data, tag.size);
         code = sqlite3_reset(next);
         if (code == SQLITE_OK && found)
-            code = failed ? SQLITE_NOMEM : add_tag(page);
+            code = failed ? SQLITE_NOMEM : add_tag(page, &own);
     }
+    if (code == SQLITE_OK && own.done)
+        code = add_collected(page, &own);
+    sqlite3_reset(page->index->statements[TAGS_OF_NAMES]);
+    weft_buffer_finish(&own.rows);
+    weft_buffer_finish(&own.tags);
     return code;
 }
 

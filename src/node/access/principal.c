@@ -12,6 +12,29 @@
 
 // ------------------------------------------------------------------------------------------ memory
 
+/// What one version of the access list says about one credential.
+struct prepared {
+    uint64_t version;
+    bool revoked;
+    struct weft_buffer ranges; // struct rule_range: all grants to the person and their groups
+    struct weft_buffer merged; // struct rule *; one of the ranges points into this
+};
+
+static void drop_prepared(struct node *node, struct principal *principal)
+{
+    if (!principal->prepared)
+        return;
+    weft_buffer_finish(&principal->prepared->ranges);
+    weft_buffer_finish(&principal->prepared->merged);
+    node_free(node, principal->prepared, sizeof(struct prepared));
+    principal->prepared = NULL;
+}
+
+static bool is_prepared(const struct node *node, const struct principal *principal)
+{
+    return principal->prepared && principal->prepared->version == node->access.rules.version;
+}
+
 static struct principal trusted = {.all = true};
 
 struct principal *principal_trusted(void)
@@ -32,6 +55,7 @@ void principal_release(struct node *node, struct principal *principal)
         return;
     while (principal) {
         struct principal *next = principal->next;
+        drop_prepared(node, principal);
         node_free(node, principal, offsetof(struct principal, text) + principal->size);
         principal = next;
     }
@@ -272,7 +296,8 @@ static bool has_ended(const struct node *node, const struct principal *principal
 {
     return (node->now_ms >= principal->expires_ms &&
             node->now_ms - principal->expires_ms >= PRINCIPAL_GRACE_MS) ||
-           revoked_ms(&node->access.rules, principal);
+           (is_prepared(node, principal) ? principal->prepared->revoked
+                                         : revoked_ms(&node->access.rules, principal) > 0);
 }
 
 struct span principal_name(const struct node *node, const struct principal *principal)
@@ -290,14 +315,74 @@ static bool is_locked_out(const struct access *access, const struct claims *clai
 
 // ------------------------------------------------------------------------------------------ grants
 
+#define OWN_NAMES 2U // a credential's subject and address come before its groups
+#define MERGED_RULES_MAX                                                                           \
+    64 // of one name; more are searched in place, which is cheaper than sorting
+
+/// Finds the rules for one of a credential's names. Call it with each index in turn.
+/// @param groups Advances to the next group.
+static struct rule_range find_rules(const struct node *node, const struct claims *claims,
+                                    enum rule_kind kind, uint32_t index, const uint8_t **groups)
+{
+    if (index >= OWN_NAMES)
+        return rules_find(&node->access.rules, (struct rule_key){WHOM_GROUP, kind, take(groups)});
+    struct rule_key key = {WHOM_PERSON, kind, index == 0 ? claims->subject : claims->email};
+    return key.who.size > 0 ? rules_find(&node->access.rules, key) : (struct rule_range){0};
+}
+
+static enum weft_status collect_grants(struct prepared *prepared, const struct node *node,
+                                       const struct principal *principal)
+{
+    const uint8_t *groups;
+    struct claims claims = read_claims(&groups, principal);
+    struct weft_buffer *merged = &prepared->merged;
+    enum weft_status status = WEFT_OK;
+    if (is_locked_out(&node->access, &claims))
+        return WEFT_OK;
+    for (uint32_t i = 0; i < OWN_NAMES + principal->group_count && status == WEFT_OK; i++) {
+        struct rule_range range = find_rules(node, &claims, RULE_GRANT, i, &groups);
+        if (range.first == range.end)
+            continue;
+        size_t count = (size_t)(range.end - range.first);
+        status = count > MERGED_RULES_MAX
+                     ? weft_buffer_append(&prepared->ranges, &range, sizeof(range))
+                     : weft_buffer_append(merged, range.first, count * sizeof(struct rule *));
+    }
+    if (status || merged->size == 0)
+        return status;
+    struct rule_range all =
+        rules_merge((struct rule **)merged->data, merged->size / sizeof(struct rule *));
+    return weft_buffer_append(&prepared->ranges, &all, sizeof(all));
+}
+
+void principal_prepare(struct node *node, struct principal *principal)
+{
+    for (; principal && !principal->all; principal = principal->next) {
+        if (is_prepared(node, principal))
+            continue;
+        drop_prepared(node, principal);
+        struct prepared *prepared = node_alloc(node, sizeof(*prepared));
+        if (!prepared)
+            return;
+        principal->prepared = prepared;
+        prepared->version = node->access.rules.version;
+        prepared->revoked = revoked_ms(&node->access.rules, principal) > 0;
+        weft_buffer_init(&prepared->ranges, &node->allocator);
+        weft_buffer_init(&prepared->merged, &node->allocator);
+        if (collect_grants(prepared, node, principal))
+            drop_prepared(node, principal);
+    }
+}
+
 /// A walk over somebody's grants. It visits those of their credentials, and those of the access
 /// list whose stem is a prefix of `name`.
 struct walk {
     const struct node *node;
     enum rule_kind kind; // RULE_GRANT or RULE_OPERATE
     struct span name;
-    bool ahead;    // also visits the first grants after `name` of each person and group
-    bool personal; // leaves out the grants to anyone
+    bool ahead;       // also visits the first grants after `name` of each person and group
+    enum right least; // that those first grants must give
+    bool personal;    // leaves out the grants to anyone
     /// @param until_ms Unix time, or RULE_FOREVER.
     /// @param by The names whose revocation ends a temporary grant of the list.
     void (*visit)(void *context, struct grant grant, uint64_t until_ms, struct span by);
@@ -334,10 +419,10 @@ static bool visit_rule(struct walk *walk, const struct rule *rule, uint64_t unti
 
 /// Visits the grants that the list gives a person, a group or anyone.
 /// @param until_ms When these end at the latest.
-static void walk_list(struct walk *walk, enum rule_whom whom, struct span who, uint64_t until_ms)
+static void walk_list(struct walk *walk, struct rule_range all, uint64_t until_ms)
 {
-    struct rule_range all =
-        rules_find(&walk->node->access.rules, (struct rule_key){whom, walk->kind, who});
+    if (all.first == all.end)
+        return;
     struct rule_range range = all;
     if (walk->kind == RULE_OPERATE) { // whatever the pattern
         for (; range.first < range.end; range.first++)
@@ -349,7 +434,8 @@ static void walk_list(struct walk *walk, enum rule_whom whom, struct span who, u
     if (!walk->ahead)
         return;
     range = rules_after(all, walk->name);
-    while (range.first < range.end && !visit_rule(walk, *range.first, until_ms))
+    while (range.first < range.end && !(right_includes((*range.first)->right, walk->least) &&
+                                        visit_rule(walk, *range.first, until_ms)))
         range.first++;
     if (range.first == range.end)
         return;
@@ -380,17 +466,18 @@ static void walk_credential(struct walk *walk, const struct principal *principal
     uint64_t list_until_ms = claims.link ? until_ms : RULE_FOREVER;
     // Anybody who manages all documents can create links in any name, so these must not give the
     // right to operate nodes.
-    bool listed = !(claims.link && walk->kind == RULE_OPERATE) &&
-                  !is_locked_out(&walk->node->access, &claims);
-    if (listed && claims.subject.size > 0)
-        walk_list(walk, WHOM_PERSON, claims.subject, list_until_ms);
-    if (listed && claims.email.size > 0)
-        walk_list(walk, WHOM_PERSON, claims.email, list_until_ms);
-    for (uint16_t i = 0; i < principal->group_count; i++) {
-        struct span group = take(&at);
-        if (listed)
-            walk_list(walk, WHOM_GROUP, group, list_until_ms);
+    bool listed = !(claims.link && walk->kind == RULE_OPERATE);
+    if (walk->kind == RULE_GRANT && is_prepared(walk->node, principal)) {
+        const struct weft_buffer *ranges = &principal->prepared->ranges;
+        for (size_t i = 0; i < ranges->size / sizeof(struct rule_range); i++)
+            walk_list(walk, ((const struct rule_range *)ranges->data)[i], list_until_ms);
+    } else if (listed && !is_locked_out(&walk->node->access, &claims)) {
+        const uint8_t *groups = at;
+        for (uint32_t i = 0; i < OWN_NAMES + principal->group_count; i++)
+            walk_list(walk, find_rules(walk->node, &claims, walk->kind, i, &groups), list_until_ms);
     }
+    for (uint16_t i = 0; principal->grant_count > 0 && i < principal->group_count; i++)
+        take(&at);
     for (uint16_t i = 0; i < principal->grant_count && walk->kind == RULE_GRANT; i++) {
         enum right right = (enum right) * at++;
         visit_grant(walk, (struct grant){take(&at), right}, until_ms, (struct span){0});
@@ -409,8 +496,9 @@ static void walk_grants(struct walk *walk, const struct principal *principal)
     }
     if (!walk->node->access.readable)
         return;
+    struct rule_key anyone = {WHOM_ANYONE, walk->kind, {0}};
     if (!walk->personal)
-        walk_list(walk, WHOM_ANYONE, (struct span){0}, RULE_FOREVER);
+        walk_list(walk, rules_find(&walk->node->access.rules, anyone), RULE_FOREVER);
     for (; principal; principal = principal->next)
         if (!has_ended(walk->node, principal))
             walk_credential(walk, principal);
@@ -531,6 +619,7 @@ bool principal_next(const struct node *node, const struct principal *principal, 
                                .kind = RULE_GRANT,
                                .name = after,
                                .ahead = true,
+                               .least = least,
                                .visit = consider,
                                .context = &search},
                 principal);
@@ -570,6 +659,7 @@ struct span principal_writable(const struct node *node, const struct principal *
                                    .kind = RULE_GRANT,
                                    .name = search.after,
                                    .ahead = true,
+                                   .least = RIGHT_WRITE,
                                    .visit = consider_writable,
                                    .context = &search},
                     principal);

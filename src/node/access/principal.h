@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Principals: what a node remembers about verified credentials, and which rights they give. Private
 // to node/. Checks take O(log n) for each of a person's names and
-// groups. May include: node/state.h.
+// groups, unless principal_prepare() came first. May include: node/state.h.
 #ifndef WEFT_NODE_PRINCIPAL_H
 #define WEFT_NODE_PRINCIPAL_H
 
@@ -13,10 +13,11 @@
 /// says who it is. Small, because each connection has one.
 struct principal {
     struct principal *next;
-    uint32_t references; // of the chain; stored in the first one
-    uint32_t size;       // of `text`
-    uint64_t issued_ms;  // Unix time
-    uint64_t expires_ms; // in the node's time; UINT64_MAX: never
+    struct prepared *prepared; // owned; NULL before principal_prepare()
+    uint32_t references;       // of the chain; stored in the first one
+    uint32_t size;             // of `text`
+    uint64_t issued_ms;        // Unix time
+    uint64_t expires_ms;       // in the node's time; UINT64_MAX: never
     uint8_t person[PERSON_BYTES];
     uint16_t group_count;
     uint16_t grant_count;
@@ -41,6 +42,11 @@ struct principal *principal_trusted(void);
 /// Adds a reference. NULL is allowed.
 struct principal *principal_retain(struct principal *principal);
 void principal_release(struct node *node, struct principal *principal);
+
+/// Looks up somebody's groups and revocations once, before many documents are checked. Until the
+/// access list changes, checks then no longer cost more with each group. Their results are the same
+/// with or without this, so it cannot fail. NULL is allowed.
+void principal_prepare(struct node *node, struct principal *principal);
 
 /// Returns somebody's current right to a document.
 /// @param principal NULL: somebody without credentials.

@@ -262,6 +262,16 @@ static int by_end(const void *a, const void *b)
     return order != 0 ? order : by_key(a, b);
 }
 
+static int by_effect(const void *a, const void *b)
+{
+    const struct rule *left = *(struct rule *const *)a;
+    const struct rule *right = *(struct rule *const *)b;
+    int order = compare_stems(left, right);
+    order = order != 0 ? order : pattern_is_open(left->pattern) - pattern_is_open(right->pattern);
+    order = order != 0 ? order : (int)left->right - (int)right->right;
+    return order != 0 ? order : by_time_alone(a, b);
+}
+
 typedef int comparison(const void *a, const void *b);
 static comparison *const orders[RULE_ORDERS] = {by_key, by_pattern, by_end};
 
@@ -469,6 +479,7 @@ enum weft_status rules_splice(struct node *node, struct rules *rules, uint64_t i
 {
     if (index + deleted > rules_length(rules))
         return WEFT_RANGE;
+    rules->version++;
     // The lines from `first` to `last` are replaced by what is left of them around the new text.
     uint32_t first = line_at(rules, index);
     uint32_t last = line_at(rules, index + deleted);
@@ -520,7 +531,7 @@ void rules_clear(struct node *node, struct rules *rules)
         struct rule_index *index = &rules->indexes[order];
         node_free(node, index->items, index->capacity * sizeof(struct rule *));
     }
-    *rules = (struct rules){0};
+    *rules = (struct rules){.version = rules->version + 1};
 }
 
 // --------------------------------------------------------------------------------------- searching
@@ -533,6 +544,16 @@ struct rule_range rules_find(const struct rules *rules, struct rule_key key)
     range.first = search(range, by_key_alone, &wanted, false);
     range.end = search(range, by_key_alone, &wanted, true);
     return range;
+}
+
+struct rule_range rules_merge(struct rule **grants, size_t count)
+{
+    size_t kept = 1;
+    qsort(grants, count, sizeof(struct rule *), by_effect);
+    for (size_t i = 1; i < count; i++)
+        if (grants[i]->time_ms != RULE_FOREVER || by_effect(&grants[kept - 1], &grants[i]) != 0)
+            grants[kept++] = grants[i];
+    return (struct rule_range){grants, grants + kept};
 }
 
 struct rule_range rules_with_stem(struct rule_range range, struct span stem)

@@ -85,6 +85,7 @@ struct rules {
     uint32_t public_reads;  // grants that let anyone read or more
     uint32_t unknown_count; // lines of a later format level, which may restrict access
     bool map_changed;       // a RULE_SHARD was added or removed; the reader resets this
+    uint64_t version;       // changes whenever the list does
     uint64_t grant_bytes;   // of the lines of all grants and invitations
 };
 
@@ -139,6 +140,10 @@ bool pattern_covers(struct span pattern, struct span document);
 
 /// Finds the rules with a key.
 struct rule_range rules_find(const struct rules *rules, struct rule_key key);
+/// Sorts grants of several keys in place, so that they can be searched like those of one key. It
+/// drops those that repeat a permanent grant.
+/// @param count At least 1.
+struct rule_range rules_merge(struct rule **grants, size_t count);
 /// Narrows the rules of one key to those whose pattern has this stem.
 struct rule_range rules_with_stem(struct rule_range range, struct span stem);
 /// Narrows the rules of one key to those whose stem sorts after `name`.

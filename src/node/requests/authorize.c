@@ -186,6 +186,7 @@ void node_writable(struct weft_buffer *out, struct node *node, struct span crede
     if (!spread_ready(node))
         return;
     struct principal *principal = verify(node, credential);
+    principal_prepare(node, principal);
     struct span pattern = principal_writable(node, principal);
     if (weft_buffer_append(out, pattern.data, pattern.size))
         out->size = 0;

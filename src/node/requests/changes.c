@@ -206,12 +206,14 @@ struct event {
     uint8_t last[RECORD_NAME_BYTES_MAX]; // LISTING: the last of them
     size_t last_size;
     uint32_t visited; // LISTING: names that were looked at
+    bool hidden;      // LISTING: the follower may not see the last of those
     bool more;        // LISTING: there are others
 };
 
 static void event_begin(struct event *event, struct node *node, struct request *request)
 {
     *event = (struct event){.node = node, .request = request, .json = {&event->text, false}};
+    principal_prepare(node, request->params.principal);
     weft_buffer_init(&event->text, &node->allocator);
     json_raw(&event->json, "event: changes\ndata: {\"documents\":[");
 }
@@ -282,6 +284,8 @@ static bool visit_name(void *context, struct span name, const struct doc_store_h
     event->more = event->visited++ == CHANGES_EVENT_NAMES;
     if (event->more)
         return false;
+    event->hidden =
+        principal_right(event->node, event->request->params.principal, name) < RIGHT_VIEW;
     if (!slot_set_has(&event->request->follower->known, slot_of(name)) && event_add(event, name)) {
         memcpy(event->last, name.data, name.size);
         event->last_size = name.size;
@@ -289,7 +293,29 @@ static bool visit_name(void *context, struct span name, const struct doc_store_h
     struct weft_buffer *passed = &event->node->scratch;
     passed->size = 0;
     event->json.failed |= weft_buffer_append(passed, name.data, name.size) != WEFT_OK;
-    return true;
+    return !event->hidden;
+}
+
+/// Adds the next names to an event. From a name that the follower may not see, it skips to their
+/// next pattern, so other people's documents cost nothing.
+static enum weft_status list_names(struct event *event, struct span after)
+{
+    struct node *node = event->node;
+    const struct request_params *params = &event->request->params;
+    uint8_t skipped[RECORD_NAME_BYTES_MAX + 1];
+    struct span pattern;
+    for (;;) {
+        event->hidden = false;
+        enum weft_status status =
+            doc_store_list(&node->storage.doc_store, after, params->prefix, visit_name, event);
+        if (status || !event->hidden || event->json.failed)
+            return status;
+        after = (struct span){memcpy(skipped, node->scratch.data, node->scratch.size),
+                              node->scratch.size};
+        if (!principal_next(node, params->principal, RIGHT_VIEW, after, &pattern))
+            return WEFT_OK;
+        after = doc_store_skip_to(skipped, after, pattern_stem(pattern));
+    }
 }
 
 static bool send_names(struct node *node, struct request *request)
@@ -299,8 +325,7 @@ static bool send_names(struct node *node, struct request *request)
     if (weft_buffer_reserve(&follower->after, RECORD_NAME_BYTES_MAX))
         return false;
     event_begin(&event, node, request);
-    event.json.failed |= doc_store_list(&node->storage.doc_store, span_of_buffer(&follower->after),
-                                        request->params.prefix, visit_name, &event) != WEFT_OK;
+    event.json.failed |= list_names(&event, span_of_buffer(&follower->after)) != WEFT_OK;
     if (!event_send(&event, follower->start.size > 0 ? &follower->start : NULL))
         return false;
     if (event.more) {

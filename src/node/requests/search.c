@@ -69,7 +69,7 @@ struct round {
     uint32_t late_count; // documents that are due, but were not indexed
     enum search_lag lag;
     const struct request_params *query; // that follows this round; NULL: none
-    bool is_stale;                      // a long document that its sender may view has to wait
+    bool is_stale;                      // the index lacks something that its sender would find
 };
 
 // ------------------------------------------------------------------------------------------ stamps
@@ -120,16 +120,94 @@ static void use_allowance(struct node *node, const struct weft_doc *doc)
     feed->early_ms += share_ms(doc, SEARCH_EARLY_CHARACTERS_PER_MS);
 }
 
+/// What the index gets of a document.
+struct content {
+    struct summary_heading heading;
+    struct weft_buffer text;
+    struct weft_buffer tags;
+    uint64_t tags_hash; // odd, so never 0
+};
+
+/// Hashes the set of tags. An author has a tag for each visit, and repeats must change nothing.
+static enum weft_status hash_tags(struct content *content, struct node *node)
+{
+    struct idmap seen;
+    enum weft_status status = WEFT_OK;
+    idmap_init(&seen, &node->allocator);
+    for (size_t at = 0; at < content->tags.size && status == WEFT_OK;) {
+        size_t start = at;
+        span_next(&content->tags, &at);
+        span_next(&content->tags, &at); // its detail
+        uint64_t hash = documents_hash(node, (struct span){content->tags.data + start, at - start});
+        content->tags_hash += idmap_find(&seen, hash) ? 0 : 2 * hash;
+        status = idmap_set(&seen, hash, content);
+    }
+    idmap_finish(&seen);
+    return status;
+}
+
+/// Call content_finish() even after a failure.
+static enum weft_status content_init(struct content *content, struct node *node,
+                                     const struct weft_doc *doc)
+{
+    summary_read_heading(&content->heading, doc);
+    weft_buffer_init(&content->text, &node->allocator);
+    weft_buffer_init(&content->tags, &node->allocator);
+    enum weft_status status =
+        format_write_accepted(&content->text, doc, weft_doc_length(doc, WEFT_SCALARS));
+    if (status == WEFT_OK)
+        status = search_tags_of(&content->tags, doc, summary_folder(&content->heading),
+                                span_of_buffer(&content->text));
+    content->tags_hash = 1;
+    return status ? status : hash_tags(content, node);
+}
+
+static void content_finish(struct content *content)
+{
+    weft_buffer_finish(&content->tags);
+    weft_buffer_finish(&content->text);
+}
+
+static bool has_time(struct node *node, const struct round *round)
+{
+    return node->clock->now_ms(node->clock) < round->end_ms;
+}
+
+/// Returns whether a document's authors, mentions or open threads have changed since the index got
+/// it. Most typing changes none of them. This reads the document, so it looks only now and then.
+static bool has_new_tags(struct node *node, const struct round *round, struct room *room)
+{
+    struct content content;
+    uint64_t age_ms = node->now_ms - room->tags_ms;
+    if (room->tags_hash != 0 && room->changed_ms >= room->tags_ms && age_ms >= SEARCH_REFRESH_MS &&
+        age_ms >= share_ms(room->doc, SEARCH_TAGS_CHARACTERS_PER_MS) && has_time(node, round)) {
+        if (content_init(&content, node, room->doc) || content.tags_hash != room->tags_hash)
+            room->tags_hash = 0;
+        room->tags_ms = node->now_ms;
+        content_finish(&content);
+    }
+    return room->tags_hash == 0;
+}
+
 /// When a changed document is indexed again.
 enum turn {
     TURN_LATER,
-    TURN_EARLY, // now, from the shared allowance
-    TURN_DUE,
+    TURN_EARLY,  // now, from the shared allowance
+    TURN_DUE,    // now, because its text is old
+    TURN_URGENT, // now, because more than its text has changed
 };
 
+/// Returns whether the query that follows a round would miss a document's changes.
+static bool is_needed(const struct node *node, const struct round *round, struct span name,
+                      enum turn turn)
+{
+    return round->query && (turn == TURN_URGENT || round->query->search.size > 0) &&
+           principal_right(node, round->query->principal, name) >= RIGHT_VIEW;
+}
+
 /// Indexing costs far more than an edit, so a document in which people type has to wait, unless its
-/// heading or epoch has changed.
-static enum turn find_turn(const struct node *node, struct round *round, const struct room *room,
+/// heading, epoch or tags have changed.
+static enum turn find_turn(struct node *node, struct round *round, struct room *room,
                            uint32_t stamp)
 {
     struct summary_heading heading;
@@ -137,12 +215,14 @@ static enum turn find_turn(const struct node *node, struct round *round, const s
     uint32_t now = make_stamp(node, room->doc, &heading);
     uint64_t age_ms = (uint64_t)(uint16_t)(now - stamp) * STAMP_UNIT_MS;
     uint64_t wait_ms = share_ms(room->doc, SEARCH_CHARACTERS_PER_MS);
-    if (now >> 16 != stamp >> 16 || (age_ms >= round->refresh_ms && age_ms >= wait_ms))
+    if (now >> 16 != stamp >> 16 ||
+        (age_ms >= SEARCH_REFRESH_MS && has_new_tags(node, round, room)))
+        return TURN_URGENT;
+    if (age_ms >= round->refresh_ms && age_ms >= wait_ms)
         return TURN_DUE;
     if (wait_ms <= SEARCH_REFRESH_MS)
         return TURN_LATER; // no query gets an older text than that
-    bool is_searched = round->query && principal_right(node, round->query->principal,
-                                                       document_name(room->document)) >= RIGHT_VIEW;
+    bool is_searched = is_needed(node, round, document_name(room->document), TURN_EARLY);
     bool is_quiet = node->now_ms - room->changed_ms >= SEARCH_QUIET_MS;
     if ((is_quiet || is_searched) && node->requests.search.early_ms <= node->now_ms)
         return TURN_EARLY;
@@ -152,40 +232,37 @@ static enum turn find_turn(const struct node *node, struct round *round, const s
 
 // ---------------------------------------------------------------------------------------- indexing
 
-static enum weft_status put_document(struct node *node, struct span name,
+/// @param room NULL if the document is not loaded.
+static enum weft_status put_document(struct node *node, struct span name, struct room *room,
                                      const struct weft_doc *doc, uint64_t changed_ms)
 {
     struct search_feed *feed = &node->requests.search;
-    struct summary_heading heading;
-    struct weft_buffer text;
-    struct weft_buffer tags;
+    struct content content;
     struct weft_epoch epoch = weft_doc_epoch(doc);
     bool exists = weft_doc_stats(doc).atoms > 0;
-    summary_read_heading(&heading, doc);
-    weft_buffer_init(&text, &node->allocator);
-    weft_buffer_init(&tags, &node->allocator);
-    enum weft_status status = format_write_accepted(&text, doc, weft_doc_length(doc, WEFT_SCALARS));
-    if (status == WEFT_OK)
-        status = search_tags_of(&tags, doc, summary_folder(&heading), span_of_buffer(&text));
+    enum weft_status status = content_init(&content, node, doc);
     if (status)
         goto out;
     struct search_document document = {.name = name,
                                        .label = exists ? search_name(name) : (struct span){0},
-                                       .title = summary_title(&heading),
-                                       .text = span_of_buffer(&text),
-                                       .tags = span_of_buffer(&tags),
+                                       .title = summary_title(&content.heading),
+                                       .text = span_of_buffer(&content.text),
+                                       .tags = span_of_buffer(&content.tags),
                                        .changed_ms = changed_ms,
                                        .erased_before = erasure_before(&epoch),
-                                       .trashed = heading.trashed};
+                                       .trashed = content.heading.trashed};
     feed->put_count++;
     status = feed->index->put(feed->index, &document);
     if (status)
         goto out;
+    if (room) {
+        room->tags_hash = content.tags_hash;
+        room->tags_ms = node->now_ms;
+    }
     status = idmap_set(&feed->stamps[0], documents_hash(node, name),
-                       (void *)(uintptr_t)make_stamp(node, doc, &heading));
+                       (void *)(uintptr_t)make_stamp(node, doc, &content.heading));
 out:
-    weft_buffer_finish(&tags);
-    weft_buffer_finish(&text);
+    content_finish(&content);
     return status;
 }
 
@@ -203,7 +280,7 @@ static enum weft_status put_stored(struct node *node, struct span name,
                        count ? document_numbers(document) : &none, count, NULL);
     if (status) // A damaged document is indexed when it changes again.
         return status == WEFT_NO_MEMORY || status == WEFT_STORAGE ? status : WEFT_OK;
-    status = put_document(node, name, doc, head.wall_ms);
+    status = put_document(node, name, NULL, doc, head.wall_ms);
     weft_doc_destroy(doc);
     return status;
 }
@@ -211,8 +288,7 @@ static enum weft_status put_stored(struct node *node, struct span name,
 static bool has_capacity(struct node *node, const struct round *round)
 {
     struct search_index *index = node->requests.search.index;
-    return !index->is_busy(index) &&
-           (round->put_count == 0 || node->clock->now_ms(node->clock) < round->end_ms);
+    return !index->is_busy(index) && (round->put_count == 0 || has_time(node, round));
 }
 
 /// Indexes a changed document if it is due.
@@ -224,7 +300,7 @@ static bool update_document(struct node *node, struct round *round, struct span 
     const struct document *document = documents_find(node, name);
     struct room *room = document && document->room && document->room->doc ? document->room : NULL;
     uint32_t stamp = find_stamp(node, name);
-    enum turn turn = room && stamp ? find_turn(node, round, room, stamp) : TURN_DUE;
+    enum turn turn = room && stamp ? find_turn(node, round, room, stamp) : TURN_URGENT;
     if (turn == TURN_LATER)
         return false;
     bool is_clean = !room || room_is_saved(room); // nobody may find what is not on a disk yet
@@ -234,7 +310,7 @@ static bool update_document(struct node *node, struct round *round, struct span 
         round->put_count++;
         if (turn == TURN_EARLY)
             use_allowance(node, room->doc);
-        if ((room ? put_document(node, name, room->doc, changed_ms)
+        if ((room ? put_document(node, name, room, room->doc, changed_ms)
                   : put_stored(node, name, document)) == WEFT_OK) {
             if (room && !room->edited_ms)
                 room_close(node, room); // the worker may have loaded it only for this
@@ -244,6 +320,7 @@ static bool update_document(struct node *node, struct round *round, struct span 
     enum search_lag lag = is_clean && !stamp ? SEARCH_LACKS_NAMES : SEARCH_LACKS_EDITS;
     round->lag = lag > round->lag ? lag : round->lag;
     round->late_count++;
+    round->is_stale = round->is_stale || is_needed(node, round, name, turn);
     return false;
 }
 
@@ -317,8 +394,7 @@ static struct round run_round(struct node *node, uint64_t refresh_ms,
     uint32_t names_max = feed->log.latest.count + CHANGES_SCAN_MAX;
     while (feed->late_count < CHANGES_SCAN_MAX && feed->log.latest.count < names_max &&
            feed->log.through < journal_synced(node) &&
-           change_log_scan(&feed->log, node) == WEFT_OK &&
-           node->clock->now_ms(node->clock) < round.end_ms) {
+           change_log_scan(&feed->log, node) == WEFT_OK && has_time(node, &round)) {
     }
     if (feed->log.count > 0)
         update_documents(node, &round);
@@ -404,11 +480,12 @@ bool search_submit(struct node *node, struct request_id id, const struct request
         return false;
     // Those who may only view a document learn nothing about its authors and comments.
     enum right least = params->for_me == FILTER_WITH ? RIGHT_READ : params->endpoint->right;
-    bool needs_texts = params->search.size > 0 || least == RIGHT_READ; // folders are always current
+    bool needs_texts = params->search.size > 0;
+    principal_prepare(node, params->principal);
     // The index handles these documents before the query. If so many are being edited that this
     // would delay queries, the next rounds keep them up to date.
-    struct round round = run_round(node, needs_texts ? SEARCH_REFRESH_MS : SEARCH_REFRESH_IDLE_MS,
-                                   needs_texts ? params : NULL);
+    struct round round =
+        run_round(node, needs_texts ? SEARCH_REFRESH_MS : SEARCH_REFRESH_IDLE_MS, params);
     if (needs_texts && round.put_count + feed->log.count > SEARCH_EAGER_DOCUMENTS)
         feed->eager_until_ms = node->now_ms + SEARCH_EAGER_MS;
     if (feed->state != SEARCH_READY || (feed->lag == SEARCH_LACKS_NAMES && after == 0))
@@ -436,7 +513,7 @@ bool search_submit(struct node *node, struct request_id id, const struct request
     struct request *request = submitted ? request_create(node, id, params) : NULL;
     if (request) {
         request->state = REQUEST_SEARCHING;
-        request->behind = feed->lag != SEARCH_CURRENT || (needs_texts && round.is_stale);
+        request->behind = feed->lag == SEARCH_LACKS_NAMES || round.is_stale;
         request->sequence = feed->put_count;
     }
     return submitted;

@@ -358,6 +358,18 @@ doc_store_list(const struct doc_store *doc_store, struct span after, struct span
     return doc_store->store->scan(doc_store->store, STORE_DOCUMENTS, from, list_visit, &listing);
 }
 
+struct span doc_store_skip_to(uint8_t out[RECORD_NAME_BYTES_MAX + 1], struct span after,
+                              struct span name)
+{
+    if (span_compare(after, name) >= 0 || name.size > RECORD_NAME_BYTES_MAX ||
+        name.data[name.size - 1] == 0)
+        return after;
+    memcpy(out, name.data, name.size);
+    out[name.size - 1]--;
+    out[name.size] = 0xff; // no name contains this byte
+    return (struct span){out, name.size + 1};
+}
+
 /// Skips outdated index entries, whose documents have changed again since.
 static bool recent_visit(void *context, struct span key, struct span value)
 {

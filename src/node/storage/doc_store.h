@@ -169,6 +169,10 @@ WEFT_MUST_USE enum weft_status
 doc_store_list(const struct doc_store *doc_store, struct span after, struct span prefix,
                bool (*visit)(void *context, struct span name, const struct doc_store_head *head),
                void *context);
+/// Advances the `after` of a list to just before a name, unless it is beyond that already.
+/// @return `after`, or a position in `out`.
+struct span doc_store_skip_to(uint8_t out[RECORD_NAME_BYTES_MAX + 1], struct span after,
+                              struct span name);
 
 /// What to do with a document, decided before its record is read.
 enum doc_store_choice { DOC_STORE_VISIT, DOC_STORE_SKIP, DOC_STORE_STOP };

@@ -6,7 +6,7 @@
 #include <criterion/criterion.h>
 
 #include "node/limits.h"
-#include "rig.h"
+#include "rig_access.h"
 
 #define NOTE_CHARACTERS 100000U
 
@@ -115,4 +115,40 @@ Test(search, many_long_documents_wait_for_their_share_and_searches_say_so)
     cr_assert_leq(indexed_characters, 7 * NOTE_CHARACTERS, "of 100 notes that changed");
     rig_wait(rig, NOTE_CHARACTERS / SEARCH_CHARACTERS_PER_MS + 1000);
     cr_assert(search_is_complete(rig));
+}
+
+static void type_as(struct rig *rig, const char *credential, uint32_t count)
+{
+    text[strlen(text)] = 'y';
+    rig_put_many(rig, "note", count, text, credential);
+    rig_wait(rig, 1000);
+}
+
+static bool is_complete(struct rig *rig, const char *credential, struct request_params params)
+{
+    submit_as(rig, credential, params);
+    rig_step(rig, &(struct node_event){.kind = NODE_SEARCHED, .request = last_query});
+    cr_assert_not_null(strstr(rig->response.body, "\"next\""), "%s", rig->response.body);
+    return !strstr(rig->response.body, "incomplete");
+}
+
+Test(search, typing_leaves_mentions_complete_and_new_tags_do_not_wait_for_it_to_end)
+{
+    const struct request_params for_me = {.endpoint = &endpoint_list_documents,
+                                          .for_me = FILTER_WITH};
+    const struct request_params colleagues = {.endpoint = &endpoint_list_colleagues};
+    struct rig *rig = rig_start_guarded("a", NULL);
+    rig->search = &counter;
+    rig_restart(rig);
+    memset(text, 'x', NOTE_CHARACTERS);
+    type_as(rig, "ada write:*", 5);
+    indexed_characters = 0;
+    for (int second = 0; second < 10; second++) {
+        type_as(rig, "ada write:*", 5);
+        cr_assert(is_complete(rig, MANAGER, for_me) && is_complete(rig, MANAGER, colleagues));
+    }
+    cr_assert_eq(indexed_characters, 0);
+    for (int second = 0; second < 5; second++)
+        type_as(rig, "ben write:*", 5); // a new colleague
+    cr_assert_eq(indexed_characters / NOTE_CHARACTERS, 5);
 }

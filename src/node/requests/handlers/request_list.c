@@ -305,15 +305,7 @@ static enum weft_status list_allowed(struct listing *listing, struct span after,
     uint8_t passed[RECORD_NAME_BYTES_MAX + 1];
     struct span pattern;
     enum weft_status status = WEFT_OK;
-    // Begin just before the prefix, to skip the patterns that end earlier.
-    if (params->prefix.size > 0 && params->prefix.size <= RECORD_NAME_BYTES_MAX &&
-        params->prefix.data[params->prefix.size - 1] > 0 &&
-        span_compare(after, params->prefix) < 0) {
-        memcpy(passed, params->prefix.data, params->prefix.size);
-        passed[params->prefix.size - 1]--;
-        passed[params->prefix.size] = 0xff;
-        after = (struct span){passed, params->prefix.size + 1};
-    }
+    after = doc_store_skip_to(passed, after, params->prefix); // past the patterns that end earlier
     while (status == WEFT_OK && !listing->more && !listing->exhausted &&
            principal_next(node, params->principal, RIGHT_VIEW, after, &pattern) && spend(listing)) {
         bool open = pattern.data[pattern.size - 1] == '*';
@@ -514,6 +506,7 @@ static void list_catalog(struct node *node, struct request_id id,
                               .limit = request_list_limit(params),
                               .budget = UINT32_MAX};
     pass(&listing, after);
+    principal_prepare(node, params->principal);
     json_raw(&json, "{\"documents\":[");
     enum weft_status status = params->sort == SORT_BY_CHANGE
                                   ? list_latest(&listing)

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: MIT
+// io/search/index.h: lists of tags, and how many of SQLite's instructions they take.
+#include "io/search/index.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include <criterion/criterion.h>
+
+#include "base/spans.h"
+
+static char directory[] = "/tmp/weft-index-XXXXXX";
+static struct index *opened;
+static uint64_t steps;
+
+static int count_step(void *context)
+{
+    (void)context;
+    steps++;
+    return 0;
+}
+
+static int watch(sqlite3 *db, char **error, const sqlite3_api_routines *api)
+{
+    (void)error;
+    (void)api;
+    sqlite3_progress_handler(db, 1, count_step, NULL);
+    return SQLITE_OK;
+}
+
+static void start(void)
+{
+    uint64_t through;
+    cr_assert_not_null(mkdtemp(directory));
+    sqlite3_auto_extension((void (*)(void))watch);
+    cr_assert_eq(index_open(&opened, &through, directory, (struct search_origin){0}), SQLITE_OK);
+}
+
+static void finish(void)
+{
+    index_close(opened);
+    index_remove(directory);
+    rmdir(directory);
+}
+
+TestSuite(index, .init = start, .fini = finish);
+
+/// Adds the documents PREFIX0, PREFIX1 and so on, with the tags f0, f1 and so on in turn. A tag's
+/// detail is the name of its document.
+static void fill(const char *prefix, uint32_t count, uint32_t tag_count, bool trashed)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        char name[32];
+        char tag[32];
+        struct weft_buffer tags;
+        snprintf(name, sizeof(name), "%s%u", prefix, i);
+        snprintf(tag, sizeof(tag), "f%u", i % tag_count);
+        weft_buffer_init(&tags, NULL);
+        cr_assert(!span_push(&tags, span_of_text(tag)) && !span_push(&tags, span_of_text(name)));
+        struct search_document document = {.name = span_of_text(name),
+                                           .label = span_of_text(name),
+                                           .tags = span_of_buffer(&tags),
+                                           .changed_ms = 1,
+                                           .trashed = trashed};
+        cr_assert_eq(index_put(opened, &document), SQLITE_OK);
+        weft_buffer_finish(&tags);
+    }
+    cr_assert_eq(index_commit(opened, 1), SQLITE_OK);
+}
+
+/// Returns up to three tags with their details, and sets `steps`.
+static const char *list(const char *pattern_words, const char *after)
+{
+    static char text[256];
+    struct weft_buffer patterns;
+    struct weft_buffer hits;
+    uint64_t next;
+    int size = 0;
+    weft_buffer_init(&patterns, NULL);
+    weft_buffer_init(&hits, NULL);
+    for (struct span rest = span_of_text(pattern_words); rest.size > 0;)
+        cr_assert_eq(span_push(&patterns, span_split(&rest, ' ')), WEFT_OK);
+    struct search_query query = {.tag = span_of_text("f"),
+                                 .after_tag = span_of_text(after),
+                                 .patterns = &patterns,
+                                 .with_others = true,
+                                 .limit = 3};
+    steps = 0;
+    cr_assert_eq(index_query(&hits, &next, opened, &query), SQLITE_OK);
+    for (size_t at = 0; at < hits.size;) {
+        struct span item = span_next(&hits, &at);
+        size += snprintf(text + size, 32, "%.*s ", (int)item.size, (const char *)item.data);
+    }
+    snprintf(text + size, 32, "%s", next ? "more" : "end");
+    weft_buffer_finish(&patterns);
+    weft_buffer_finish(&hits);
+    return text;
+}
+
+Test(index, the_documents_of_others_add_no_cost_to_a_list_of_tags)
+{
+    fill("a", 30, 3, false);
+    fill("a-trash", 5, 5, true);
+    cr_expect_str_eq(list("a*", "f"), "f0 a27 f1 a28 f2 a29 end");
+    uint64_t alone = steps;
+    fill("b", 500, 500, false);
+    fill("c", 500, 1, false); // in a folder of the same name
+    cr_expect_str_eq(list("a*", "f"), "f0 a27 f1 a28 f2 a29 end");
+    cr_expect_lt(steps, 2 * alone);
+    cr_expect_str_eq(list("a* b3 b40 x*", "f"), "f0 a27 f1 a28 f2 a29 more");
+    cr_expect_str_eq(list("a* b3 b40 x*", "f2"), "f3 b3 f40 b40 end");
+    cr_expect_lt(steps, 2 * alone);
+}
+
+Test(index, many_documents_with_few_tags_are_listed_cheaply)
+{
+    fill("a", 60, 2, false);
+    cr_expect_str_eq(list("a*", "f"), "f0 a58 f1 a59 end");
+    uint64_t few = steps;
+    fill("a", 1000, 2, false);
+    cr_expect_str_eq(list("a*", "f"), "f0 a998 f1 a999 end");
+    cr_expect_lt(steps, 2 * few);
+}
