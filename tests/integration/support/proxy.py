@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Real proxies that run with the files of src/packages/proxies. Only addresses, paths and the user are changed."""
+"""Real proxies that run with the files of src/packages/proxies. Only addresses, paths, user and size are changed."""
 import os
 import re
 import shutil
@@ -91,17 +91,18 @@ def _replace_servers(text, servers):
 def haproxy(folder, address, name, servers):
     """HAProxy with a file of src/packages/proxies, in front of `servers` (HOST:PORT)."""
     text = changed(_replace_servers(read(name), servers), (r"  (user|group) .*\n", ""),
-                   ("maxconn 20000", "maxconn 300"), ("bind :80", f"bind {address}:8080"),
+                   (r"maxconn \d+", "maxconn 300"), ("bind :80", f"bind {address}:8080"),
                    ("bind :443", f"bind {address}:{PORT}"), ("/etc/haproxy", folder))
     return Proxy(folder, address, "haproxy", ["-db", "-f"], text)
 
 
 def nginx(folder, address, name, servers):
     """nginx with a file of src/packages/proxies, in front of `servers` (HOST:PORT)."""
-    site = changed(_replace_servers(read(name), servers), ("listen 80;", f"listen {address}:8080;"),
-                   ("listen 443 ssl", f"listen {address}:{PORT} ssl"), ("/etc/nginx", folder))
     paths = "".join(f"{kind}_temp_path {folder}/{kind}; "
                     for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
-    text = (f"daemon off; worker_processes 1; pid {folder}/nginx.pid; error_log stderr;\n"
-            f"events {{}}\nhttp {{ access_log off; {paths}\n{site}\n}}\n")
+    text = changed(_replace_servers(read(name), servers), ("listen 80;", f"listen {address}:8080;"),
+                   ("listen 443 ssl", f"listen {address}:{PORT} ssl"), ("/etc/nginx|/run", folder),
+                   ("user www-data;", "daemon off;"), ("error_log .*", "error_log stderr;"),
+                   ("access_log .*", f"access_log off; {paths}"), ("worker_processes auto", "worker_processes 1"),
+                   (r"(worker_rlimit_nofile|worker_connections) \d+", r"\1 1000"))
     return Proxy(folder, address, "nginx", ["-c"], text)
