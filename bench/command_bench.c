@@ -32,7 +32,9 @@ static int resolve(struct load_target *node_out, const char *url)
 {
     if (!url_parse(&node_out->url, span_of_text(url), 9338))
         return print_error(
-            EXIT_USAGE, "\"%s\" is not the URL of a node; it must look like http://HOST:PORT", url);
+            EXIT_USAGE,
+            "\"%s\" is not the URL of a node; it must look like http://HOST:PORT or https://HOST",
+            url);
     const char *error = load_resolve(node_out);
     return error ? print_error(EXIT_UNREACHABLE, "%s: %s", node_out->url.address.host, error)
                  : EXIT_FINE;

@@ -84,7 +84,7 @@ void client_follow(struct client *client, struct span url)
     unsigned redirects = client->redirects + 1;
     if (redirects > REDIRECTS_MAX) {
         client_lose(client, "the shards disagree about where the document is");
-    } else if (url_parse(&client->shard, url, 80)) {
+    } else if (url_parse(&client->shard, url, 80) && !client->shard.tls) {
         client_switch_node(client);
         client->redirects = redirects;
     } else {
@@ -180,7 +180,8 @@ static enum weft_status set_up(struct client *client, char *error)
     static const struct socket_handlers handlers = {on_opened, on_message, on_writable, on_closed};
     struct client_options *options = &client->options;
     for (size_t i = 0; i < options->url_count; i++) {
-        if (!url_parse(&client->urls[i], span_of_text(options->urls[i]), PORT_DEFAULT)) {
+        if (!url_parse(&client->urls[i], span_of_text(options->urls[i]), PORT_DEFAULT) ||
+            client->urls[i].tls) {
             snprintf(error, CLIENT_ERROR_BYTES, "%.200s: must look like http://HOST:PORT",
                      options->urls[i]);
             return WEFT_INVALID;

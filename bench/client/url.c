@@ -14,11 +14,13 @@ bool url_parse(struct url *url_out, struct span text, int port_default)
         if (text.data[i] <= ' ' || strchr("?#", text.data[i]))
             return false;
     memcpy(url.text, text.data, text.size);
-    if (strncmp(url.text, "http://", 7) != 0 && strncmp(url.text, "ws://", 5) != 0)
+    url.tls = strncmp(url.text, "https://", 8) == 0 || strncmp(url.text, "wss://", 6) == 0;
+    if (!url.tls && strncmp(url.text, "http://", 7) != 0 && strncmp(url.text, "ws://", 5) != 0)
         return false;
     const char *host = strstr(url.text, "://") + 3;
     struct span authority = {(const uint8_t *)host, strcspn(host, "/")};
-    if (!address_parse(&url.address, authority, port_default) || url.address.port == 0)
+    if (!address_parse(&url.address, authority, url.tls ? 443 : port_default) ||
+        url.address.port == 0)
         return false;
     snprintf(url.path, sizeof(url.path), "%.*s%s", URL_BYTES - 2, host + authority.size,
              url.text[text.size - 1] == '/' ? "" : "/");

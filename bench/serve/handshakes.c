@@ -125,7 +125,7 @@ const char *handshakes_run(struct scenarios *scenarios, enum server_kind kind)
     snprintf(path, sizeof(path), "%s/tls.pem", scenarios->place.data);
     if (!write_certificate(path))
         return "cannot create a certificate";
-    SSL_CTX *tls = SSL_CTX_new(TLS_client_method());
+    SSL_CTX *tls = http_client_create_tls();
     if (!tls)
         return "out of memory";
     const char *error = server_start_tls(&node, &scenarios->place, path);

@@ -10,6 +10,16 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+SSL_CTX *http_client_create_tls(void)
+{
+    static int groups[] = {NID_X25519, NID_X9_62_prime256v1, NID_secp384r1};
+    SSL_CTX *tls = SSL_CTX_new(TLS_client_method());
+    if (tls && SSL_CTX_set1_groups(tls, groups, sizeof(groups) / sizeof(groups[0])))
+        return tls;
+    SSL_CTX_free(tls);
+    return NULL;
+}
+
 bool http_client_open(struct http_client *client, struct sockaddr_in address, SSL_CTX *tls)
 {
     const struct timeval patience = {.tv_sec = 60};

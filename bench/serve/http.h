@@ -10,6 +10,11 @@
 
 #include <openssl/ssl.h>
 
+/// Creates the TLS settings of clients, which the caller owns. They offer X25519 first, as browsers
+/// do; a machine's default may be three times as slow.
+/// @return NULL if memory runs out.
+SSL_CTX *http_client_create_tls(void);
+
 struct http_client {
     BIO *bio; // owned; NULL: closed
 };

@@ -17,7 +17,9 @@
 
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
+#include <openssl/err.h>
 
+#include "bench/serve/http.h"
 #include "programs/cli/interrupt.h"
 
 enum {
@@ -49,6 +51,31 @@ const char *load_resolve(struct load_target *target)
     return NULL;
 }
 
+/// @return NULL if the server is only known by its address.
+static const struct url *url_of(const struct load *load, const struct load_connection *connection)
+{
+    return connection->shard > 0 ? &load->shards[connection->shard - 1].url : load->options.url;
+}
+
+static void disconnect(struct load_connection *connection)
+{
+    SSL_free(connection->ssl);
+    connection->ssl = NULL;
+    close(connection->fd);
+    connection->fd = -1;
+}
+
+/// Turns the result of an OpenSSL call into one like that of recv(), with errno.
+static ssize_t tls_result(const SSL *ssl, int result)
+{
+    if (result > 0)
+        return result;
+    int error = SSL_get_error(ssl, result);
+    ERR_clear_error();
+    errno = error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE ? EAGAIN : ECONNRESET;
+    return -1;
+}
+
 static void fail(struct load *load, struct load_connection *connection, const char *why)
 {
     if (connection->state == CLOSED)
@@ -60,15 +87,19 @@ static void fail(struct load *load, struct load_connection *connection, const ch
         load->joined_of[connection->document]--;
     }
     connection->state = CLOSED;
-    close(connection->fd);
-    connection->fd = -1;
+    disconnect(connection);
 }
 
 void load_send(struct load *load, struct load_connection *connection, const void *bytes,
                size_t size)
 {
+    SSL *ssl = connection->ssl;
+    if (size == 0)
+        return;
+    ssize_t sent = ssl ? tls_result(ssl, SSL_write(ssl, bytes, (int)size))
+                       : send(connection->fd, bytes, size, MSG_NOSIGNAL);
     // Clients say little: a full socket means that the server has stopped reading.
-    if (size > 0 && send(connection->fd, bytes, size, MSG_NOSIGNAL) != (ssize_t)size)
+    if (sent != (ssize_t)size)
         fail(load, connection, errno == EAGAIN ? "the server stopped reading" : strerror(errno));
 }
 
@@ -108,8 +139,7 @@ static void begin_connection(struct load *load, uint32_t index)
 static void upgrade(struct load *load, struct load_connection *connection)
 {
     const struct dialect *dialect = load->options.dialect;
-    const struct url *url =
-        connection->shard > 0 ? &load->shards[connection->shard - 1].url : load->options.url;
+    const struct url *url = url_of(load, connection);
     char request[2 * URL_BYTES + 256];
     int size = snprintf(request, sizeof(request),
                         "GET %s%s HTTP/1.1\r\nHost: %s:%u\r\nUpgrade: websocket\r\n"
@@ -126,6 +156,40 @@ static void upgrade(struct load *load, struct load_connection *connection)
     load_send(load, connection, request, (size_t)size);
 }
 
+/// Clients send a credential, so they check the certificate as all other commands do.
+static bool begin_tls(struct load *load, struct load_connection *connection)
+{
+    struct address address = url_of(load, connection)->address;
+    if (!load->tls) {
+        load->tls = http_client_create_tls();
+        if (!load->tls)
+            return false;
+        SSL_CTX_set_verify(load->tls, SSL_VERIFY_PEER, NULL);
+        SSL_CTX_set_default_verify_paths(load->tls);
+    }
+    SSL *ssl = connection->ssl = SSL_new(load->tls);
+    bool is_name = inet_addr(address.host) == INADDR_NONE;
+    return ssl && SSL_set_fd(ssl, connection->fd) && SSL_set1_host(ssl, address.host) &&
+           (!is_name || SSL_set_tlsext_host_name(ssl, address.host));
+}
+
+static void shake_hands(struct load *load, struct load_connection *connection)
+{
+    connection->state = SECURING;
+    if (!connection->ssl && !begin_tls(load, connection)) {
+        fail(load, connection, "out of memory");
+    } else if (tls_result(connection->ssl, SSL_connect(connection->ssl)) > 0) {
+        upgrade(load, connection);
+    } else if (errno != EAGAIN) {
+        char why[LOAD_ERROR_BYTES] = "the TLS handshake failed; does the node use http://?";
+        long verdict = SSL_get_verify_result(connection->ssl);
+        if (verdict != X509_V_OK)
+            snprintf(why, sizeof(why), "the certificate is not trusted (%s); see SSL_CERT_FILE",
+                     X509_verify_cert_error_string(verdict));
+        fail(load, connection, why);
+    }
+}
+
 static void become_ready(struct load *load, struct load_connection *connection)
 {
     if (connection->state != JOINING)
@@ -139,8 +203,7 @@ static void become_ready(struct load *load, struct load_connection *connection)
 /// Tries again later, as browsers do.
 static void come_back(struct load *load, struct load_connection *connection, uint64_t seconds)
 {
-    close(connection->fd);
-    connection->fd = -1;
+    disconnect(connection);
     connection->rest_size = 0;
     connection->state = WAITING;
     connection->retry_ns = load_now_ns() + seconds * LOAD_SECOND_NS;
@@ -157,7 +220,9 @@ static const char *follow(struct load *load, struct load_connection *connection,
     if (connection->state == JOINED)
         return "the document moved to another shard during the measurement";
     if (!url_parse(&target.url, url, 80))
-        return "the document is at a shard whose URL does not begin with http://";
+        return "the document is at a shard whose URL is not valid";
+    if (connection->ssl && !target.url.tls)
+        return "the document is at a shard without TLS";
     while (i < load->shard_count && strcmp(load->shards[i].url.text, target.url.text) != 0)
         i++;
     if (i == load->shard_count) {
@@ -282,7 +347,10 @@ static void receive(struct load *load, struct load_connection *connection)
     size_t before = connection->rest_size;
     if (before > 0)
         memcpy(bytes, connection->rest, before);
-    ssize_t got = recv(connection->fd, bytes + before, sizeof(bytes) - before, 0);
+    SSL *ssl = connection->ssl; // it reads one record, and epoll reports the next
+    size_t room = sizeof(bytes) - before;
+    ssize_t got = ssl ? tls_result(ssl, SSL_read(ssl, bytes + before, (int)room))
+                      : recv(connection->fd, bytes + before, room, 0);
     if (got < 0 && errno == EAGAIN)
         return;
     if (got <= 0 && connection->state != JOINED) {
@@ -313,7 +381,9 @@ static void on_event(struct load *load, uint32_t index)
 {
     struct load_connection *connection = &load->connections[index];
     if (connection->state != CONNECTING) {
-        if (connection->fd >= 0)
+        if (connection->state == SECURING)
+            shake_hands(load, connection);
+        else if (connection->fd >= 0)
             receive(load, connection);
         return;
     }
@@ -326,7 +396,11 @@ static void on_event(struct load *load, uint32_t index)
         return;
     }
     epoll_ctl(load->epoll, EPOLL_CTL_MOD, connection->fd, &reads);
-    upgrade(load, connection);
+    const struct url *url = url_of(load, connection);
+    if (url && url->tls)
+        shake_hands(load, connection);
+    else
+        upgrade(load, connection);
 }
 
 /// Connects again those that a server had sent away, and keeps silent clients alive.
@@ -439,7 +513,7 @@ void load_finish(struct load *load)
     for (uint32_t i = 0; load->connections != NULL && i < load->options.connections; i++) {
         if (load->connections[i].fd >= 0) {
             setsockopt(load->connections[i].fd, SOL_SOCKET, SO_LINGER, &linger, sizeof(linger));
-            close(load->connections[i].fd);
+            disconnect(&load->connections[i]);
         }
         free(load->connections[i].rest);
     }
@@ -447,6 +521,8 @@ void load_finish(struct load *load)
     free(load->joined_of);
     free(load->shards);
     free(load->edits);
+    SSL_CTX_free(load->tls);
+    load->tls = NULL;
     if (load->epoll >= 0)
         close(load->epoll);
     load->connections = NULL;

@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include <netinet/in.h>
+#include <openssl/types.h>
 
 #include "bench/client/url.h"
 #include "bench/latency.h"
@@ -57,6 +58,7 @@ struct load_connection {
     uint32_t unacked;   // its first edit that is not on a disk, as an index into `edits`
     uint32_t last;      // its last edit
     uint32_t rest_size; // of a frame that is not complete
+    SSL *ssl;           // owned; NULL: without TLS
     uint8_t *rest;      // owned
     uint64_t began_ns;  // first connect()
     uint64_t retry_ns;  // when to connect again, if the server asked for that
@@ -74,6 +76,7 @@ struct load_edit {
 struct load {
     struct load_options options;
     int epoll;
+    SSL_CTX *tls; // owned; NULL until a connection needs it
     struct load_connection *connections;
     uint32_t *joined_of;        // connections of each document that have it
     struct load_target *shards; // that nodes have named; owned

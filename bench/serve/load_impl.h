@@ -8,7 +8,7 @@
 #define LOAD_SECOND_NS 1000000000ULL
 #define NO_EDIT UINT32_MAX
 
-enum state { CLOSED, WAITING, CONNECTING, UPGRADING, JOINING, JOINED };
+enum state { CLOSED, WAITING, CONNECTING, SECURING, UPGRADING, JOINING, JOINED };
 
 /// Closes the connection if the server does not take everything at once.
 void load_send(struct load *load, struct load_connection *connection, const void *bytes,

@@ -82,6 +82,11 @@ def own_certificate_authority():
             raise Failed(f"the metrics lack {metric.strip()}")
         if weft("cat", url, "notes", check=False).returncode == 0:
             raise Failed("an unknown certificate was accepted")
+        bench = ["bench", "serve", "--connections", "10", "-d", "2", "-s", "1", url]
+        weft(*bench, env={"SSL_CERT_FILE": certificate})
+        refused = weft(*bench, check=False)
+        if refused.returncode == 0 or b"not trusted" not in refused.stderr:
+            raise Failed(f"the benchmark accepted an unknown certificate: {refused.stderr}")
 
 
 def ipv6_only():
