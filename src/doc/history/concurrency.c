@@ -110,40 +110,46 @@ static struct extent widen(struct extent extent, const struct weft_doc *doc,
     return extent;
 }
 
+static void count_spaces(void *context, const uint8_t *text, size_t size)
+{
+    uint32_t *count = context;
+    for (size_t i = 0; i < size; i++)
+        *count += text[i] <= ' ';
+}
+
+// Returns whether two extents may be in one word, or in neighbouring ones.
+static bool are_near(const struct weft_doc *doc, struct extent a, struct extent b)
+{
+    uint64_t start = (a.last < b.last ? a.last : b.last) + 1;
+    uint64_t end = a.first > b.first ? a.first : b.first;
+    uint32_t spaces = 0;
+    if (end <= start)
+        return true;
+    return end - start <= WORD_LENGTH_MAX &&
+           !weft_doc_read(doc, WEFT_SCALARS, start, end - start, count_spaces, &spaces) &&
+           spaces < 2;
+}
+
 // Notes have no extent here. They matter only if one side has moved what the other has formatted.
 static bool may_conflict(const struct weft_doc *doc, struct walk own, struct walk arrivals)
 {
     struct extent ours = NOWHERE;
-    bool has_notes = false;
+    uint32_t our_kinds = 0;
+    uint32_t their_kinds = 0;
     while (walk_next(&own)) {
         ours = widen(ours, doc, &own);
-        has_notes |= op_kind(own.op) == WEFT_RUN_NOTES;
+        our_kinds |= 1U << op_kind(own.op);
     }
     while (walk_next(&arrivals)) {
-        struct extent theirs = widen(NOWHERE, doc, &arrivals);
-        if (op_kind(arrivals.op) == WEFT_RUN_NOTES
-                ? has_notes
-                : theirs.first <= ours.last + WORD_LENGTH_MAX &&
-                      ours.first <= theirs.last + WORD_LENGTH_MAX)
+        if (are_near(doc, ours, widen(NOWHERE, doc, &arrivals)))
             return true;
+        their_kinds |= 1U << op_kind(arrivals.op);
     }
-    return false;
+    return (our_kinds & their_kinds & 1U << WEFT_RUN_NOTES) &&
+           ((our_kinds | their_kinds) & 1U << WEFT_RUN_DELETE);
 }
 
 // ---------------------------------------------------------------------------------------- versions
-
-// Adds the elements to a version that a step refers to, because its author has seen them.
-static void admit_targets(struct filter *version, const struct walk *walk)
-{
-    const struct op *op = walk->op;
-    if (op_kind(op) > WEFT_RUN_DELETE || op->target_agent == AGENT_NONE)
-        return;
-    uint32_t end = op_kind(op) == WEFT_RUN_INSERT
-                       ? op->target_seq + 1
-                       : rga_deleted_range(op, walk->first, op_seq_end(op)).end;
-    if (version->next[op->target_agent] < end)
-        version->next[op->target_agent] = end;
-}
 
 static enum weft_status put_version(struct weft_buffer *out, const struct filter *version)
 {
@@ -162,18 +168,16 @@ static enum weft_status put_version(struct weft_buffer *out, const struct filter
     return status;
 }
 
-// Appends the version of the side that has made `edits`, and has not seen `others`.
-static enum weft_status put_side(struct weft_buffer *out, struct walk edits, struct walk others)
+// Appends the version of the side that has not seen `others`.
+static enum weft_status put_side(struct weft_buffer *out, struct walk others)
 {
     struct filter version;
-    if (!filter_init(&version, edits.rga))
+    if (!filter_init(&version, others.rga))
         return WEFT_NO_MEMORY;
     for (uint32_t agent = 0; agent < version.agents; agent++)
-        version.next[agent] = agents_at(&edits.rga->agents, agent)->next;
+        version.next[agent] = agents_at(&others.rga->agents, agent)->next;
     while (walk_next(&others))
         version.next[others.op->agent] = others.first;
-    while (walk_next(&edits))
-        admit_targets(&version, &edits);
     enum weft_status status = put_version(out, &version);
     filter_finish(&version);
     return status;
@@ -188,6 +192,6 @@ enum weft_status concurrency_versions(struct weft_buffer *ours_out, struct weft_
     struct walk arrivals = walk_arrivals(rga, own.agent, since);
     if (!may_conflict(doc, own, arrivals))
         return WEFT_NOT_FOUND;
-    enum weft_status status = put_side(ours_out, own, arrivals);
-    return status ? status : put_side(theirs_out, arrivals, own);
+    enum weft_status status = put_side(ours_out, arrivals);
+    return status ? status : put_side(theirs_out, own);
 }

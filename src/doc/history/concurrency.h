@@ -16,7 +16,7 @@
 uint64_t concurrency_first_unseen(const struct weft_doc *doc, uint64_t since, uint64_t agent);
 
 /// Appends the two versions that have met, for doc/history/conflicts.h. Ours lacks the arrivals,
-/// and theirs lacks the atoms of an agent from `unseen` on. Each keeps what its own edits refer to.
+/// and theirs lacks the atoms of an agent from `unseen` on.
 /// @param unseen From concurrency_first_unseen().
 /// @return WEFT_OK or WEFT_NO_MEMORY; WEFT_NOT_FOUND if the edits are too far apart for a conflict.
 /// That usual case costs O(log n) for each of their runs, and the other O(agents) more.

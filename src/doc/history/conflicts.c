@@ -27,17 +27,23 @@ struct line {
     enum view view;
 };
 
+// The parts from `start` to the end of the list.
+struct stretch {
+    size_t start;
+    bool is_changed;
+    bool has_conflict; // one was reported within it
+};
+
 struct scan {
     const struct conflict_search *search;
     struct filter filters[VIEW_COUNT];
-    struct weft_buffer texts[BASE]; // scratch: the hunk in each view but the base
+    struct weft_buffer texts[BASE]; // scratch: a hunk in each view but the base
     struct weft_buffer lines;       // scratch: struct line
-
-    // The hunk so far.
-    struct part line_break;   // right before it; its length is 0 if there is none
-    struct weft_buffer parts; // struct part
-    bool is_changed;
-    bool both_deleted; // both sides have deleted one of its elements, or a line break beside it
+    struct weft_buffer parts;       // struct part: since the last unchanged word, with separators
+    struct stretch line;            // after the last separator
+    struct stretch word;            // after the last separator that both sides have kept
+    struct stretch previous;        // the `word` before that
+    bool both_deleted; // both sides have deleted an element of `line`, or a line break beside it
 };
 
 static bool shows(const struct part *part, enum view view)
@@ -102,16 +108,6 @@ static enum weft_status has_surplus_line(bool *found_out, struct scan *scan)
     return WEFT_OK;
 }
 
-static enum weft_status judge(struct conflict_hunk *hunk, struct scan *scan)
-{
-    struct span merged = span_of_buffer(&scan->texts[MERGED]);
-    hunk->is_conflict = !span_equal(merged, hunk->sides[OURS].text) &&
-                        !span_equal(merged, hunk->sides[THEIRS].text);
-    if (!hunk->is_conflict || scan->both_deleted || merged.size == 0)
-        return WEFT_OK;
-    return has_surplus_line(&hunk->is_conflict, scan);
-}
-
 // Returns whether the parts from one to another, which may be earlier, begin with a line break in
 // each view that shows any of them.
 static bool begins_line(const struct part *from, const struct part *to, int step)
@@ -135,15 +131,20 @@ static const struct part *trim(const struct part *end, const struct part *other_
     return begins_line(changed, other_end, step) ? changed : end;
 }
 
-static enum weft_status visit_hunk(struct scan *scan)
+static size_t count_parts(const struct scan *scan)
 {
-    const struct part *parts = (const void *)scan->parts.data;
-    size_t count = scan->parts.size / sizeof(*parts);
-    const struct part *last = &parts[count - 1];
-    struct conflict_hunk hunk = {
-        .first = scan->line_break.length > 0 ? scan->line_break.id : parts[0].id,
-        .last = last_id(last),
-    };
+    return scan->parts.size / sizeof(struct part);
+}
+
+// Describes the parts from `start` on, of which some are changed. It is a conflict so far if the
+// merged text is that of neither side.
+static enum weft_status read_hunk(struct conflict_hunk *hunk_out, struct scan *scan, size_t start)
+{
+    const struct part *all = (const void *)scan->parts.data;
+    const struct part *parts = &all[start];
+    const struct part *last = &all[count_parts(scan) - 1];
+    const struct part *lead = start > 0 && parts[-1].text.data[0] == '\n' ? parts - 1 : parts;
+    struct conflict_hunk hunk = {.is_conflict = true, .first = lead->id, .last = last_id(last)};
     parts = trim(parts, last, 1);
     last = trim(last, parts, -1);
     for (enum view view = OURS; view <= MERGED; view++) {
@@ -155,37 +156,86 @@ static enum weft_status visit_hunk(struct scan *scan)
     }
     for (enum view side = OURS; side <= THEIRS; side++) {
         hunk.sides[side].text = span_of_buffer(&scan->texts[side]);
+        if (span_equal(hunk.sides[side].text, span_of_buffer(&scan->texts[MERGED])))
+            hunk.is_conflict = false;
         // An empty line consists of its line break alone.
-        hunk.sides[side].has_deleted =
-            scan->texts[side].size == 0 && is_deleted_in(&scan->line_break, side);
+        hunk.sides[side].has_deleted = scan->texts[side].size == 0 && is_deleted_in(lead, side);
         for (const struct part *part = parts; part <= last; part++) {
             hunk.sides[side].has_changed |= shows(part, side) != shows(part, BASE);
             hunk.sides[side].has_deleted |= is_deleted_in(part, side);
         }
     }
     conflicts_find_range(&hunk.range, scan->search, parts[0].id, last_id(last));
-    enum weft_status status = judge(&hunk, scan);
-    return status ? status : scan->search->visit(scan->search->context, &hunk);
+    *hunk_out = hunk;
+    return WEFT_OK;
+}
+
+static enum weft_status visit(struct scan *scan, const struct conflict_hunk *hunk)
+{
+    scan->word.has_conflict |= hunk->is_conflict;
+    return scan->search->visit(scan->search->context, hunk);
+}
+
+// The three functions below are the three rules in conflicts.h.
+static enum weft_status check_line(struct scan *scan)
+{
+    struct conflict_hunk hunk;
+    if (!scan->line.is_changed)
+        return WEFT_OK;
+    enum weft_status status = read_hunk(&hunk, scan, scan->line.start);
+    if (status == WEFT_OK && hunk.is_conflict && !scan->both_deleted &&
+        scan->texts[MERGED].size > 0)
+        status = has_surplus_line(&hunk.is_conflict, scan);
+    return status ? status : visit(scan, &hunk);
+}
+
+static enum weft_status check_joined_lines(struct scan *scan)
+{
+    struct conflict_hunk hunk;
+    if (scan->word.has_conflict || scan->word.start == scan->line.start)
+        return WEFT_OK;
+    enum weft_status status = read_hunk(&hunk, scan, scan->word.start);
+    if (status == WEFT_OK && hunk.is_conflict)
+        status = has_surplus_line(&hunk.is_conflict, scan);
+    return status || !hunk.is_conflict ? status : visit(scan, &hunk);
+}
+
+static enum weft_status check_neighbours(struct scan *scan)
+{
+    struct conflict_hunk hunk;
+    if (!scan->previous.is_changed || !scan->word.is_changed || scan->previous.has_conflict ||
+        scan->word.has_conflict)
+        return WEFT_OK;
+    enum weft_status status = read_hunk(&hunk, scan, scan->previous.start);
+    if (status || !hunk.is_conflict || !span_equal(hunk.sides[OURS].text, hunk.sides[THEIRS].text))
+        return status;
+    return visit(scan, &hunk);
 }
 
 // ------------------------------------------------------------------------------ cutting into hunks
-
-static enum weft_status end_hunk(struct scan *scan)
-{
-    enum weft_status status = scan->is_changed ? visit_hunk(scan) : WEFT_OK;
-    scan->line_break = (struct part){.length = 0};
-    scan->parts.size = 0;
-    scan->is_changed = scan->both_deleted = false;
-    return status;
-}
 
 static enum weft_status extend_hunk(struct scan *scan, const struct part *part)
 {
     if (part->length == 0)
         return WEFT_OK;
-    scan->is_changed |= part->views != ALL_VIEWS;
+    if (part->views != ALL_VIEWS)
+        scan->line.is_changed = scan->word.is_changed = true;
     scan->both_deleted |= is_deleted_in(part, OURS) && is_deleted_in(part, THEIRS);
     return weft_buffer_append(&scan->parts, part, sizeof(*part));
+}
+
+static enum weft_status end_word(struct scan *scan)
+{
+    enum weft_status status = check_line(scan);
+    if (status == WEFT_OK)
+        status = check_joined_lines(scan);
+    if (status == WEFT_OK)
+        status = check_neighbours(scan);
+    if (!scan->word.is_changed)
+        scan->parts.size = 0;
+    scan->previous = scan->word;
+    scan->word = (struct stretch){.start = count_parts(scan) + 1};
+    return status;
 }
 
 // Lines that both sides have deleted form one hunk, with whatever has replaced them.
@@ -195,10 +245,11 @@ static enum weft_status add_separator(struct scan *scan, const struct part *sepa
     if (both_deleted && scan->both_deleted)
         return extend_hunk(scan, separator);
     scan->both_deleted |= both_deleted;
-    enum weft_status status = end_hunk(scan);
+    enum weft_status status = separator->views == ALL_VIEWS ? end_word(scan) : check_line(scan);
+    if (status == WEFT_OK)
+        status = extend_hunk(scan, separator);
+    scan->line = (struct stretch){.start = count_parts(scan)};
     scan->both_deleted = both_deleted;
-    if (separator->text.data[0] == '\n')
-        scan->line_break = *separator;
     return status;
 }
 
@@ -263,10 +314,27 @@ static enum weft_status scan_sequence(struct scan *scan)
         if (part.views != 0)
             status = add_part(scan, &part);
     }
-    return status ? status : end_hunk(scan);
+    return status ? status : end_word(scan);
 }
 
 // ---------------------------------------------------------------------------------- the four views
+
+// Adds the elements to a version that its edits refer to, because their authors have seen them. A
+// client can only estimate the other side's version.
+static void admit_targets(struct filter *version)
+{
+    const struct oplog *log = &version->rga->log;
+    for (uint32_t row = log->ops.count; row-- > 0;) {
+        const struct op *op = oplog_at(log, row);
+        uint32_t end = filter_end(version, op);
+        if (end == op->seq || op_kind(op) > WEFT_RUN_DELETE || op->target_agent == AGENT_NONE)
+            continue;
+        uint32_t seen = op_kind(op) == WEFT_RUN_INSERT ? op->target_seq + 1
+                                                       : rga_deleted_range(op, op->seq, end).end;
+        if (version->next[op->target_agent] < seen)
+            version->next[op->target_agent] = seen;
+    }
+}
 
 static enum weft_status open_views(struct filter filters[VIEW_COUNT],
                                    const struct conflict_search *search)
@@ -277,6 +345,7 @@ static enum weft_status open_views(struct filter filters[VIEW_COUNT],
         enum weft_status status = history_admit(&filter, search->doc, search->versions[side]);
         if (status)
             return status;
+        admit_targets(&filter);
         filters[side] = filter;
     }
     if (!filter_init(&filters[MERGED], rga) || !filter_init(&filters[BASE], rga))

@@ -7,8 +7,13 @@
 //     merged   Pay 155 euros    nobody wrote this word
 //
 // The sequence is cut into *hunks*: at the spaces that both sides have kept, and at the line breaks
-// of the base. A hunk is a conflict if its merged text is that of neither side, unless each side
-// has only contributed whole lines of its own. rich/rich_conflicts.h adds the conflicts of moves.
+// of the base. There is a conflict if the merged text is that of neither side
+//
+// 1. in one hunk, unless each side has only contributed whole lines of its own;
+// 2. in hunks that deleted line breaks have joined, with the same exception; or
+// 3. in two neighbouring hunks in which the sides agree, so that one change was applied twice.
+//
+// rich/rich_conflicts.h adds the conflicts of moves.
 // See docs/decisions/0230-conflicts-are-shown.md. May include: base, weft/.
 #ifndef WEFT_DOC_HISTORY_CONFLICTS_H
 #define WEFT_DOC_HISTORY_CONFLICTS_H
@@ -50,7 +55,8 @@ struct conflict_search {
     void *context;
 };
 
-/// Visits the changed hunks in document order, whether or not they are conflicts.
+/// Visits the changed hunks in document order, whether or not they are conflicts. A conflict that
+/// spans several hunks follows them.
 /// @return WEFT_OK, WEFT_MALFORMED, WEFT_BEHIND, WEFT_NO_MEMORY, or the status of the visitor.
 /// Cost: about three times that of weft_doc_text_at().
 WEFT_MUST_USE enum weft_status conflicts_visit(const struct conflict_search *search);

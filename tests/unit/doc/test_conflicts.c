@@ -132,6 +132,18 @@ Test(conflicts, the_same_change_on_both_sides_is_one)
     expect("the the end", "[the ]", "the [the ]", "(the end|the end|end)");
 }
 
+Test(conflicts, so_is_the_same_change_on_either_side_of_a_space)
+{
+    expect("do pay", "do{ not}", "do {not }", "(do not pay|do not pay|do not not pay)");
+    expect("do no no pay", "do[ no]", "do no [no ]", "(do no pay|do no pay|do pay)");
+}
+
+Test(conflicts, lines_that_only_the_merge_has_joined_are_one)
+{
+    expect("a\n\nb", "a[\n]", "a\n[\n]", "(a\nb|a\nb|ab)");
+    expect("a\nb\nc", "a\n[b\n]", "a\nb{\nx}", "(c|b\nx\nc|\nxc)");
+}
+
 Test(conflicts, typing_in_deleted_text_is_one_for_that_line_only)
 {
     expect("a\nb c\nd e\nz", "a[\nb c\nd e]", "a\nb c\nd {x }", "(|d x e|x )");
