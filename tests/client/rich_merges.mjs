@@ -235,6 +235,21 @@ const aCommentGoesBackWhenTheMoveIsUndone = () => Scene.play(ERRANDS, async (sce
   scene.reported();
 });
 
+const aCommentFollowsThroughPastesThatAreUndoneAndRedone = () => Scene.play(ERRANDS, async (scene, ada) => {
+  const cut = () => ada.at("|bank|").change((tr) => tr.deleteSelection());
+  const paste = (place) => ada.at(place).change((tr) => tr.insertText("bank"));
+  comment(ada, "|bank|");
+  cut();
+  undo(paste("end|"));
+  paste("Plan|");
+  cut();
+  paste("end|");
+  for (const name of ["undo", "redo"]) {
+    for (let i = 0; i < 4; i++) binding[name](ada.view.state, ada.view.dispatch);
+    assert.deepEqual(quotesOf(ada), ["bank"]);
+  }
+});
+
 const falseNotesMakeNobodyElseEdit = () => Scene.play([p("No deal at all")], async (scene, ada, guest) => {
   const { notes } = guest.doc.rich, [no, deal, all] = [1, 4, 12].map(notes.idAt);
   ada.at("|No |").change((tr) => tr.deleteSelection());
@@ -402,6 +417,7 @@ await run([
   rowsAndColumnsThatMoveKeepTheirText, rowsThatTwoPeopleAppendDoNotInterleave, commentsAndCaretsFollowAMovedItem,
   lateTextStaysBehindAndBothAreTold, editsBesideAMovedBlockAreNoConflict, twoDragsLeaveTwoCopies,
   aCopyThatLacksADeleteOrFormattingIsReported, aNumberThatIsMovedWhileItIsCorrectedStaysWhole,
+  aCommentFollowsThroughPastesThatAreUndoneAndRedone,
   theMoverIsToldOfTextBySomebodyWhoHasLeft, aCommentGoesBackWhenTheMoveIsUndone, twoPeopleTypeInOneFootnote,
   aFootnoteOfVersion010StaysAsItIsUntilItIsEdited, imagesInMarkdownAreShownByASchemaThatHasThemAsBlocks,
   aSchemaWithOneTopBoxShowsWhatIsBesideIt, aPluginThatNamesBlocksWritesNothingIntoAnEmptyDocument,

@@ -6,8 +6,8 @@
 /** @import { Move, Run } from "../../core/rich.js" */
 
 /**
- * Deleted text. endsLine: it has all the text of its last line.
- * @typedef {{ text: string, runs: Run[], endsLine: boolean }} Cut
+ * Deleted text. endsLine: it has all the text of its last line. copy: an element of its latest copy.
+ * @typedef {{ text: string, runs: Run[], endsLine: boolean, copy?: string }} Cut
  */
 /** @typedef {{ text: string, id: string }} Insertion `id` is that of the first element */
 
@@ -93,10 +93,10 @@ export class Clipboard {
   }
 
   /**
-   * Returns the moves of one edit, and remembers what it has deleted without a copy.
+   * Returns the moves of one edit, and remembers what it has deleted.
    * @param {Cut[]} cuts
    * @param {Insertion[]} insertions
-   * @param {(id: string) => boolean} isVisible whether an element is; undo may have taken back a cut
+   * @param {(id: string) => boolean} isVisible whether an element is; undo may have taken back a cut or a paste
    */
   findMoves(cuts, insertions, isVisible) {
     const copies = new Map();
@@ -108,22 +108,25 @@ export class Clipboard {
     }
     /** @type {Move[][]} */
     const moves = [];
-    const isLeft = (cut, lengthMin) => {
-      const parts = copies.size > 0 && !isVisible(cut.runs[0].first) && match(cut, copies, lengthMin);
-      if (parts) moves.push(movesOf(cut, parts));
-      return !parts && cut.text.length >= CUT_LENGTH_MIN;
+    const findCopy = (cut, lengthMin) => {
+      const isCutOut = copies.size > 0 && !isVisible(cut.runs[0].first) && !(cut.copy && isVisible(cut.copy));
+      const parts = isCutOut && match(cut, copies, lengthMin);
+      if (!parts) return;
+      const found = movesOf(cut, parts);
+      moves.push(found);
+      cut.copy = found.at(-1)?.copy;
     };
-    this.#cuts = [
-      ...cuts.filter((cut) => isLeft(cut, cut.endsLine ? 0 : 1)),
-      ...this.#cuts.filter((cut) => isLeft(cut, CUT_LENGTH_MIN)),
-    ].slice(0, CUTS_MAX);
+    for (const cut of cuts) findCopy(cut, cut.endsLine ? 0 : 1);
+    for (const cut of this.#cuts) findCopy(cut, CUT_LENGTH_MIN);
+    const left = cuts.filter(({ copy, text }) => !copy && text.length >= CUT_LENGTH_MIN);
+    this.#cuts = [...left, ...this.#cuts].slice(0, CUTS_MAX);
     const all = moves.flat();
     if (all.length > 0) this.#undoable = [...this.#undoable.slice(1 - UNDOABLE_MAX), all];
     return all;
   }
 
   /**
-   * Undoing a move is a move back, which comments and carets follow. Returns those that are due after an undo.
+   * Undoing or redoing a move is a move too, which comments and carets follow. Returns those that have just happened.
    * @param {(id: string) => boolean} isVisible
    */
   findUndoneMoves(isVisible) {
@@ -133,7 +136,7 @@ export class Clipboard {
       return isVisible(idAfter(longest[end], longest.length - 1));
     };
     const undone = this.#undoable.filter((moves) => isShown(moves, "first") && !isShown(moves, "copy"));
-    this.#undoable = this.#undoable.filter((moves) => !undone.includes(moves));
-    return undone.flat().map(({ first, length, copy }) => ({ first: copy, length, copy: first }));
+    for (const move of undone.flat()) [move.first, move.copy] = [move.copy, move.first];
+    return undone.flat();
   }
 }
