@@ -83,6 +83,18 @@ async function anAnswerThatArrivesBeforeTheAckIsNoConflict() {
   assert.deepEqual(docs.flatMap(({ told }) => told), []);
 }
 
+async function anEditWhoseAckWasLostStillCounts() {
+  const [ada, ben] = await meet("Pay 120 euros.");
+  replace(ada, "2", "5");
+  replace(ben, "0", "5");
+  await null; // both edits are sent
+  ben.disconnect();
+  await until("the node has both", () => ada.text.toString().includes("155"));
+  ben.connect();
+  await settle(ada, ben);
+  assert.deepEqual(ben.told, [["125", "150", "155"]]);
+}
+
 async function aBystanderIsNotTold() {
   const [cem, ada, ben] = await meet("Pay 120 euros.", [device(), device(), device()]);
   replace(ada, "2", "5");
@@ -93,5 +105,6 @@ async function aBystanderIsNotTold() {
 }
 
 await run([bothAreToldAfterOneWasOffline, editsThatCrossBetweenTwoNodesAreReported, theEditsOfAnEarlierVisitCountToo,
-  soDoThoseThatWereSentWhileTheDocumentWasClosed, anAnswerThatArrivesBeforeTheAckIsNoConflict, aBystanderIsNotTold]);
+  soDoThoseThatWereSentWhileTheDocumentWasClosed, anAnswerThatArrivesBeforeTheAckIsNoConflict,
+  anEditWhoseAckWasLostStillCounts, aBystanderIsNotTold]);
 await stop();

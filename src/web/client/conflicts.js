@@ -3,7 +3,8 @@
 //
 // The core finds the conflicts between two versions. This file decides which two versions have met:
 //
-//     after joining      the node's version says which own edits it lacks, so nobody in its history has seen those
+//     after joining      the node's version says which own edits it lacks, so nobody in its history has seen those;
+//                        for those that it has, but whose ack was lost, Lamport times decide
 //     while connected    the Lamport time of an edit proves that its author had not seen some own edits; further edits
 //                        count as well until the node has acked those
 //
@@ -26,8 +27,10 @@ import { readVersion, writeVersion } from "./versions.js";
 export class Conflicts {
   #document;
   #replica;
+  /** @type {Vector} */
+  #unacked = new Map(); // where the own edits begin that had no ack when this device reconnected
   /** @type {Vector | null} */
-  #unsent = null; // until the node's history is here: where the own edits begin that the node lacked
+  #nodeVersion = null; // from JOINED until the node's history is here
   /** @type {Merge | null} */
   lastMerge = null;
   /** @type {Merge[]} */
@@ -46,20 +49,25 @@ export class Conflicts {
     this.#replica = replica;
   }
 
+  /** Call this before joining. Edits without an ack may have reached a node, while its answers were lost. */
+  connecting() {
+    const { agent, ledger, tabEdits } = this.#replica;
+    const acked = ledger.beyond(new Map());
+    for (const each of [agent, ...[...ledger.waiting(), ...tabEdits].map((edits) => edits.agent)])
+      if (!this.#unacked.has(each)) this.#unacked.set(each, acked.get(each) ?? 0n);
+  }
+
   /** @param {Vector} version the node's */
   joined(version) {
-    const { ledger, tabEdits } = this.#replica;
+    this.connecting();
     this.#crossing = null;
-    this.#unsent ??= new Map(); // an earlier connection may have sent our edits, and ended before the history came
-    for (const { agent, end } of [...ledger.waiting(), ...tabEdits]) {
-      const next = version.get(agent) ?? 0n;
-      if (next < end && !this.#unsent.has(agent)) this.#unsent.set(agent, next);
-    }
+    this.#nodeVersion = version;
   }
 
   /** The node's history is complete. */
   synced() {
-    this.#unsent = null;
+    this.#nodeVersion = null;
+    this.#unacked.clear();
     for (const merge of this.due.splice(0)) {
       try {
         this.#search(merge);
@@ -72,18 +80,29 @@ export class Conflicts {
   /** @param {() => void} apply applies edits from a node */
   watch(apply) {
     const { doc } = this.#replica;
-    const unsent = this.#unsent;
-    const ours = unsent?.size ? doc.version() : null;
+    const nodeVersion = this.#nodeVersion;
+    const ours = nodeVersion && doc.version();
     const since = doc.atoms;
     apply();
     if (doc.atoms === since) return;
-    if (unsent === null) this.#checkCrossing(since);
-    else if (ours !== null) this.#search([ours, writeVersion(new Map([...readVersion(doc.version()), ...unsent]))]);
+    if (nodeVersion && ours) this.#checkHistory(since, ours, nodeVersion);
+    else this.#checkCrossing(since);
   }
 
   /** The replica has moved to the complete core, which also finds the conflicts of moves. */
   searchAgain() {
     if (this.lastMerge !== null) this.#search(this.lastMerge);
+  }
+
+  #checkHistory(since, ours, nodeVersion) {
+    const { doc } = this.#replica;
+    const unseen = new Map();
+    for (const [agent, acked] of this.#unacked) {
+      const proven = Math.max(Number(acked), Number(doc.firstUnseen(since, agent)));
+      const seq = BigInt(Math.min(proven, Number(nodeVersion.get(agent) ?? 0n)));
+      if (seq < doc.nextSeq(agent)) unseen.set(agent, seq);
+    }
+    if (unseen.size > 0) this.#search([ours, writeVersion(new Map([...readVersion(doc.version()), ...unseen]))]);
   }
 
   #checkCrossing(since) {

@@ -592,6 +592,7 @@ export class Replication {
   // the node's text has arrived, then becomes a recovery copy. Returns whether that is the case. Returns null if the
   // text belongs to another person, unless the program has set the `user` option.
   meet(clusters, person) {
+    this.conflicts.connecting();
     if (this.#options.user === undefined && person && this.#person && person !== this.#person && !this.replica.empty)
       return null;
     this.#person = person ?? this.#person;
