@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Messages between nodes: notifications on the bus, and requests and answers on the pull port.
+// Messages between nodes: notifications on the bus, and pulls with their responses.
 // docs/reference/wire-protocol.md is normative.
 //
 // Any input can be decoded safely, and decoding allocates nothing. Lists are checked completely

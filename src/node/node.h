@@ -71,9 +71,9 @@ struct node_config {
     bool insecure;               // no guard on purpose; the node shuts down if a member has one
     struct span name;            // empty: use the stored name, or choose one and store it
     struct span gossip_address;  // tcp://HOST:PORT for other nodes; empty: no cluster
-    struct span pull_address;
-    struct span client_address; // http://HOST:PORT for browsers; empty: they cannot connect
-    struct span build;          // version of the program, shown to the other members; may be empty
+    struct span pull_address;    // the same, unless a test plays a release that had two ports
+    struct span client_address;  // http://HOST:PORT for browsers; empty: they cannot connect
+    struct span build;           // version of the program, shown to the other members; may be empty
     struct span shard; // empty: the stored one; without that, SHARD_FIRST, and no line in the map
     const struct span *seeds; // gossip addresses of members to join
     size_t seed_count;

@@ -234,7 +234,7 @@ struct transport {
     void (*hang_up)(struct transport *self, struct span address);
     /// Closes a pipe, whichever side opened it. Dialed addresses are dialed again until hang_up().
     void (*drop)(struct transport *self, struct pipe_id pipe);
-    /// Sends a request to the pull port at `address`. NODE_PULL_RESPONSE with `ticket` always
+    /// Sends a request to the node at `address`. NODE_PULL_RESPONSE with `ticket` always
     /// follows, with an error if nothing has arrived for a while. A slow response is no error.
     void (*pull)(struct transport *self, uint64_t ticket, struct span address, struct span request);
     /// Answers a NODE_PULL_REQUEST. Every request needs a response, even if it is empty.

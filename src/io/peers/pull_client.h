@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Sends requests on the pull ports of peers: one nng REQ socket per address in use, one context per
+// Sends pulls to peers: one nng REQ socket per address in use, one context per
 // request.
 //
 // nng never repeats a request by itself (no resend time). If a connection breaks, its requests

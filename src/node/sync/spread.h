@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Sends the access list to the other members. This uses the pull port, since messages on the bus
+// Sends the access list to the other members. This uses pulls, since messages on the bus
 // may get lost.
 //
 //   this node  -- ACCESS: its version, what the member lacks -->  member: applies it

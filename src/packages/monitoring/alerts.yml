@@ -72,8 +72,8 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} is not linked to all other nodes"
       runbook: >-
-        Compare `weft cluster members DIR` on all nodes. Check the network between their gossip and pull ports (9339,
-        9341). If the log says `peer-refused`, the cluster keys or the versions differ.
+        Compare `weft cluster members DIR` on all nodes. Each must be able to connect to the gossip port (9339) of all
+        others. If the log says `peer-refused`, the cluster keys or the versions differ.
   - alert: WeftLags
     expr: weft_peer_lag_ops > 0
     for: 1m
@@ -81,8 +81,8 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} has been behind the other nodes for a minute"
       runbook: >-
-        Check whether the machine is overloaded (`weft_loop_turn_seconds`) and whether the pull port of the other
-        nodes (9341) can be reached from here.
+        Check whether the machine is overloaded (`weft_loop_turn_seconds`) and whether the gossip port of the other
+        nodes (9339) can be reached from here.
   - alert: WeftSlotsLost
     expr: weft_slots_lost > 0
     labels: {severity: page}
