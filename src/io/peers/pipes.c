@@ -2,9 +2,37 @@
 // Implements io/peers/pipes.h.
 #include "io/peers/pipes.h"
 
+#include <string.h>
 #include <time.h>
 
 #include "io/peers/base.h"
+
+/// Cuts the oldest stranger if there are too many, so that they cannot keep members out.
+static void limit_strangers(struct peers_pipes *pipes)
+{
+    nng_pipe oldest = NNG_PIPE_INITIALIZER;
+    uint32_t count = 0;
+    pthread_mutex_lock(&pipes->lock);
+    for (uint32_t i = pipes->count; i-- > 0;) {
+        if (pipes->pipes[i].is_stranger && ++count > PEERS_STRANGERS_MAX) {
+            pipes->pipes[i].is_stranger = false;
+            oldest = pipes->pipes[i].pipe;
+            break;
+        }
+    }
+    pthread_mutex_unlock(&pipes->lock);
+    if (count > PEERS_STRANGERS_MAX)
+        peers_relay_cut(pipes->relay, oldest);
+}
+
+void peers_pipes_trust(struct peers_pipes *pipes, nng_pipe pipe)
+{
+    pthread_mutex_lock(&pipes->lock);
+    for (uint32_t i = 0; i < pipes->count; i++)
+        if (nng_pipe_id(pipes->pipes[i].pipe) == nng_pipe_id(pipe))
+            pipes->pipes[i].is_stranger = false;
+    pthread_mutex_unlock(&pipes->lock);
+}
 
 static void counted_pipe_begins(nng_pipe pipe, nng_pipe_ev event, void *context)
 {
@@ -16,10 +44,13 @@ static void counted_pipe_begins(nng_pipe pipe, nng_pipe_ev event, void *context)
     if (room) {
         pipes->pipes[pipes->count].pipe = pipe;
         pipes->pipes[pipes->count].ending = false;
+        pipes->pipes[pipes->count].is_stranger = true;
         pipes->count++;
     }
     pthread_mutex_unlock(&pipes->lock);
-    if (!room)
+    if (room)
+        limit_strangers(pipes);
+    else
         nng_pipe_close(pipe); // safe at this point, because it does not read yet
 }
 
@@ -32,7 +63,9 @@ static void counted_pipe_is_gone(nng_pipe pipe, nng_pipe_ev event, void *context
     for (uint32_t i = 0; i < pipes->count; i++) {
         if (nng_pipe_id(pipes->pipes[i].pipe) == nng_pipe_id(pipe)) {
             ending = pipes->pipes[i].ending;
-            pipes->pipes[i] = pipes->pipes[--pipes->count];
+            pipes->count--;
+            memmove(pipes->pipes + i, pipes->pipes + i + 1,
+                    (pipes->count - i) * sizeof(*pipes->pipes));
             break;
         }
     }

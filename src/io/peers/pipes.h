@@ -12,6 +12,9 @@
 #include "io/peers/peers.h"
 #include "io/peers/relay.h"
 
+/// Pipes that have brought no authentic message yet. One more replaces the oldest.
+#define PEERS_STRANGERS_MAX 64
+
 struct peers_pipes {
     pthread_mutex_t lock; // protects all other fields; nng's threads use them too
     pthread_cond_t emptied;
@@ -21,8 +24,9 @@ struct peers_pipes {
     struct peers_relay *relay;
     struct {
         nng_pipe pipe;
-        bool ending; // its dialer ends with it
-    } pipes[PEERS_PIPES_MAX];
+        bool ending;          // its dialer ends with it
+        bool is_stranger;     // it counts towards PEERS_STRANGERS_MAX
+    } pipes[PEERS_PIPES_MAX]; // oldest first
 };
 
 /// Initializes the list.
@@ -30,6 +34,8 @@ struct peers_pipes {
 void peers_pipes_init(struct peers_pipes *pipes, struct peers_relay *relay);
 /// Tracks the pipes of a socket that has no listener or dialer yet.
 void peers_pipes_watch(struct peers_pipes *pipes, nng_socket socket);
+/// Notes that a pipe has brought an authentic message. Any thread.
+void peers_pipes_trust(struct peers_pipes *pipes, nng_pipe pipe);
 /// Closes all pipes.
 /// @param ending Whether their dialers end too; otherwise they dial again.
 /// @return how many there were.
