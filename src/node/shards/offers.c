@@ -17,7 +17,7 @@
 #include "node/sync/digests.h"
 #include "node/sync/pull.h"
 
-#define PAGE_NAMES 1024U // looked at for one page
+#define PAGE_NAMES 4096U // looked at for one page
 
 enum pass_stage { PASS_IDLE, PASS_OFFERING, PASS_ENDING };
 
@@ -293,8 +293,7 @@ static enum weft_status put_page(struct pack_writer *writer, struct node *node,
     uint32_t count = 0;
     weft_buffer_init(&items, &node->allocator);
     struct pack_writer item_writer = pack_writer_begin(&items);
-    for (uint32_t i = 0; i < PAGE_NAMES && count < PULL_BATCH_MAX && loaded_bytes < PULL_LOAD_BYTES;
-         i++) {
+    for (uint32_t i = 0; i < PAGE_NAMES && loaded_bytes < PULL_LOAD_BYTES; i++) {
         struct peer_digest item;
         status = sweep_next_name(&name, node, &recipient->cursor);
         if (status)
