@@ -125,6 +125,7 @@ enum peer_heartbeat_flag {
     PEER_SEEKING = 16, // knows no cluster yet, and has not heard all members that it should join
     PEER_GUARDED = 32, // has access control
     PEER_COPYING = 64, // has never had everything, and knows of a member that has or had more
+    PEER_CANNOT_FETCH = 128, // its pulls from a running member or another shard keep failing
 };
 
 enum peer_presence_flag {

@@ -58,6 +58,7 @@ struct node_metrics {
     uint64_t journal_entries;
     uint64_t commit_age_ms;   // age of the batch that is being written; 0: none
     uint64_t presence_people; // people shown in this node's rooms
+    char fetch_problem[640];  // whom this node cannot fetch from, and why; empty: nobody
     // counters
     uint64_t client_connects;
     uint64_t client_closes_bad; // closed by this node for a 44xx reason

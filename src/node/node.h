@@ -116,7 +116,7 @@ enum node_event_kind {
     NODE_PEER_MESSAGE,     // pipe, bytes
     NODE_PEER_DOWN,        // pipe
     NODE_PULL_REQUEST,     // answer, bytes
-    NODE_PULL_RESPONSE,    // ticket, status, bytes
+    NODE_PULL_RESPONSE,    // ticket, status, bytes (after a failure: its reason, as text)
     NODE_COMMITTED,        // batch, status
     NODE_SEARCHED, // request, status, bytes: names and excerpts for span_next(); ticket: `after`
     NODE_WORKED,   // the worker has run its task

@@ -61,7 +61,7 @@ SCHEMAS = {
     "Right": enum("none view read comment write manage"),
     "Members": record({"members": array(record(
         {"name": STRING, "state": enum("self up down left forgotten")}, client=STRING, incarnation=STRING,
-        gossip=STRING, version=STRING, lag=INTEGER))}, cluster=NULLABLE, aliases=array(STRING)),
+        gossip=STRING, version=STRING, lag=INTEGER, problem=STRING))}, cluster=NULLABLE, aliases=array(STRING)),
     "AccessChange": record({"in_force": INTEGER, "of": INTEGER}, expires=INTEGER),
 }
 

@@ -67,12 +67,15 @@ static bool write_ready(struct json *json, const struct admin_sample *sample)
     add_check(json, &whole, sample->node->members > sample->node->peers, "peers");
     add_check(json, &whole, sample->node->alone, "join");
     add_check(json, &whole, sample->node->name_taken, "name");
+    add_check(json, &whole, sample->node->fetch_problem[0] != '\0', "fetch");
     json_raw(json, "]");
     const char *problem = store->problem;
     if (problem[0] == '\0' && (unready & NODE_UNREADY_HANGING) != 0)
         problem = "the disk takes seconds to finish a write, or does not finish it: edits wait";
     if (problem[0] == '\0' && (unready & NODE_UNREADY_CATCHING_UP) != 0 && sample->node->alone)
         problem = "this node has not reached the cluster that --join names";
+    if (problem[0] == '\0')
+        problem = sample->node->fetch_problem;
     json_add_optional(json, "problem", span_of_text(problem));
     json_raw(json, "}\n");
     return ready;

@@ -20,7 +20,7 @@ void dialings_pipe_up(struct dialings *dialings, int dialer)
     struct dialing *dialing = find_dialing(dialings, dialer);
     if (dialing) {
         dialing->live++;
-        dialing->doubtful = false;
+        dialing->doubtful = dialing->logged = false;
     }
 }
 
@@ -112,6 +112,15 @@ static uint64_t backoff_ms(const struct dialing *dialing, uint64_t now)
     return rest < PEERS_BACKOFF_MS_MAX ? rest : PEERS_BACKOFF_MS_MAX;
 }
 
+static void log_unreachable(struct peers_base *base, struct dialing *dialing)
+{
+    if (dialing->logged)
+        return;
+    dialing->logged = true;
+    peers_base_log(base, NODE_LOG_NOTICE, "peer-unreachable", "address=%s reason=\"%s\"",
+                   dialing->address.text, peers_relay_explain(base->relay, dialing->gate));
+}
+
 void dialings_tick(struct dialings *dialings)
 {
     uint64_t now = uv_now(dialings->bus->base->config.loop);
@@ -123,6 +132,7 @@ void dialings_tick(struct dialings *dialings)
         if (dialing->live > 0)
             continue;
         if (dialing->dialed && passed >= PEERS_PATIENCE_MS) {
+            log_unreachable(dialings->bus->base, dialing);
             end_dialing(dialings, dialing);
             dialing->since_ms = now;
         } else if (!dialing->dialed && passed >= backoff_ms(dialing, now) &&

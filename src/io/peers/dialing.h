@@ -17,6 +17,7 @@ struct dialing {
     nng_dialer dialer;
     bool dialed;       // `dialer` is valid
     bool doubtful;     // it came when many others did not answer, and has never connected
+    bool logged;       // that it cannot connect
     uint32_t live;     // open pipes of this dialer
     uint64_t since_ms; // when the dialer was created or ended, or its last pipe closed
     uint64_t lost_ms;  // since when no pipe is open

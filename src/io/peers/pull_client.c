@@ -174,6 +174,19 @@ static void forget(struct pull_client *client, struct pull_request *request)
     nng_aio_free(request->aio);
 }
 
+static const char *explain_failure(const struct pull_request *request)
+{
+    if (request->status == WEFT_MALFORMED)
+        return "the response is not authentic";
+    if (request->status != WEFT_NOT_FOUND)
+        return weft_status_text(request->status);
+    if (!request->target)
+        return "this node may not use that address";
+    if (!request->expired)
+        return "the connection was closed";
+    return peers_relay_explain(request->client->base->relay, request->target->gate);
+}
+
 static void deliver_reply(struct mail *mail, bool live)
 {
     struct pull_request *request = (struct pull_request *)mail;
@@ -181,8 +194,10 @@ static void deliver_reply(struct mail *mail, bool live)
     if (request->target)
         forget(request->client, request);
     if (live) {
-        if (request->status != WEFT_OK)
+        if (request->status != WEFT_OK) {
             base->tally.pulls_failed++;
+            request->body = span_of_text(explain_failure(request));
+        }
         base->config.event(base->config.context, &(struct node_event){.kind = NODE_PULL_RESPONSE,
                                                                       .ticket = request->ticket,
                                                                       .status = request->status,

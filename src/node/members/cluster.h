@@ -39,6 +39,14 @@ struct spread {
     uint64_t edits;             // how many edits of the access list it has confirmed
 };
 
+/// The pulls from a member that have failed since the last success (pull_health.h).
+struct pull_failures {
+    char reason[64];   // of the last one; empty: there are none
+    uint64_t first_ms; // when the first one was sent
+    uint64_t last_ms;  // when the last one failed
+    bool is_reported;
+};
+
 /// Another node, for one life of its process.
 struct member {
     uint64_t incarnation;
@@ -84,6 +92,7 @@ struct member {
     uint64_t clock_skew_ms; // how much its clock differs at least; 0: too little to matter
     struct spread spread;
     struct member_slots slots;
+    struct pull_failures pull_failures;
     struct contact *contact; // NULL, unless this is a part of that contact and no real member
 };
 
@@ -125,6 +134,7 @@ struct pull {
     enum pull_kind kind;
     uint64_t incarnation; // of the member that was asked
     uint64_t edits;       // PULL_ACCESS: how many edits of the list it will confirm
+    uint64_t sent_ms;
 };
 #define PULLS_MAX 48U // the transport carries 64
 

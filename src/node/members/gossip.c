@@ -162,7 +162,8 @@ void gossip_beat(struct node *node, bool now)
     message.flags =
         (node->draining ? PEER_DRAINING : 0U) | catch_up_flags(node) |
         (disk_is_well(node) ? 0U : PEER_READ_ONLY) | (node->leaving ? PEER_LEAVING : 0U) |
-        (node->cluster.identity.seeking ? PEER_SEEKING : 0U) | (node->guard ? PEER_GUARDED : 0U);
+        (node->cluster.identity.seeking ? PEER_SEEKING : 0U) | (node->guard ? PEER_GUARDED : 0U) |
+        (node->metrics.fetch_problem[0] ? PEER_CANNOT_FETCH : 0U);
     if (held_is_sharded(node)) {
         message.shard = span_of_text(node->shard);
         message.stamp = node->cluster.handover.stamp;

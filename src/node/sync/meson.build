@@ -10,6 +10,7 @@ node_sources += files(
   'fetch.c',
   'fetch_list.c',
   'pull.c',
+  'pull_health.c',
   'pull_send.c',
   'pull_serve.c',
   'rebuild.c',

@@ -15,6 +15,7 @@
 #include "node/sync/catch_up.h"
 #include "node/sync/compare.h"
 #include "node/sync/fetch.h"
+#include "node/sync/pull_health.h"
 #include "node/sync/spread.h"
 
 #define RANGE_PULLS_MAX 3U     // at the same time; they bring much the same entries
@@ -186,7 +187,12 @@ void pull_reply(struct node *node, uint64_t ticket, enum weft_status status, str
             member->pulling = false;
     }
     node->cluster.pull_due = true; // there may be more to do
-    if (status || peer_decode(&message, bytes) || !fits(pull.kind, message.type))
+    bool failed = status || peer_decode(&message, bytes) || !fits(pull.kind, message.type);
+    if (member && failed)
+        pull_health_failed(node, member, pull.sent_ms, status ? bytes : (struct span){0});
+    else if (member)
+        pull_health_succeeded(node, member);
+    if (failed)
         pull_failed(node, &pull, member);
     else if (pull.kind == PULL_CHANGED)
         compare_page(node, pull.incarnation, &message);

@@ -19,8 +19,8 @@ uint64_t pull_send_to(struct node *node, enum pull_kind kind, uint64_t incarnati
     for (uint32_t i = 0; i < PULLS_MAX; i++) {
         struct pull *pull = &node->cluster.pulls[i];
         if (pull->ticket == 0) {
-            *pull =
-                (struct pull){++node->cluster.next_ticket, kind, incarnation, node->access.edits};
+            *pull = (struct pull){++node->cluster.next_ticket, kind, incarnation,
+                                  node->access.edits, node->now_ms};
             node->metrics.pulls_sent++;
             node->transport->pull(node->transport, pull->ticket, span_of_text(address), request);
             return pull->ticket;

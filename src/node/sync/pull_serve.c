@@ -404,6 +404,11 @@ void pull_deferred(struct node *node, struct pull_id id, struct span bytes)
         node->transport->respond_to_pull(node->transport, id, (struct span){0});
         return;
     }
+    // A member's address leads back to this node, which would conclude that it lacks nothing.
+    if (message.self.incarnation == node->storage.incarnation) {
+        node->transport->respond_to_pull(node->transport, id, (struct span){0});
+        return;
+    }
     switch (message.type) {
     case PEER_PULL_RANGE:
         serve_range(node, id, &message);

@@ -49,8 +49,9 @@ const number = (value) => value.toLocaleString([], { maximumFractionDigits: valu
  * @param {ClusterNode} node
  * @returns {[words: string, tone: string]}
  */
-function conditionOf({ state, since, lastSeenMs, self, reports }) {
+function conditionOf({ state, since, lastSeenMs, self, reports, problem }) {
   if (state === "down") return [Number.isFinite(lastSeenMs) ? `Down, last seen ${ago(lastSeenMs)} ago` : "Down", "bad"];
+  if (problem) return [`Up, but ${problem}`, "bad"];
   if (state === "unreachable") return ["Up, but not reachable from this browser", "warn"];
   const why = self?.unready[0];
   const lag = lagOf({ reports });
@@ -129,6 +130,8 @@ function verdictOn(all, cut) {
   if (down.length === all.length) return ["No node is responding.", "bad"];
   if (down.length > 0)
     return [`${listed(down)} ${down.length === 1 ? "is" : "are"} down. The other nodes are serving clients.`, "bad"];
+  const ill = all.filter(({ problem }) => problem).map(({ name }) => name);
+  if (ill.length > 0) return [`${listed(ill)} can't fetch missing edits, and may show old text.`, "bad"];
   if (cut.length > 0) return [`All ${all.length} nodes are up, but some can't reach each other.`, "warn"];
   if (all.length === 1)
     return [`The node is up. This ${nodes.shard === null ? "cluster" : "shard"} has a single node.`, "good"];

@@ -3,12 +3,16 @@
 // and the one that served this page may be down.
 import { withoutShard } from "../editor/shell/address.js";
 
-/** @typedef {{ state: string, clients: number, unready: string[], lag: number, lag_ms?: number }} Member */
+/**
+ * @typedef {{ state: string, clients: number, unready: string[], lag: number, lag_ms?: number, problem?: string }}
+ *   Member
+ */
 
 /**
  * @typedef {object} ClusterNode
  * @property {string} place identifies it across restarts
  * @property {string} name
+ * @property {string} [problem] continues a sentence that begins with its name
  * @property {string} url "" if it has none for clients
  * @property {"new" | "up" | "unreachable" | "down" | "gone"} state
  * @property {{ edits: number | null, commit: number | null }[]} samples
@@ -153,6 +157,7 @@ export class Nodes {
   #judge(node) {
     const views = [...this.#known.values()].map((other) => reportBy(other, node)).filter(Boolean);
     const silences = views.map(({ heard_ms: heardMs }) => heardMs ?? Infinity);
+    node.problem = (node.responded ? node.self : views.find(({ problem }) => problem))?.problem;
     node.lastSeenMs = Math.min(...silences);
     if (!node.responded && node.samples.length > 0) node.samples = [...node.samples, GAP].slice(-SAMPLES_MAX);
     if (node.responded) node.state = "up";

@@ -55,6 +55,7 @@ static void put_self(struct json *json, const struct node *node, bool all)
         return;
     json_add_string(json, "version", span_of_text(node->build));
     json_add_u64(json, "lag", 0);
+    json_add_optional(json, "problem", span_of_text(node->metrics.fetch_problem));
     if (!catch_up_is_done(node))
         put_progress(json, node->metrics.documents_fetched, node->metrics.entries_received);
 }
@@ -76,6 +77,9 @@ static void put_member(struct json *json, const struct node *node, const struct 
     }
     json_add_string(json, "version", span_of_text(member->build));
     json_add_u64(json, "lag", member->lag);
+    if (members_is_running(member) && (member->flags & PEER_CANNOT_FETCH))
+        json_add_string(json, "problem",
+                        span_of_text("cannot fetch from another node; its log says why"));
     if (member->pipe_count > 0 && (member->flags & PEER_CATCHING_UP))
         put_progress(json, member->documents_fetched, member->entries_received);
     if (member->lag > 0 && member->lag_ms > 0)

@@ -14,10 +14,13 @@ static bool is_up(const json_t *member)
     return state && (strcmp(state, "up") == 0 || strcmp(state, "self") == 0);
 }
 
-static void print_progress(const json_t *member)
+static void print_condition(const json_t *member)
 {
     const json_t *progress = json_object_get(member, "catching_up");
     const char *name = json_string_value(json_object_get(member, "name"));
+    const char *problem = json_string_value(json_object_get(member, "problem"));
+    if (problem && name)
+        remark("%s %s", name, problem);
     if (progress && name)
         remark("%s is catching up: it has copied %lld documents and %lld changes", name,
                (long long)json_integer_value(json_object_get(progress, "documents")),
@@ -44,7 +47,7 @@ static int run_members(const struct arguments *arguments)
         code = output_end(&output, EXIT_FINE);
         fflush(stdout);
         for (size_t i = 0; arguments->format == FORMAT_TABLE && i < json_array_size(members); i++)
-            print_progress(json_array_get(members, i));
+            print_condition(json_array_get(members, i));
     }
     json_decref(response);
     return code;
