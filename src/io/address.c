@@ -80,6 +80,35 @@ bool address_is_loopback(const struct address *address)
     return inet_pton(AF_INET6, address->host, &six) == 1 && IN6_IS_ADDR_LOOPBACK(&six);
 }
 
+static bool read_host(struct address *address_out, const struct sockaddr *from)
+{
+    socklen_t size =
+        from->sa_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
+    return getnameinfo(from, size, address_out->host, sizeof(address_out->host), NULL, 0,
+                       NI_NUMERICHOST) == 0;
+}
+
+enum address_scope address_find_scope(const struct address *address)
+{
+    struct addrinfo *found;
+    struct ifaddrs *all;
+    struct address number, own;
+    if (getaddrinfo(address->host, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found))
+        return ADDRESS_UNKNOWN;
+    bool is_known = read_host(&number, found->ai_addr);
+    freeaddrinfo(found);
+    if (is_known && address_is_loopback(&number))
+        return ADDRESS_LOOPBACK;
+    if (!is_known || getifaddrs(&all) != 0)
+        return ADDRESS_UNKNOWN;
+    bool is_own = address_is_any(&number);
+    for (const struct ifaddrs *each = all; each && !is_own; each = each->ifa_next)
+        is_own =
+            each->ifa_addr && read_host(&own, each->ifa_addr) && strcmp(own.host, number.host) == 0;
+    freeifaddrs(all);
+    return is_own ? ADDRESS_THIS_MACHINE : ADDRESS_REMOTE;
+}
+
 bool address_is_any(const struct address *address)
 {
     struct in_addr four;
@@ -108,13 +137,10 @@ bool address_of_machine(struct address *address)
     bool found = false;
     if (getifaddrs(&all) != 0)
         return false;
-    for (const struct ifaddrs *each = all; each && !found; each = each->ifa_next) {
+    for (const struct ifaddrs *each = all; each && !found; each = each->ifa_next)
         if (each->ifa_addr && each->ifa_addr->sa_family == AF_INET &&
-            (each->ifa_flags & (IFF_UP | IFF_LOOPBACK)) == IFF_UP) {
-            found = getnameinfo(each->ifa_addr, sizeof(struct sockaddr_in), address->host,
-                                sizeof(address->host), NULL, 0, NI_NUMERICHOST) == 0;
-        }
-    }
+            (each->ifa_flags & (IFF_UP | IFF_LOOPBACK)) == IFF_UP)
+            found = read_host(address, each->ifa_addr);
     freeifaddrs(all);
     return found;
 }

@@ -26,6 +26,11 @@ struct address {
 bool address_parse(struct address *address_out, struct span text, int port_default);
 /// Returns whether the host is this machine's loopback, by name or number. Does not ask a resolver.
 bool address_is_loopback(const struct address *address);
+/// Where a host is.
+enum address_scope { ADDRESS_UNKNOWN, ADDRESS_LOOPBACK, ADDRESS_THIS_MACHINE, ADDRESS_REMOTE };
+/// Finds out where the first address of a host is, which is the one that a listener would use. May
+/// wait for a name server.
+enum address_scope address_find_scope(const struct address *address);
 /// Returns whether the host stands for all addresses of a machine: 0.0.0.0 or ::.
 bool address_is_any(const struct address *address);
 /// Returns whether the host is a number, not a name.
