@@ -88,6 +88,7 @@ bool record_key_recent_decode(uint64_t *wall_ms_out, struct span *document_out, 
 #define RECORD_META_MEMBERS "members" // array of members, as in heartbeats
 #define RECORD_META_CLUSTER "cluster" // see struct record_cluster
 #define RECORD_META_COPYING "copying" // u64: present until a new node has all documents
+#define RECORD_META_GUARDED "guarded" // u64: present if the node's cluster has access control
 #define RECORD_META_ADOPTED "adopted" // u64: the last journal number when feeds were last adopted
 // u64: a journal number of another node. The key continues with a kind and an incarnation.
 #define RECORD_META_CHECKPOINT "checkpoint/"

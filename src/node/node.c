@@ -159,7 +159,7 @@ static void init(struct node *node, const struct node_config *config)
     node->log = config->log;
     node->log_context = config->log_context;
     node->guard = config->guard;
-    node->insecure = config->insecure;
+    node->may_expose = !config->guard && config->has_cluster_key;
     node->audit = config->audit;
     node->audit_context = config->audit_context;
     node->heartbeat_ms = config->heartbeat_ms ? config->heartbeat_ms : HEARTBEAT_MS;
@@ -179,6 +179,24 @@ static void init(struct node *node, const struct node_config *config)
     client_init_all(node);
     request_init_all(node);
     authors_forget(node);
+}
+
+/// Remembers whether the cluster has access control, so that a member that has lost its settings
+/// lets nobody in, even while the others are down.
+static enum weft_status check_guard(struct node *node, const struct node_config *config)
+{
+    struct span key = span_of_text(RECORD_META_GUARDED);
+    struct span value;
+    if (!config->has_cluster_key)
+        return WEFT_OK;
+    if (node->store->get(node->store, &value, STORE_META, key) == WEFT_NOT_FOUND)
+        return node->guard ? journal_put_meta(node, RECORD_META_GUARDED, 1) : WEFT_OK;
+    if (node->guard)
+        return WEFT_OK;
+    bool is_member = node->cluster.seed_count > 0 || node->shard_url[0];
+    if (is_member && !config->insecure && !node->cluster.identity.renewing)
+        return WEFT_INVALID;
+    return node->store->remove(node->store, STORE_META, key);
 }
 
 static enum weft_status open_store(struct node *node, const struct node_config *config)
@@ -205,6 +223,9 @@ static enum weft_status open_store(struct node *node, const struct node_config *
         return status;
     cluster_id_load(node, config);
     status = members_start(node, config);
+    if (status)
+        return status;
+    status = check_guard(node, config);
     if (status)
         return status;
     catch_up_load(node);

@@ -68,7 +68,8 @@ struct node_config {
     struct worker *worker;       // NULL: the node does all work on large documents itself
     struct guard *guard;         // NULL: everybody may do everything
     struct search_index *search; // NULL: only names, titles and first lines are searched
-    bool insecure;               // no guard on purpose; the node shuts down if a member has one
+    bool insecure;               // no guard on purpose, even if the last start had one
+    bool has_cluster_key;        // without one, it cannot meet a node that has a guard
     struct span name;            // empty: use the stored name, or choose one and store it
     struct span gossip_address;  // tcp://HOST:PORT for other nodes; empty: no cluster
     struct span pull_address;    // the same, unless a test plays a release that had two ports
@@ -237,7 +238,8 @@ struct node_event {
 
 /// Creates a node from its store: reads the format record, the feeds and the journal, and starts a
 /// new incarnation. The incarnation is committed before the node sends anything.
-/// @return WEFT_OK, WEFT_MALFORMED, WEFT_STORAGE or WEFT_NO_MEMORY.
+/// @return WEFT_OK, WEFT_MALFORMED, WEFT_STORAGE, WEFT_NO_MEMORY, WEFT_CONFLICT (the store
+/// belongs to another shard) or WEFT_INVALID (its cluster has access control, but `config` none).
 WEFT_MUST_USE enum weft_status node_create(struct node **node_out,
                                            const struct node_config *config);
 /// Frees a node without sending anything, so drain it first. Its worker must have stopped. NULL is

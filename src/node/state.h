@@ -66,8 +66,8 @@ struct node {
     uint64_t started_ms;
     bool opened; // the first commit has been tried, so the node may send messages
     bool draining;
-    bool insecure; // started without access control on purpose
-    bool exposed;  // shutting down because other members have access control
+    bool may_expose; // it has no access control, but a key with which it can meet nodes that do
+    bool exposed;    // shutting down because other members have access control
     bool leaving;
     uint64_t drained_ms; // when draining began
 

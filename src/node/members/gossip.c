@@ -305,12 +305,14 @@ bool gossip_message(struct node *node, struct pipe_id pipe, struct span bytes,
     }
     switch (message.type) {
     case PEER_ENTRIES:
-        if (!contacts_is_foreign(node, &message))
+        if (!node->exposed && !contacts_is_foreign(node, &message))
             receive_entries(node, &message);
         break;
     case PEER_HEARTBEAT:
-        if (node->insecure && (message.flags & PEER_GUARDED))
+        if (node->may_expose && (message.flags & PEER_GUARDED)) {
             node->pending_flags |= NODE_EXPOSED;
+            break;
+        }
         if (!contacts_is_foreign(node, &message)) {
             take_heartbeat(node, &message);
             break;

@@ -124,6 +124,10 @@ static void dispatch(struct node *node, struct request_id id, const struct reque
 {
     bool writes = is_write(params->endpoint);
     bool ready = node->opened || (params->endpoint->flags & ENDPOINT_OPERATION);
+    if (node->exposed && !params->trusted) {
+        request_refuse(node, id, WIRE_DRAINING, NULL);
+        return;
+    }
     if (request_redirect(node, id, params, names_document(params)))
         return;
     if (comes_too_early(node, params)) {

@@ -224,6 +224,7 @@ static void create(struct rig *rig, const struct node_limits *limits)
         .guard = rig->guarded ? &test_guard : NULL,
         .search = rig->search,
         .insecure = rig->insecure,
+        .has_cluster_key = rig->has_cluster_key,
     };
     if (limits)
         config.limits = *limits;

@@ -91,8 +91,9 @@ struct rig {
     bool linked[RIGS_MAX]; // with a pipe to that rig
     bool parted[RIGS_MAX]; // from that rig: no dialing helps
     uint32_t index;
-    const char *seed;      // the name of a rig that its next life is to join, or NULL
-    bool new_cluster;      // and whether that is started with --new-cluster
+    const char *seed; // the name of a rig that its next life is to join, or NULL
+    bool new_cluster; // and whether that is started with --new-cluster
+    bool has_cluster_key;
     bool insecure;         // it was started to let everybody in
     uint32_t written_late; // times that the audit log was told so
     uint32_t edited;       // the same for these two events

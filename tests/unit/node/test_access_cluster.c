@@ -314,9 +314,16 @@ Test(access_cluster, an_open_node_cannot_stay_in_a_cluster_with_access_control)
 {
     struct rig *guarded = rig_start_guarded("a", NULL);
     struct rig *open = rig_start("b", NULL, "a");
+    open->has_cluster_key = true;
+    open->seed = "a";
+    rig_restart_on(open, NULL);
     rig_mesh(3000);
-    cr_assert_eq(node_unready(open->node), 0, "one for this machine alone may stay");
+    cr_assert(node_unready(open->node) & NODE_UNREADY_EXPOSED);
+    cr_assert_eq(rig_request(open, &endpoint_list_members, "", ""), 503);
+    cr_assert_eq(node_metrics(open->node)->pulls_sent, 0);
+    cr_assert_eq(node_metrics(guarded->node)->members, 0, "nobody waits for it");
     open->insecure = true;
+    open->seed = "a";
     rig_restart(open);
     rig_mesh(3000);
     cr_assert(node_unready(open->node) & NODE_UNREADY_EXPOSED);
