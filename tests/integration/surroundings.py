@@ -39,7 +39,7 @@ def nul_in_lists():
         for command in (("ls", node.url), ("ls", node.url, "-o", "json"), ("search", node.url, "notes")):
             if b"notes" not in weft(*command).stdout:
                 raise Failed(f"{command} does not list the document")
-        weft("verify", "--all", "--nodes", f"{node.url},{node.url}")
+        weft("verify", "--all", "--nodes", f"{node.url},{node.data}")
 
 
 def odd_prefix():

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 
 #include "io/system/clock.h"
@@ -527,6 +528,53 @@ static int verify_shards(struct verification *verification, const char *name)
 
 // ----------------------------------------------------------------------------------------- command
 
+/// Describes the process or the file behind a source.
+/// @param identity_out Owned by the caller; unchanged if it is not known.
+static int identify(json_t **identity_out, struct source *source)
+{
+    struct remote *remote = &source->remote;
+    struct stat info;
+    if (source->kind != &source_url) {
+        if (stat(source->text, &info) == 0)
+            *identity_out = json_pack("[II]", (json_int_t)info.st_dev, (json_int_t)info.st_ino);
+        return EXIT_FINE;
+    }
+    int code = remote_call(remote, &(struct remote_request){.path = {"/v1/cluster/members"}});
+    if (code != EXIT_FINE || remote->status != 200)
+        return code; // the comparison will report a refusal
+    json_t *response = json_loadb((const char *)remote->body.data, remote->body.size, 0, NULL);
+    const json_t *self = json_array_get(json_object_get(response, "members"), 0);
+    // Somebody with a link is not told the incarnation.
+    *identity_out = json_pack("[OO?O?O?s]", json_object_get(self, "name"),
+                              json_object_get(self, "client"), json_object_get(self, "incarnation"),
+                              json_object_get(response, "cluster"), remote->shard);
+    json_decref(response);
+    return EXIT_FINE;
+}
+
+/// Refuses to compare a node with itself, which would prove nothing.
+static int check_distinct(struct verification *verification)
+{
+    struct source *given = verification->given;
+    json_t *identities[NODES_MAX] = {0};
+    int code = EXIT_FINE;
+    for (size_t i = 0; i < verification->given_count && code == EXIT_FINE; i++) {
+        code = identify(&identities[i], &given[i]);
+        // A load balancer may lead to another node with each request, so the texts count too.
+        for (size_t j = 0; j < i && code == EXIT_FINE; j++)
+            if (strcmp(given[i].text, given[j].text) == 0 ||
+                json_equal(identities[i], identities[j]))
+                code = print_error(
+                    EXIT_USAGE, "%s and %s are the same %s", given[j].text, given[i].text,
+                    given[i].kind == &source_url
+                        ? "node; give each node's own address, not that of a load balancer"
+                        : "replica");
+    }
+    for (size_t i = 0; i < verification->given_count; i++)
+        json_decref(identities[i]);
+    return code;
+}
+
 /// Opens the nodes, and points each of them at its own shard.
 /// @param urls Cut into pieces, which the nodes borrow.
 static int open_nodes(struct verification *verification, char *urls)
@@ -559,7 +607,7 @@ static int open_nodes(struct verification *verification, char *urls)
     }
     verification->nodes = verification->given;
     verification->count = verification->given_count;
-    return code;
+    return code != EXIT_FINE ? code : check_distinct(verification);
 }
 
 static int run_verify(const struct arguments *arguments)
