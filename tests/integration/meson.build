@@ -43,6 +43,7 @@ scenario_env = {
 # Name, program, and the settings for the long form; empty settings mean that there is no long form.
 scenarios = [
   ['cluster_forms', 'cluster_forms.py', {}, {}],
+  ['setup_mistakes', 'setup_mistakes.py', {}, {}],
   ['replay_switches', 'replay_switches.py', {}, {}],
   ['kills', 'kills.py', {'WEFT_BUS_LOSS': '0.5'}, {'WEFT_BUS_LOSS': '0.5', 'WEFT_ROUNDS': '400', 'WEFT_EDGES': '1'}],
   ['power_loss_node', 'power_loss_node.py', {}, {'WEFT_ROUNDS': '400'}],

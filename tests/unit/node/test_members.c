@@ -347,6 +347,29 @@ Test(members, status_reports_activity_and_which_members_lag_since_when)
     cr_assert(strstr(b->response.body, "\"unready\":[\"draining\"]"));
 }
 
+Test(members, a_member_whose_address_leads_back_to_this_node_is_reported_and_still_ahead)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    rig_mesh(1000);
+    rig_put(a, document, "text");
+    rig_wait(a, 1100);
+    for (int second = 0; second < 5; second++) {
+        hear_last(b, a);
+        rig_wait(b, 1000);
+        const struct rig_bytes *pull = &b->pulls.items[b->pulls.count - 1];
+        rig_step(
+            b, &(struct node_event){.kind = NODE_PULL_REQUEST, .bytes = {pull->data, pull->size}});
+        const struct rig_bytes *answer = &b->answers.items[b->answers.count - 1];
+        rig_step(b, &(struct node_event){.kind = NODE_PULL_RESPONSE,
+                                         .ticket = pull->tag,
+                                         .bytes = {answer->data, answer->size}});
+        cr_assert_eq(status_of(b, "{\"name\":\"a\"", "lag"), 1);
+        cr_assert(second > 1 || !strstr(b->response.body, "problem"), "too early");
+    }
+    cr_assert(strstr(b->response.body, "cannot fetch from a at"), "%s", b->response.body);
+}
+
 /// The URLs of all pages that may act at a node, in their order.
 static const char *pages_of(const struct rig *rig)
 {

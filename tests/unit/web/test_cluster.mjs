@@ -45,6 +45,15 @@ async function nodesAreDiscoveredThroughAnyLiveNodeAndJudgedByAll() {
   expect(states(nodes) === "a down, b down, c down", states(nodes));
 }
 
+async function aProblemIsKnownFromTheNodeItselfOrFromOthers() {
+  const nodes = new Nodes("http://a");
+  for (const [own, heard] of [["own", "heard"], [undefined, undefined]]) {
+    answers = { "http://a": status(self("a", { problem: own }), member("b", "up", { problem: heard })) };
+    await nodes.poll();
+    assert.deepEqual(nodes.all.map(({ problem }) => problem), [own, heard]);
+  }
+}
+
 async function ratesUseTwoAnswersFromTheSameRunOfANode() {
   const nodes = new Nodes("http://a");
   const look = async (more) => {
@@ -101,6 +110,7 @@ async function digestsMissingFromAListAreRequested() {
 }
 
 await run([nodesAreDiscoveredThroughAnyLiveNodeAndJudgedByAll,
+  aProblemIsKnownFromTheNodeItselfOrFromOthers,
   ratesUseTwoAnswersFromTheSameRunOfANode, onlyLastingDifferencesAreReported,
   aPageOfDocumentsEndsWithTheListThatEndsFirst, nodesBehindOneAddressAreComparedAsOne,
   digestsMissingFromAListAreRequested]);
