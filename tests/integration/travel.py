@@ -238,7 +238,7 @@ def conflicts():
 
 
 def refusals():
-    """unrelated, renewed and forked histories are refused, and so are names that were deleted or erased"""
+    """unrelated, renewed and forked histories are refused, and so are erased names; --prefix undoes no deletion"""
     with two_clusters() as (folder, home, ship):
         long = random.Random(3).randbytes(10_000).hex()
         for name in ("renewed", "deleted", "erased", "again", "forked", "twin"):
@@ -261,7 +261,7 @@ def refusals():
         before = weft("ls", home.url).stdout
         for extra in ((), ("--dry-run",)):
             for name, words in (("renewed", "no common operation"), ("unrelated", "no common operation"),
-                                ("deleted", "deleted or erased"), ("erased", "deleted or erased"),
+                                ("erased", "erased at the target"),
                                 ("again", "erased at the target"), ("forked", "different edits under one id"),
                                 ("twin", "different edits under one id")):
                 refused(words, ship.url, name, home.url, *extra)
@@ -279,6 +279,31 @@ def refusals():
         put(ship, "later", long + "more and more")
         copy(ship.url, "later", home.url, "renewed")
         expect(home.text("renewed"), long + "more and more", "the renewed document")
+
+
+def names_are_used_again():
+    """a named document replaces a deleted one, with its files, and merges again; an erased one needs --force"""
+    with two_clusters() as (_, home, ship):
+        put(home, "plan", "one\n", If_None_Match="*")
+        call(home, "PUT", "plan", file_path(IMAGE), IMAGE)
+        copy(home.url, "plan", ship.url)
+        call(ship, "DELETE", "plan", file_path(IMAGE))
+        for command, options in (("rm", ()), ("rm", ()), ("erase", ("--force",))):
+            weft(command, ship.url, "plan")
+            refused("copy it by name", home.url, "--prefix", "", ship.url)
+            refused("single document", home.url, "--prefix", "", ship.url, "--force", code=2)
+            call(ship, "POST", "plan", "/import", b"x", status=412)
+            copy(home.url, "plan", ship.url, "--dry-run", *options)
+            expect(ship.text("plan"), None, "after a dry run")
+            copy(home.url, "plan", ship.url, *options)
+            expect(copy(home.url, "plan", ship.url), "plan: already up to date\n", "once more")
+            expect(call(ship, "GET", "plan", file_path(IMAGE)), IMAGE, "the image")
+            text = ship.text("plan") + file_path(IMAGE)[1:] + "\n"
+            put(ship, "plan", text)
+            copy(ship.url, "plan", home.url)
+            expect(home.text("plan"), text, "merged back")
+            weft("renew", home.url, "plan")
+            refused("delete it at the target first", home.url, "plan", ship.url)
 
 
 def too_large():
@@ -467,4 +492,4 @@ def with_shards():
 
 run(whole_documents, both_ways, interrupted, drafts, conflicts,
     refusals, too_large, archives_merge, with_access_control,
-    hostile_imports, a_link_sets_no_times, with_shards)
+    names_are_used_again, hostile_imports, a_link_sets_no_times, with_shards)

@@ -468,20 +468,23 @@ static enum weft_status refuse_import(struct node *node, uint32_t code, const ch
     return WEFT_INVALID;
 }
 
-/// Checks that the document is as the requester expects: in the given epoch, or never used.
-static enum weft_status check_target(struct node *node, const struct room *room, struct span hex)
+/// Checks that the document is as the requester expects: in the given epoch, or never used. Only
+/// somebody who names the epoch of a deletion can create it again.
+static enum weft_status check_target(struct node *node, const struct room *room,
+                                     const struct request_params *params)
 {
     struct weft_epoch epoch = {0};
+    bool has_epoch = params->epoch.size > 0;
     bool exists = weft_doc_stats(room->doc).atoms > 0;
-    if (hex.size > 0 && !epoch_from_hex(&epoch, hex))
+    bool is_deleted = !exists && room->head.epoch.counter > 0;
+    if (has_epoch && !epoch_from_hex(&epoch, params->epoch))
         return refuse_import(node, WIRE_BAD_REQUEST, "epoch must have 48 hex digits");
-    if (!exists && room->head.epoch.counter > 0 && !erasure_is_renewed(&room->head.epoch))
+    if (is_deleted && !has_epoch)
         return refuse_import(node, WIRE_EPOCH_MISMATCH,
-                             "a document of this name was deleted or erased here; copy it under "
-                             "another name");
-    if (exists != (hex.size > 0) || weft_epoch_compare(&epoch, &room->head.epoch) != 0)
+                             "a document of this name was deleted or erased here");
+    if ((exists || is_deleted) != has_epoch || weft_epoch_compare(&epoch, &room->head.epoch) != 0)
         return refuse_import(node, WIRE_EPOCH_MISMATCH,
-                             "the document has just been created or renewed; try again");
+                             "the document has just been created, renewed or deleted; try again");
     return WEFT_OK;
 }
 
@@ -548,7 +551,7 @@ enum weft_status handle_import_history(struct node *node, const struct request_p
     (void)agent; // the operations keep their own
     struct span delta;
     struct times times;
-    enum weft_status status = check_target(node, room, params->epoch);
+    enum weft_status status = check_target(node, room, params);
     if (status)
         return status;
     times_init(&times, &node->allocator);

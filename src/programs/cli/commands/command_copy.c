@@ -11,6 +11,7 @@
 #include "programs/cli/commands/copy.h"
 
 #define ADVICE "; copy it under another name"
+#define FORCE ", or add --force, which may bring the erased text back"
 
 enum outcome { COPIED, MERGED, UNCHANGED, FAILED, OUTCOME_COUNT };
 
@@ -29,6 +30,7 @@ struct job {
     uint64_t operations; // that the target lacked
     size_t files;
     bool has_diverged; // each side had operations that the other lacked
+    bool is_forced;    // erased text may return
 };
 
 // ----------------------------------------------------------------------------------------- history
@@ -137,12 +139,32 @@ static int check_related(const struct job *job, const struct comparison *compari
     if (comparison->has_other_initial)
         return print_error(EXIT_REFUSED,
                            "%s: the two histories have no common operation, so one was renewed or "
-                           "they are different documents" ADVICE,
+                           "they are different documents" ADVICE
+                           ", or delete it at the target first",
                            job->there.name);
-    if (strcmp(job->here.name, job->there.name) == 0 &&
+    if (strcmp(job->here.name, job->there.name) == 0 && !job->is_forced &&
+        strcmp(job->here.digest, job->there.digest) != 0 &&
         epoch->counter < erasure_before(&job->there.epoch))
-        return print_error(EXIT_REFUSED, "%s: it was erased at the target and created again" ADVICE,
+        return print_error(EXIT_REFUSED,
+                           "%s: it was erased at the target and created again" ADVICE FORCE,
                            job->there.name);
+    return EXIT_FINE;
+}
+
+/// Refuses to bring back a deleted document unless it was named, or an erased one without --force.
+static int check_deleted(const struct copying *copying, const struct job *job)
+{
+    const struct copy_state *there = &job->there;
+    if (there->version.size > 0 || there->epoch.counter == 0)
+        return EXIT_FINE;
+    if (arguments_has(copying->arguments, "prefix"))
+        return print_error(
+            EXIT_REFUSED,
+            "%s: it was deleted or erased at the target; to bring it back, copy it by name",
+            there->name);
+    if (erasure_before(&there->epoch) > 0 && !job->is_forced)
+        return print_error(EXIT_REFUSED, "%s: it was erased at the target" ADVICE FORCE,
+                           there->name);
     return EXIT_FINE;
 }
 
@@ -229,8 +251,10 @@ static int copy_history(struct copying *copying, struct job *job)
 static int copy_file(struct copying *copying, struct job *job, const char *hash)
 {
     struct weft_buffer bytes;
-    bool lacks;
-    int code = copy_target_lacks_file(&lacks, &copying->target, job->there.name, hash);
+    // A new document also gets the files that were deleted from an earlier one of its name.
+    bool lacks = job->there.version.size == 0;
+    int code =
+        lacks ? EXIT_FINE : copy_target_lacks_file(&lacks, &copying->target, job->there.name, hash);
     if (code != EXIT_FINE || !lacks)
         return code;
     weft_buffer_init(&bytes, NULL);
@@ -292,10 +316,12 @@ static int report(const struct copying *copying, const struct job *job, enum out
 static int copy_document(struct copying *copying, const char *name, const char *digest,
                          const char *new_name)
 {
-    struct job job = {0};
+    struct job job = {.is_forced = arguments_has(copying->arguments, "force")};
     copy_state_init(&job.here, name);
     copy_state_init(&job.there, new_name);
     int code = copy_target_find(&job.there, &copying->target);
+    if (code == EXIT_FINE)
+        code = check_deleted(copying, &job);
     bool is_equal =
         !copying->target.is_archive && digest[0] != '\0' && strcmp(digest, job.there.digest) == 0;
     if (code == EXIT_FINE && !is_equal)
@@ -358,6 +384,9 @@ static int run_copy(const struct arguments *arguments)
     struct copying copying = {.arguments = arguments};
     if (!target || (prefix && arguments_word(arguments, 3)))
         return print_error(EXIT_USAGE, "usage: weft copy %s", arguments->command->arguments);
+    if (prefix && arguments_has(arguments, "force"))
+        return print_error(EXIT_USAGE,
+                           "--force works only for a single document, without --prefix");
     new_name = new_name ? new_name : name;
     int code = source_open(&copying.source, arguments_word(arguments, 0));
     if (code == EXIT_FINE)
@@ -380,6 +409,7 @@ static int run_copy(const struct arguments *arguments)
 static const struct command_option copy_options[] = {
     {"prefix", 'p', "TEXT", "all documents whose names start with this; NAME replaces it"},
     {"dry-run", '\0', NULL, "only show what would change"},
+    {"force", '\0', NULL, "copy a document although its name was erased at the target"},
     {"target-token", '\0', "FILE", "like --token, but for the target only"},
     {.name = NULL},
 };

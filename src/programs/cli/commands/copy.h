@@ -33,8 +33,8 @@ struct copy_target {
 
 /// A document as one side has it.
 struct copy_state {
-    const char *name; // borrowed
-    struct weft_epoch epoch;
+    const char *name;           // borrowed
+    struct weft_epoch epoch;    // a deleted document has one too
     struct weft_buffer version; // empty: the document does not exist
     char digest[HEX_DIGEST_BYTES];
     struct weft_doc *doc; // owned; NULL unless it was loaded

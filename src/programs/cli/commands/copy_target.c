@@ -161,8 +161,13 @@ int copy_state_fetch(struct copy_state *state, struct remote *remote)
 {
     struct remote_request request = {.path = {"/v1/docs/", state->name, "/digest"}};
     int code = remote_call(remote, &request);
-    if (code != EXIT_FINE || remote_is(remote, 404, "no_document"))
+    if (code != EXIT_FINE)
         return code;
+    if (remote_is(remote, 404, "no_document")) {
+        if (!epoch_from_hex(&state->epoch, span_of_text(remote->epoch)))
+            state->epoch = (struct weft_epoch){0}; // the name has never been used
+        return EXIT_FINE;
+    }
     if (remote->status != 200)
         return remote_refusal(remote, &request);
     json_t *json = json_loadb((const char *)remote->body.data, remote->body.size, 0, NULL);
@@ -186,7 +191,7 @@ static int import(struct copy_target *target, const struct copy_state *state, st
     char *end = stpcpy(path, target->is_dry_run ? "/import?dry_run=1" : "/import");
     struct weft_buffer body;
     weft_buffer_init(&body, NULL);
-    if (state->version.size > 0)
+    if (state->version.size > 0 || state->epoch.counter > 0)
         epoch_hex(stpcpy(end, target->is_dry_run ? "&epoch=" : "?epoch="), &state->epoch);
     int code = print_status_error(archive_put_history(&body, times, delta));
     if (code == EXIT_FINE)
