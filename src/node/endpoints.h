@@ -102,7 +102,7 @@ struct endpoint_parameter {
     size_t offset; // of the field of struct request_params that receives the value
 };
 
-#define ENDPOINT_PARAMETERS_MAX 8
+#define ENDPOINT_PARAMETERS_MAX 9
 
 struct endpoint {
     const char *name;

@@ -214,6 +214,7 @@ struct request_params {
     bool rich;           // Markdown in the body creates a rich document, or converts a plain one
     bool force;          // renews a document even if that drops operations of a later version
     bool dry_run;        // an import is only checked
+    bool fingerprints;   // the rows of a list have them
     bool without_index;  // set by the node: the search index could not answer
     bool without_worker; // set by the node: the worker could not read the document
     bool head;           // only the size of the body is needed

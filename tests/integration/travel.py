@@ -91,7 +91,7 @@ def two_clusters(guarded=False):
 
 
 @contextlib.contextmanager
-def counting_proxy(node, limit=None, on_connect=lambda: None):
+def counting_proxy(node, limit=None, on_connect=lambda: None, on_data=lambda data: None):
     """Forwards connections to a node, and collects the sizes of all traffic. After `limit` bytes it hangs up."""
     sent = []
 
@@ -102,6 +102,7 @@ def counting_proxy(node, limit=None, on_connect=lambda: None):
                 while ready := select.select([self.request, inner], [], [])[0]:
                     data = ready[0].recv(4096)
                     sent.append(len(data))
+                    on_data(data)
                     if not data or limit and sum(sent) > limit:
                         return
                     (inner if ready[0] is self.request else self.request).sendall(data)
@@ -421,6 +422,42 @@ def with_access_control():
         expect(travel(ship, home, "manage").returncode, 0, "as a manager")
 
 
+def unchanged_documents():
+    """--prefix makes no request for an unchanged document, despite receipts and other names, and misses no change"""
+    with two_clusters(guarded=True) as (folder, home, ship):
+        ada, token, file = home.token("Ada", "a/*=write"), pathlib.Path(folder, "token"), f"{folder}/a.weft"
+        token.write_text(ship.token("Bob", "b/*=write"))
+        signed = {"Authorization": f"Bearer {ada}"}
+
+        def sync(source, target):
+            return copy(source, "--prefix", "a/", target, "b/", "--target-token", token, env={"WEFT_TOKEN": ada})
+
+        for number in range(12):  # more than one page has room for
+            put(home, f"a/{number}", "text\n" * 12_000, **signed, **({"If_None_Match": "*"} if number % 2 else {}))
+        put_rich(home, "a/rich", f"**Look** ![a]({file_path(IMAGE)[1:]})\n", **signed)
+        call(home, "PUT", "a/rich", file_path(IMAGE), IMAGE, **signed)
+        weft("renew", home.data, "a/rich")
+        for target in (ship.url, file):
+            sync(home.url, target)
+        ship.stop()
+        ship.start()
+        traffic = []
+        with counting_proxy(home, on_data=traffic.append) as (here, _), \
+                counting_proxy(ship, on_data=traffic.append) as (there, _):
+            for source, target in ((here, there), (home.data, there), (here, file)):
+                expect(sync(source, target), "0 new, 0 merged, 13 already up to date, 0 failed\n", "the summary")
+                expect([data[:40] for data in traffic if b" /v1/docs/" in data], [], f"from {source} to {target}")
+        put(home, "a/1", "edited", **signed)
+        call(home, "PUT", "a/2", file_path(IMAGE), IMAGE, **signed)
+        call(home, "POST", "a/3", "/comments", '{"from": 0, "to": 3, "body": "Why?"}', **signed)
+        weft("label", home.data, "a/4", "sent")
+        for target in (ship.url, file):
+            expect(sync(home.url, target).splitlines()[-1], "0 new, 4 merged, 9 already up to date, 0 failed", target)
+        expect(len(weft("ls", file).stdout.splitlines()), 13, "documents in the archive")
+        viewer = {"Authorization": "Bearer " + home.token("Eve", "*=view")}
+        expect(b"fingerprint" in home.get("/v1/docs?fingerprints=1", headers=viewer).body, False, "for a viewer")
+
+
 def a_link_sets_no_times():
     """whoever only has a link for writing cannot hide an import among old versions"""
     with two_clusters(guarded=True) as (_, node, _):
@@ -492,4 +529,4 @@ def with_shards():
 
 run(whole_documents, both_ways, interrupted, drafts, conflicts,
     refusals, too_large, archives_merge, with_access_control,
-    names_are_used_again, hostile_imports, a_link_sets_no_times, with_shards)
+    names_are_used_again, unchanged_documents, hostile_imports, a_link_sets_no_times, with_shards)

@@ -15,6 +15,7 @@ node_sources += files(
   'search.c',
   'search_tags.c',
   'watch.c',
+  'list_fingerprint.c',
   'handlers/request_access.c',
   'handlers/request_file.c',
   'handlers/request_label.c',

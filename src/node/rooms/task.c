@@ -118,8 +118,7 @@ void task_destroy(struct node *node, struct task *task)
 
 // ----------------------------------------------------------------------------------------- loading
 
-/// Estimates what loading a document takes, in bytes of text; 0 if it cannot be read.
-static uint64_t estimate_load(struct node *node, const struct document *document, struct span name)
+uint64_t task_estimate_load(struct node *node, const struct document *document, struct span name)
 {
     struct doc_store_head head;
     struct span entry;
@@ -141,7 +140,7 @@ bool task_must_load(struct node *node, struct span name)
 {
     const struct document *document = documents_find(node, name);
     if ((document && document->room) || !node->worker || record_is_file(name) ||
-        room_is_locked(node, name) || !task_suits(node, estimate_load(node, document, name)))
+        room_is_locked(node, name) || !task_suits(node, task_estimate_load(node, document, name)))
         return false;
     if (node->rooms.task)
         return true;

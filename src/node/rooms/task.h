@@ -55,6 +55,9 @@ struct task {
 /// Returns whether work on this many bytes of text is left to the worker.
 bool task_suits(const struct node *node, uint64_t bytes);
 
+/// Estimates the work of loading a document, in bytes as for task_suits().
+/// @param document From documents_find(); may be NULL.
+uint64_t task_estimate_load(struct node *node, const struct document *document, struct span name);
 /// Returns whether the caller should wait for the worker instead of calling room_open(). If so, and
 /// the worker is idle, it starts to load the document.
 bool task_must_load(struct node *node, struct span name);

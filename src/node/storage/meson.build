@@ -6,6 +6,7 @@ node_sources += files(
   'documents.c',
   'feeds.c',
   'file.c',
+  'fingerprint.c',
   'journal.c',
   'pace.c',
   'summary.c',

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Lists documents by name, or with the latest change first. It loads none of them. A search or
-// a folder goes to the index (search.h), and uses the catalog only if the index cannot answer.
-// Only the index knows all folders and colleagues, and what concerns a person.
+// Lists documents by name, or with the latest change first. It loads them only for fingerprints. A
+// search or a folder goes to the index (search.h), and uses the catalog only if the index cannot
+// answer. Only the index knows all folders and colleagues, and what concerns a person.
 //
 // There are two ways to find someone's latest documents: read the index of all recent changes and
 // skip the documents of others, or read all of their own documents and sort them. Which is cheaper
@@ -19,6 +19,7 @@
 #include "node/basics/basics.h"
 #include "node/basics/json.h"
 #include "node/clients/here.h"
+#include "node/requests/list_fingerprint.h"
 #include "node/requests/request.h"
 #include "node/requests/search.h"
 #include "node/requests/search_tags.h"
@@ -51,6 +52,7 @@ struct listing {
     uint32_t count;
     uint32_t limit;
     uint32_t visited;
+    uint64_t fingerprint_bytes; // what they have cost so far
     bool more;
     uint8_t last[PLACE_BYTES_MAX]; // where the next page continues
     size_t last_size;
@@ -179,6 +181,8 @@ static void put_row(struct listing *listing, const struct row *row)
     if (right >= RIGHT_READ) {
         put_concern(json, listing->detail);
         here_put(listing->node, json, row->name);
+        if (listing->params->fingerprints)
+            listing->fingerprint_bytes += list_fingerprint_put(json, listing->node, row->name);
     }
     json_raw(json, "}");
 }
@@ -284,7 +288,9 @@ static bool list_visit(void *context, struct span name, const struct doc_store_h
         return true;
     struct row row = row_of(listing->node, name, head);
     bool shown = is_wanted(listing, &row);
-    if (listing->visited++ == LIST_SCAN_MAX || (listing->count == listing->limit && shown)) {
+    bool is_full =
+        listing->count == listing->limit || listing->fingerprint_bytes >= LIST_FINGERPRINT_BYTES;
+    if (listing->visited++ == LIST_SCAN_MAX || (is_full && shown)) {
         listing->more = true;
         return false;
     }
@@ -638,6 +644,9 @@ void handle_list_documents(struct node *node, struct request_id id,
     if (params->search.size > LIST_SEARCH_BYTES_MAX ||
         params->folder.size > SUMMARY_FOLDER_BYTES_MAX)
         request_refuse(node, id, WIRE_BAD_REQUEST, "search and folder must have at most 256 bytes");
+    else if (params->fingerprints && (params->search.size > 0 || params->for_me != FILTER_ALL ||
+                                      params->sort == SORT_BY_CHANGE))
+        request_refuse(node, id, WIRE_BAD_REQUEST, "only a list by name can have fingerprints");
     else if (params->for_me != FILTER_ALL)
         list_concerns(node, id, params);
     else if (params->search.size == 0 &&

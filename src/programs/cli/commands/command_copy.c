@@ -357,20 +357,34 @@ static int copy_all(struct copying *copying, const char *prefix, const char *new
     if (code == EXIT_FINE && count == 0)
         code = print_error(EXIT_DIFFERENT, "%s: no document begins with \"%s\"",
                            copying->source.text, prefix);
-    for (int last = EXIT_FINE; done < count && !must_stop(copying, last); done++) {
+    struct copy_side here = {.source = &copying->source};
+    struct copy_side there = {.source = &copying->target.source};
+    int last = count > 0 ? copy_side_list(&there, new_prefix) : EXIT_FINE;
+    if (json_object_size(there.fingerprints) > 0 || there.source->kind == &source_archive)
+        last = copy_side_list(&here, prefix);
+    code = last != EXIT_FINE ? last : code;
+    for (; done < count && !must_stop(copying, last); done++) {
         const json_t *row = json_array_get(rows, done);
         const char *name = json_string_value(json_array_get(row, 0));
         char new_name[RECORD_KEY_BYTES_MAX]; // longer than any valid name
         show_progress(done, count, "documents");
         snprintf(new_name, sizeof(new_name), "%s%s", new_prefix,
                  name + strnlen(name, strlen(prefix)));
-        last = copy_document(copying, name, json_string_value(json_array_get(row, 1)), new_name);
+        bool is_unchanged;
+        last = copy_is_unchanged(&is_unchanged, &here, name, &there, new_name);
+        if (last != EXIT_FINE || is_unchanged)
+            copying->counts[is_unchanged ? UNCHANGED : FAILED]++;
+        else
+            last =
+                copy_document(copying, name, json_string_value(json_array_get(row, 1)), new_name);
         code = last != EXIT_FINE ? last : code;
     }
     if (count > 0)
         remark("%s%zu new, %zu merged, %zu already up to date, %zu failed%s",
                copying->target.is_dry_run ? "dry run: " : "", counts[COPIED], counts[MERGED],
                counts[UNCHANGED], counts[FAILED], done < count ? "; stopped early" : "");
+    json_decref(here.fingerprints);
+    json_decref(there.fingerprints);
     json_decref(rows);
     return code;
 }

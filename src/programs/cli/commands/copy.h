@@ -4,6 +4,7 @@
 //   command_copy.c   decides what the target lacks, and whether the two histories may be merged
 //   copy_target.c    reads and writes the two kinds of targets
 //   copy_conflicts.c prints where both sides have changed the same words
+//   copy_unchanged.c finds the documents that --prefix can skip
 //
 // Functions return an exit code, and have printed the reason (docs/decisions/0220).
 #ifndef WEFT_PROGRAMS_CLI_COPY_H
@@ -75,6 +76,18 @@ int copy_target_put_file(struct copy_target *target, const char *name, const cha
 /// @param target Its `doc` is merged, but its `version` is still the old one.
 int copy_print_conflicts(size_t *count, const struct copy_state *target,
                          const struct weft_buffer *source_version);
+
+/// One side of a copy with --prefix.
+struct copy_side {
+    struct source *source; // borrowed
+    json_t *fingerprints;  // name -> hex digits; owned. NULL unless the source is a node
+};
+
+/// Fetches the fingerprints of the documents with a prefix, if the side is a node that has them.
+int copy_side_list(struct copy_side *side, const char *prefix);
+/// Finds out, without a request, whether a document and its files are the same on both sides.
+int copy_is_unchanged(bool *is_unchanged_out, struct copy_side *here, const char *name,
+                      struct copy_side *there, const char *new_name);
 
 /// Prints how a document has changed since a version, like weft diff, and its new comments. It is
 /// in command_diff.c.
