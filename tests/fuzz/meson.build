@@ -1,17 +1,19 @@
 # SPDX-License-Identifier: MIT
 # Runs each target on its seeds and a fixed series of mutations, without a fuzzer.
-fuzz_targets = ['apply_empty', 'apply_full', 'archive', 'load', 'markdown', 'notes', 'rich_json', 'runs', 'version']
+fuzz_targets = ['apply_empty', 'apply_full', 'archive', 'load', 'markdown', 'notes', 'rich_json', 'runs', 'version',
+  'http', 'peer', 'proxy', 'ticket', 'token', 'wire']
 fuzz_seeds = custom_target('fuzz_seeds',
   output: 'seeds.txt',
   depend_files: files('../golden/delta.txt', '../golden/initial.txt', '../golden/snapshot.txt',
-    '../golden/archive.txt', '../golden/notes.txt', '../golden/version.txt'),
+    '../golden/archive.txt', '../golden/notes.txt', '../golden/version.txt', '../golden/peer.txt',
+    '../golden/wire.txt'),
   command: [files('seeds.py'), meson.project_source_root() / 'tests/golden', '--lines'],
   capture: true,
   build_by_default: true)
 foreach name : fuzz_targets
   test('replay_' + name,
     executable('replay_' + name, 'fuzz_' + name + '.c', 'replay.c',
-      dependencies: [test_support_dep, node_dep]),
+      dependencies: [test_support_dep, io_dep]),
     suite: ['property'] + (name == 'markdown' ? ['full'] : []), args: [name, fuzz_seeds], timeout: 300)
 endforeach
 
@@ -26,10 +28,13 @@ endif
 if get_option('fuzz')
   fuzz_lib = static_library('weft_fuzzed',
     base_sources, crdt_sources, codec_sources, message_sources, doc_sources, rich_sources, format_sources,
+    files('../../src/io/access/claims.c', '../../src/io/access/jwk.c', '../../src/io/access/jwt.c',
+      '../../src/io/access/ticket.c', '../../src/io/clients/client_ip.c', '../../src/io/http/chunks.c',
+      '../../src/io/http/head.c'),
     files('../support/allocator.c', '../support/deltas.c'),
     include_directories: root_inc,
     c_args: '-fsanitize=fuzzer-no-link',
-    dependencies: [sodium, xxhash, msgpack, cmark])
+    dependencies: [sodium, xxhash, msgpack, cmark, jansson, openssl, zlib])
   fuzzers = []
   foreach name : fuzz_targets
     fuzzers += executable('fuzz_' + name, 'fuzz_' + name + '.c',
@@ -37,7 +42,7 @@ if get_option('fuzz')
       c_args: '-fsanitize=fuzzer-no-link',
       link_args: '-fsanitize=fuzzer',
       link_with: fuzz_lib,
-      dependencies: [sodium, xxhash, msgpack, cmark])
+      dependencies: [sodium, xxhash, msgpack, cmark, jansson, openssl, zlib])
   endforeach
   alias_target('fuzzers', fuzzers)
 endif

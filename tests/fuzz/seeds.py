@@ -5,6 +5,7 @@
     seeds.py GOLDEN OUT       a file for each input: OUT/TARGET/NAME
     seeds.py GOLDEN --lines   "TARGET HEX" lines on stdout, for the tests
 """
+import base64
 import json
 import pathlib
 import sys
@@ -61,6 +62,28 @@ def rich_json():
     return json.dumps(node("doc", table, node("own", node("rule")), title=None), separators=",:").encode()
 
 
+HTTP = [b"PUT /a%2Fb?x=1 HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n2;e\r\nhi\r\n0\r\nt: x\r\n\r\n",
+        b"GET http://a/ HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n"]
+PROXY = [b"PROXY TCP4 1.2.3.4 1.1.1.1 1 2\r\n", b"PROXY TCP6 ::1 ::1 1 2\r\n",
+         b"\r\n\r\n\0\r\nQUIT\n\x21\x21\0\x24" + bytes(36)]
+TICKETS = [b"\1\1\0\x92\2\xa5notes", b"\4\1\2\x90\xa1c\xa1s\xa1n\xa1i\xa1e\xc4\0\x92\xa1g\xa1h\0\0"]
+
+
+def tokens():
+    """For each algorithm, the four lines that fuzz_token reads."""
+    encode = lambda digits: base64.urlsafe_b64encode(bytes.fromhex(digits)).decode().rstrip("=")
+    x = encode("6b17d1f2e12c4247f8bce6e563a440f277037d812deb33a0f4a13945d898c296")  # the generator of P-256
+    y = encode("4fe342e2fe1a7f9b8ee7eb4a7c0f9e162bce33576b315ececbb6406837bf51f5")
+    claims = {"sub": "17", "iss": "i", "name": "A", "email": "a@b", "email_verified": True, "aud": ["weft"],
+              "iat": 1780000000, "nbf": 1, "exp": 1780000600, "a": {"b": ["g"]}, "weft": {"n/*": "write"}}
+    for algorithm, size, key in (("RS256", 256, {"kty": "RSA", "e": "AQAB", "n": encode("c3" * 256)}),
+                                 ("ES256", 64, {"kty": "EC", "crv": "P-256", "x": x, "y": y}),
+                                 ("EdDSA", 64, {"kty": "OKP", "crv": "Ed25519", "x": x}),
+                                 ("HS256", 32, {"kty": "oct", "k": x})):
+        parts = {"keys": [{"kid": "k", **key}]}, {"alg": algorithm, "kid": "k"}, claims
+        yield "\n".join([*map(json.dumps, parts), "s" * size]).encode()
+
+
 def seeds(golden):
     deltas = [v["bytes"] for v in vectors(golden / "delta.txt") if "bytes" in v]
     deltas += [v["delta"] for v in vectors(golden / "initial.txt") if "delta" in v]
@@ -86,6 +109,10 @@ def seeds(golden):
     yield from (("rich_json", v["json"]) for v in vectors(golden / "notes.txt") if "json" in v)
     yield "rich_json", rich_json()
     yield from (("markdown", text.encode()) for text in MARKDOWN)
+    for target in ("peer", "wire"):
+        yield from ((target, v["bytes"]) for v in vectors(golden / f"{target}.txt") if "bytes" in v)
+    for target, inputs in (("http", HTTP), ("proxy", PROXY), ("ticket", TICKETS), ("token", tokens())):
+        yield from ((target, data) for data in inputs)
 
 
 def main():
