@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Scripted simulations with shards; see scenarios.c.
+#include <stdio.h>
+#include <string.h>
+
 #include "base/slots.h"
 #include "codec/record.h"
 #include "node/metrics.h"
@@ -107,6 +110,23 @@ static void moved_past_a_member(struct cluster *cluster)
     move_all(cluster, 0, 1);
     if (!has_record(cluster, 1) || has_record(cluster, 3))
         world_fail(&cluster->world, "only n1 should have got the document");
+}
+
+/// The map was written by a release with a port for pulls, on which nobody listens any more.
+static void upgraded_to_one_port(struct cluster *cluster)
+{
+    for (uint32_t i = 0; i < cluster->node_count; i++)
+        snprintf(cluster->nodes[i]->pull, sizeof(cluster->nodes[i]->pull), "tcp://n%u:9341", i);
+    start_with_a_document(cluster);
+    for (uint32_t i = 0; i < cluster->node_count; i++) {
+        sim_node_crash(cluster->nodes[i]);
+        strcpy(cluster->nodes[i]->pull, cluster->nodes[i]->gossip);
+        cluster->nodes[i]->seed_count = 0; // so only the map can help
+    }
+    start_nodes(cluster);
+    run(cluster, 20 * SECOND_US);
+    move_all(cluster, 0, 1);
+    expect_only_at(cluster, 1);
 }
 
 static void moved_off_a_full_disk(struct cluster *cluster)
@@ -225,6 +245,9 @@ const struct shard_scenario shard_scenarios[] = {
     {{"moved-off-a-full-disk", "a full node gives documents away, and deletes them", 2, 0,
       moved_off_a_full_disk, expect_bound},
      2},
+    {{"upgraded-to-one-port", "shards find each other although the map names closed ports", 3, 0,
+      upgraded_to_one_port, NULL},
+     3},
     {{"edited-after-a-move", "a late edit follows its document, even into a recovery copy", 3, 0,
       edited_after_a_move, expect_only_at_b},
      2},
