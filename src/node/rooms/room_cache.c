@@ -166,14 +166,18 @@ void room_lock_slots(struct node *node, struct slot_set slots)
     task_note_change(node, (struct span){0});
 }
 
+// A part of a file that is saved is written again with the rest, so this outlasts a retried pull.
+#define FILE_PATIENCE_MS 10000U
+
 /// Saves or erases a file before it is evicted.
 /// @return false if it must stay for now, because the rest of it is probably on its way, or
 /// the batch is large already.
-static bool finish_file(struct node *node, struct room *room)
+static bool finish_file(struct node *node, struct room *room, bool needs_memory)
 {
+    uint64_t patience_ms = needs_memory ? ROOM_QUIET_MS : FILE_PATIENCE_MS;
     if (!room->doc || room_is_empty(room))
         return true;
-    if (!file_is_complete(room->doc) && node->now_ms - room->changed_ms < ROOM_QUIET_MS)
+    if (!file_is_complete(room->doc) && node->now_ms - room->changed_ms < patience_ms)
         return false;
     epoch_erase_file(node, document_name(room->document));
     if (room->changed_number > room->head.through &&
@@ -196,7 +200,7 @@ void room_evict(struct node *node)
         if (!room_is_empty(room) && !room->is_file && !over)
             break;
         bool is_needed = room->health == ROOM_DAMAGED || node->now_ms < room->kept_ms;
-        if (room->is_file && ((is_needed && !over) || !finish_file(node, room)))
+        if (room->is_file && ((is_needed && !over) || !finish_file(node, room, over)))
             continue;
         if (room->doc && room->tail_bytes > ROOM_EVICT_CHECKPOINT_BYTES &&
             checkpoint_has_time(node))
