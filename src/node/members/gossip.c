@@ -235,10 +235,7 @@ static void take_list(struct node *node, struct member *member, const struct pee
     member->lag = feeds_count_lag(node, list);
     member->lag_ms = member->lag == 0 ? 0 : member->lag_ms > 0 ? member->lag_ms : node->now_ms;
     member->behind = member->lag > 0;
-    node->metrics.lag_entries = 0;
-    for (uint32_t i = 0; i < node->cluster.member_count; i++)
-        if (node->cluster.members[i]->lag > node->metrics.lag_entries)
-            node->metrics.lag_entries = node->cluster.members[i]->lag;
+    members_count_lag(node);
     if (feeds_own(node)->peer_prefix > feeds_own(node)->prefix) {
         pull_fence(node);
         return;

@@ -25,6 +25,16 @@ uint32_t members_count(const struct node *node)
     return count;
 }
 
+void members_count_lag(struct node *node)
+{
+    node->metrics.lag_entries = 0;
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
+        const struct member *member = node->cluster.members[i];
+        if (member->state == MEMBER_HERE && member->lag > node->metrics.lag_entries)
+            node->metrics.lag_entries = member->lag;
+    }
+}
+
 bool members_take_edits(const struct node *node)
 {
     const uint32_t unfit = PEER_READ_ONLY | PEER_DRAINING | PEER_LEAVING | PEER_CATCHING_UP;
@@ -152,6 +162,7 @@ static void set_state(struct node *node, struct member *member, enum member_stat
 {
     if (member->state == MEMBER_HERE && state != MEMBER_HERE) {
         member->state = state;
+        members_count_lag(node);
         members_hang_up(node, member);
         node->cluster.members_dirty = true;
         node_log(node, NODE_LOG_NOTICE, state == MEMBER_LEFT ? "member_left" : "member_forgotten",

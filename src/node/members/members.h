@@ -36,6 +36,8 @@ void members_finish(struct node *node);
 /// Handles a heartbeat: notes its sender and the members that the sender knows.
 /// @return The sender; NULL if it does not count as a member.
 struct member *members_heartbeat(struct node *node, const struct peer_message *message);
+/// Sets `lag_entries` in the metrics. Members that are gone for good do not count.
+void members_count_lag(struct node *node);
 /// Drops silent pipes, and dials members without a connection. Called every tick.
 void members_tick(struct node *node);
 /// Stages the members for the next start, if they have changed. Called every turn, so that a node

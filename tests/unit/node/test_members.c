@@ -368,6 +368,11 @@ Test(members, a_member_whose_address_leads_back_to_this_node_is_reported_and_sti
         cr_assert(second > 1 || !strstr(b->response.body, "problem"), "too early");
     }
     cr_assert(strstr(b->response.body, "cannot fetch from a at"), "%s", b->response.body);
+    rig_submit(b,
+               &(struct request_params){.endpoint = &endpoint_forget_node, .node = rig_text("a")});
+    rig_wait(b, 200);
+    cr_assert_eq(node_metrics(b->node)->lag_entries, 0, "forgetting it ends the alert");
+    cr_assert_str_empty(node_metrics(b->node)->fetch_problem);
 }
 
 /// The URLs of all pages that may act at a node, in their order.
