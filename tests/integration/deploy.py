@@ -2,11 +2,14 @@
 # SPDX-License-Identifier: MIT
 """The files of src/packages with real proxies in front of three nodes, and with the metrics of a real node."""
 import json
+import os
+import pathlib
 import re
+import subprocess
 import time
 
 from support import proxy as proxies
-from support.cluster import Cluster, Failed, wait_until, weft
+from support.cluster import BINARY, Cluster, Failed, environment, wait_until, weft
 from support.proxy import read
 from support.tap import run, say
 from support.writer import Writer
@@ -82,4 +85,47 @@ def metrics():
             raise Failed(f"nobody knows what to do about {alert.split()[0]}")
 
 
-run(haproxy, nginx, nginx_with_shards, metrics)
+def advice():
+    """the checks in the guide and the commands that the alerts advise work on nodes with the guide's settings"""
+    guide = pathlib.Path(os.environ["WEFT_SOURCE"], "docs/deploy/README.md").read_text(encoding="utf-8")
+    checks = re.findall(r"^    \$ (.*)", guide.split("### Check the nodes")[1].split("\n## ")[0], re.MULTILINE)
+    steps = re.findall(r"`([^`]*)`", " ".join(read("../monitoring/alerts.yml").split()))
+    with Cluster(3) as cluster:
+        first, key, backup = cluster[0], pathlib.Path(cluster.folder, "key"), f"{cluster.folder}/backup.gz"
+        key.write_text("0123456789abcdef" * 4)
+        key.chmod(0o600)
+        for node in cluster:
+            node.joins, node.shard = [first.gossip, cluster[1].gossip], "a"
+            node.options = ["--cluster-key", key, "--public-url", "https://docs.example.org",
+                            "--trust-proxy", "10.0.0.2"]
+            node.start(wait=False)
+        for node in cluster:
+            node.wait_ready()
+        words = {"FILE DIR": f"{backup} {cluster.folder}/restored", "/var/lib/weft": first.data, "DIR": first.data,
+                 "URL,URL": f"{first.url},{cluster[1].url}", "URL": first.data, "HOST": first.address,
+                 "BACKUP": backup, "DOC": "hello", "NODE": "node-3", "DATE": "2999-01-01",
+                 **{f"10.0.0.{11 + index}": node.address for index, node in enumerate(cluster)}}
+
+        def shell(command):
+            command = re.sub("|".join(map(re.escape, words)), lambda found: words[found[0]], command)
+            path = f"{os.path.dirname(BINARY)}:{os.environ['PATH']}"
+            result = subprocess.run(["bash", "-o", "pipefail", "-c", command], input="", capture_output=True, text=True,
+                                    env=environment(PATH=path, no_proxy="*"), check=False)
+            if result.returncode != 0:
+                raise Failed(f"{command}: exit {result.returncode}: {result.stderr}")
+            return result.stdout + result.stderr
+
+        wait_until(lambda: shell(checks[0]).count("\tup\t") == 2, 20, "two members are up")
+        output = "".join(map(shell, checks))
+        for wanted in ("equal on 3 nodes", '"failing":[],"degraded":[]', "https://docs.example.org/"):
+            if wanted not in output:
+                raise Failed(f"{wanted} is not in {output}")
+        weft("renew", first.data, "hello")  # leaves a recovery copy
+        weft("backup", first.data, backup)
+        cluster[2].kill()
+        for step in dict.fromkeys(steps):
+            if re.search("DIR|HOST|URL", step):
+                shell(step)
+
+
+run(advice, haproxy, nginx, nginx_with_shards, metrics)

@@ -1,5 +1,6 @@
 # Alerts for weft, and what to do about them. `severity: page` means now, `ticket` means today.
-# DIR is the node's data directory, /var/lib/weft in the Debian package.
+# DIR is the node's data directory, /var/lib/weft in the Debian package. Run the commands as root on a node's machine.
+# NODE is a name from `weft cluster members DIR`. HOST and URL are a node's own address, never that of the proxy.
 groups:
 - name: weft
   rules:
@@ -11,8 +12,9 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} does not answer"
       runbook: >-
-        People continue on the other nodes. Look at `journalctl -u weft -n 50` there. If the machine is gone for
-        good, start a new node with --join and run `weft cluster forget DIR NODE`.
+        People continue on the other nodes. Look at `journalctl -u weft -n 50` there. If the machine is gone for good,
+        start a new node with --join, and run `weft cluster forget DIR NODE` on a running one. Then replace the old
+        address in `join`, the proxy and prometheus.yml.
   - alert: WeftCannotStore
     expr: weft_store_health{state="writable"} == 0
     for: 10s
@@ -20,7 +22,7 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} cannot save edits"
       runbook: >-
-        `curl NODE:9340/readyz` says why and what to do: free space on the disk, raise max_data_bytes, or replace
+        `curl HOST:9340/readyz` says why and what to do: free space on the disk, raise max_data_bytes, or replace
         the disk.
   - alert: WeftDiskHangs
     expr: weft_commit_age_seconds > 3 or (weft_gathered_bytes > 0 and rate(weft_commits_total[1m]) == 0)
@@ -38,16 +40,18 @@ groups:
       summary: >-
         {{ $labels.instance }} has a document that differs from another node's, although both have the same edits
       runbook: >-
-        This must never happen. Run `WEFT_TOKEN=$(weft link DIR) weft verify --all --nodes URL,URL` to find the
-        document. Save the output of `weft dump DIR DOC` from each node, and report the problem.
+        This must never happen. Run `WEFT_TOKEN=$(weft link DIR) weft verify --all --nodes URL,URL` with the nodes' own
+        addresses, such as http://10.0.0.11:9338, to find the document. Save the output of `weft log DIR DOC` and `weft
+        dump DIR DOC` from each node, and report the problem. The alert lasts until this node is restarted.
   - alert: WeftFenced
     expr: increase(weft_fences_total[1h]) > 0
     labels: {severity: page}
     annotations:
       summary: "Two processes run from the same data as {{ $labels.instance }}"
       runbook: >-
-        Somebody copied a data directory. Find the other process with `weft cluster members DIR` and stop it; start it
-        again with an empty directory, or with --new-cluster and another cluster key.
+        Somebody cloned a running machine, or resumed a snapshot of one. The node has recovered by itself. If `weft
+        cluster members DIR` shows a node that should not be there, stop it; start it again with an empty directory, or
+        with --new-cluster and another cluster key.
 
   # Nobody notices yet.
   - alert: WeftQuarantined
@@ -64,7 +68,9 @@ groups:
     labels: {severity: ticket}
     annotations:
       summary: "{{ $labels.instance }} cannot apply some edits of another node"
-      runbook: "Search the log for `document_incomplete`. It names the document and the reason."
+      runbook: >-
+        Search the log for `document_incomplete`. It names the document and the reason. Compare `weft cat DIR DOC` on
+        the nodes, and run `weft renew DIR DOC` on the one with the best text. The other edits stay in a recovery copy.
   - alert: WeftNotLinked
     expr: weft_peers < weft_members or weft_members + 1 < on (job, shard) group_left count by (job, shard) (up == 1)
     for: 1m
@@ -73,7 +79,8 @@ groups:
       summary: "{{ $labels.instance }} is not linked to all other nodes"
       runbook: >-
         Compare `weft cluster members DIR` on all nodes. Each must be able to connect to the gossip port (9339) of all
-        others. If the log says `peer-refused`, the cluster keys or the versions differ.
+        others; in the log, `peer-unreachable` says why it cannot. If the log says `peer-refused`, the cluster keys or
+        the versions differ. If a member is gone for good, run `weft cluster forget DIR NODE`.
   - alert: WeftLags
     expr: weft_peer_lag_ops > 0
     for: 1m
@@ -81,15 +88,27 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} has been behind the other nodes for a minute"
       runbook: >-
-        Check whether the machine is overloaded (`weft_loop_turn_seconds`) and whether the gossip port of the other
-        nodes (9339) can be reached from here.
+        `weft cluster members DIR` shows which member is ahead, and says if this node cannot fetch from it. If that
+        member is down, start it or forget it. Otherwise check whether this machine is overloaded
+        (`weft_loop_turn_seconds`).
+  - alert: WeftCannotFetch
+    expr: rate(weft_pulls_total{kind="failed"}[1m]) > 0
+    for: 5m
+    labels: {severity: ticket}
+    annotations:
+      summary: "{{ $labels.instance }} cannot fetch from another node, and may serve old text"
+      runbook: >-
+        `weft cluster members DIR` shows the address and the error, or a member that is down. Open that port to this
+        machine, or correct the other node's `gossip` or `announce`.
   - alert: WeftSlotsLost
     expr: weft_slots_lost > 0
     labels: {severity: page}
     annotations:
       summary: "The shard of {{ $labels.instance }} lacks the documents of some slots"
       runbook: >-
-        Stop one of its nodes, empty its directory, and restore the shard's latest backup there. If this node runs with
+        `weft shard ls DIR` says what is missing. Stop one of the shard's nodes, move its directory away, and run `weft
+        backup restore FILE DIR` with the shard's latest backup. If that is older than a move, the documents are in the
+        backup of the shard that had them before; restore that on a new node there. If this node runs with
         `--accept-lost-slots`, restart it without that option to clear the alert.
 
   - alert: WeftMoveStuck
@@ -117,7 +136,7 @@ groups:
       summary: "{{ $labels.instance }} keeps people waiting for more than a second"
       runbook: >-
         The node needs a faster processor, fewer people or smaller documents. Add a node, and look at the largest
-        documents with `weft ls DIR`.
+        documents with `weft ls DIR | sort -t$'\t' -k2nr | head`.
   - alert: WeftDataNearlyFull
     expr: weft_lmdb_used_bytes / weft_lmdb_limit_bytes > 0.8
     for: 10m
@@ -152,7 +171,8 @@ groups:
     annotations:
       summary: "The certificate of {{ $labels.instance }} expires within two weeks, or has expired"
       runbook: >-
-        Renew it. The node loads the new files by itself; if it cannot use them, its log says `certificate_refused`.
+        Renew it. The node loads the new files by itself; if it cannot use them, its log says `certificate_refused`. It
+        has only copies of the files in /etc/weft/keys, so for those, run `systemctl restart weft`.
   - alert: WeftAuditLost
     expr: increase(weft_audit_lost_total[1h]) > 0
     labels: {severity: ticket}
