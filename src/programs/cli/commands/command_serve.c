@@ -26,8 +26,7 @@ const struct command serve_command = {
     .details =
         "Options override WEFT_... environment variables, which override the configuration file.",
     .options = configure_options,
-    .examples = {"weft serve",
-                 "weft serve --data /var/lib/weft --join tcp://10.0.0.1:9339 --cluster-key key"},
+    .examples = {"weft serve", "weft serve --config /etc/weft/weft.conf"},
     .configures = true,
     .run = run_serve,
 };
