@@ -67,7 +67,7 @@ static inline void type(struct cluster *cluster, uint32_t client, uint32_t count
 {
     struct sim_room *room = room_of(cluster, client);
     for (uint32_t i = 0; i < count; i++) {
-        while (room->renewal.former.doc != NULL && !cluster->world.failed)
+        while (room->former.doc != NULL && !cluster->world.failed)
             run(cluster, 10000); // its page is between two epochs
         uint64_t length = sim_room_length(room);
         sim_room_insert(room, world_random(&cluster->world, length + 1), 1 + i % 7);

@@ -40,7 +40,7 @@ static void must(enum weft_status status)
 
 void sim_former_keep(struct sim_room *room, struct span left)
 {
-    struct sim_former *former = &room->renewal.former;
+    struct sim_former *former = &room->former;
     if (former->doc != NULL)
         return;
     former->doc = room->doc;
@@ -232,8 +232,8 @@ static void make_again(struct sim_room *room, struct weft_undo *own, struct weft
     weft_buffer_init(&delta, NULL);
     (void)ledger_read_text(&room->client->cluster->ledger, &remaking.text, span_of_buffer(text));
     must(weft_doc_set_agent(begun, room->agent));
-    weft_doc_observe(room->renewal.former.doc, follow, &remaking);
-    while (step(own, room->renewal.former.doc, true))
+    weft_doc_observe(room->former.doc, follow, &remaking);
+    while (step(own, room->former.doc, true))
         continue;
     must(weft_doc_delta_own(&delta, begun, room->agent, 0));
     if (delta.size > 0)
@@ -245,7 +245,7 @@ static void make_again(struct sim_room *room, struct weft_undo *own, struct weft
 
 void sim_former_make_again(struct sim_room *room)
 {
-    struct sim_former *former = &room->renewal.former;
+    struct sim_former *former = &room->former;
     struct weft_doc *begun = begin_anew(room);
     struct weft_buffer text;
     weft_buffer_init(&text, NULL);

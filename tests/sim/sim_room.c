@@ -90,7 +90,7 @@ void sim_room_init(struct sim_room *room, struct sim_client *client, uint32_t do
     weft_buffer_init(&room->saved, NULL);
     weft_buffer_init(&room->overdue, NULL);
     weft_buffer_init(&room->token_version, NULL);
-    sim_former_init(&room->renewal.former);
+    sim_former_init(&room->former);
     sim_room_create_document(room, &(struct weft_epoch){0});
 }
 
@@ -107,7 +107,7 @@ void sim_room_finish(struct sim_room *room)
     weft_buffer_finish(&room->saved);
     weft_buffer_finish(&room->overdue);
     weft_buffer_finish(&room->token_version);
-    sim_former_finish(&room->renewal.former);
+    sim_former_finish(&room->former);
     *room = (struct sim_room){0};
 }
 
@@ -120,7 +120,7 @@ void sim_room_move(struct sim_room *room, const struct sim_room *from, struct si
 
 void sim_room_adopt(struct sim_room *room)
 {
-    sim_former_finish(&room->renewal.former);
+    sim_former_finish(&room->former);
     room->agent = sim_client_agent(room->client);
     sim_room_must(room, weft_doc_set_agent(room->doc, room->agent), "weft_doc_set_agent");
     room->next_seq = 0;
@@ -170,7 +170,7 @@ uint64_t sim_room_length(const struct sim_room *room)
 
 bool sim_room_may_edit(const struct sim_room *room)
 {
-    return room->renewal.former.doc == NULL &&
+    return room->former.doc == NULL &&
            (room->state != ROOM_JOINING || weft_doc_stats(room->doc).atoms > 0);
 }
 
@@ -428,6 +428,6 @@ bool sim_room_knows_unsaved(const struct sim_room *room)
 
 bool sim_room_is_settled(const struct sim_room *room)
 {
-    return room->state == ROOM_IN && room->renewal.former.doc == NULL && !room->refused &&
+    return room->state == ROOM_IN && room->former.doc == NULL && !room->refused &&
            room->acked_end[1] == room->next_seq && room->sent_end == room->next_seq;
 }
