@@ -428,8 +428,11 @@ export class Binding {
    */
   positionsIn(doc) {
     const mapping = this.#mappingFrom(doc).invert();
+    const known = new Map(); // comments on deleted text share an index, and finding its line reads all that text
     return (index, isEnd = false) => {
-      const pos = positionAt(this.#notes, this.#outline, this.#shadow, index, isEnd);
+      const key = 2 * index + Number(isEnd);
+      if (!known.has(key)) known.set(key, positionAt(this.#notes, this.#outline, this.#shadow, index, isEnd));
+      const pos = known.get(key);
       return pos === null ? null : mapping.map(pos);
     };
   }

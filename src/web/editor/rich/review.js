@@ -64,6 +64,7 @@ const OPENING_MS = 3000; // comments that arrive within this time were there bef
 const CLOCK_MS = 60000; // times in words go stale
 const QUOTE_MAX = 200; // characters
 const LATIN_LAST = 0x36f; // the last code point of the Latin letters and their accents
+const KEY_SIZE_MAX = 2; // positions that one key adds or removes
 const DRAFT = "draft";
 const PART_OF_WORD = "[\\p{L}\\p{N}\\p{M}'’]*";
 
@@ -120,6 +121,20 @@ function decorationsOf({ id, from, to, suggestion }, isOpen) {
   return from < to ? [Decoration.inline(from, to, attributes), ...breaks] : breaks;
 }
 
+// Whether a change is as small as a key, and not next to any of the ranges. It then only shifts them.
+function onlyShifts({ maps }, ranges) {
+  let shifts = true;
+  for (const map of maps)
+    map.forEach((start, end, newStart, newEnd) => {
+      shifts &&=
+        Math.max(end - start, newEnd - newStart) <= KEY_SIZE_MAX &&
+        ranges.every(({ from, to }) =>
+          [from, to].every((edge) => edge < start - KEY_SIZE_MAX || edge > end + KEY_SIZE_MAX),
+        );
+    });
+  return shifts;
+}
+
 export class Review {
   /** @type {Item[]} in the order of the text */
   items = [];
@@ -135,6 +150,9 @@ export class Review {
   #openingUntil = Date.now() + OPENING_MS; // until then, the text may move to make room for cards
   #isTouch = false; // the last click in the text was a tap
   #wasOpen = false; // it hit the item that was already open
+  /** @type {{ open: Thread[], resolved: Item[] } | null} an old document has thousands, so not every key reads them */
+  #threads = null;
+  #awaitsAuthors = true; // a node may still send the receipts for some comments
   #drawn = "[]";
   #timer = 0;
 
@@ -150,14 +168,24 @@ export class Review {
     this.margin = new Margin(this, dom);
     this.clock = setInterval(refresh, CLOCK_MS);
     this.listening = [
-      doc.on("comments", refresh),
+      doc.on("comments", () => {
+        this.#awaitsAuthors = true;
+        refresh();
+      }),
       doc.on("access", refresh),
       doc.on("data", refresh),
-      doc.on("synced", refresh),
+      doc.on("synced", (synced) => {
+        if (this.#awaitsAuthors) refresh();
+        else this.#drawSoon();
+        this.#awaitsAuthors &&= !synced;
+      }),
       doc.on("change", ({ origin }) => origin === "local" && (this.#openingUntil = 0)),
     ];
     refresh();
-    editor.on("transaction", ({ transaction }) => this.#onTransaction(transaction));
+    editor.on("transaction", ({ transaction, appendedTransactions }) => {
+      if (appendedTransactions.some(({ docChanged }) => docChanged)) refresh();
+      this.#onTransaction(transaction);
+    });
     editor.view.dom.addEventListener("keydown", (event) => this.#onKey(event));
     editor.view.dom.addEventListener("pointerdown", (event) => (this.#isTouch = event.pointerType === "touch"));
     editor.view.dom.addEventListener("mousedown", (event) => this.#onTap(event), { capture: true });
@@ -196,9 +224,14 @@ export class Review {
 
   // ----------------------------------------------------------------------------------------------------------- showing
 
-  /** Draws everything again soon. */
+  /** Reads and draws everything again soon. */
   refresh() {
-    this.#timer ||= setTimeout(() => this.#draw(), REST_MS + ITEM_MS * this.margin.cards.size);
+    this.#threads = null;
+    this.#drawSoon();
+  }
+
+  #drawSoon() {
+    this.#timer ||= setTimeout(() => this.#draw({ rereads: false }), REST_MS + ITEM_MS * this.margin.cards.size);
   }
 
   /**
@@ -225,26 +258,35 @@ export class Review {
     };
   }
 
+  /** @param {Thread} thread */
+  #itemOf = (thread) => {
+    const { id, from, to, by, resolved } = thread;
+    const data = dataOf(thread);
+    const isOrphan = from === to;
+    const quote = isOrphan ? textOf(data.quote) : quoteOf(this.editor.state.doc, thread);
+    return this.#createItem({ id, from, to, by, resolved, isOrphan, data, quote }, [thread]);
+  };
+
+  #readThreads() {
+    const all = comments(this.editor.state);
+    return {
+      open: all.filter(({ resolved }) => !resolved),
+      resolved: all.filter(({ resolved }) => resolved).map(this.#itemOf),
+    };
+  }
+
   #read() {
     const { state } = this.editor;
     const { doc } = state;
-    const threads = comments(state);
+    const { open: threads, resolved } = (this.#threads ??= this.#readThreads());
     const suggestions = listSuggestions(doc).map(({ id, from, to, author, time, pieces, ...suggestion }) => {
       // Any writer can put any name into a suggestion, so that counts only without receipts.
       const [by = parseAuthor(textOf(author)), ...coauthors] = suggesters(state, pieces);
-      const own = threads.filter((thread) => dataOf(thread).suggestion === id && !thread.resolved);
+      const own = threads.filter((thread) => dataOf(thread).suggestion === id);
       return this.#createItem({ id, from, to, by, coauthors, time: timeOf(time), suggestion }, own);
     });
     const taken = new Set(suggestions.flatMap((item) => item.threads));
-    const others = threads
-      .filter(({ id }) => !taken.has(id))
-      .map((thread) => {
-        const { id, from, to, by, resolved } = thread;
-        const data = dataOf(thread);
-        const isOrphan = from === to;
-        const quote = isOrphan ? textOf(data.quote) : quoteOf(doc, thread);
-        return this.#createItem({ id, from, to, by, resolved, isOrphan, data, quote }, [thread]);
-      });
+    const others = [...threads.filter(({ id }) => !taken.has(id)).map(this.#itemOf), ...resolved];
     const draft = this.#draft ? [{ ...this.#draft, id: DRAFT }] : [];
     const drafts = [...draft, ...this.#stranded([...suggestions, ...others])].map((range) =>
       this.#createItem({ ...range, by: parseAuthor(me.author), isDraft: true }, []),
@@ -273,13 +315,15 @@ export class Review {
     return all.filter((item, index) => (index >= first && index < first + CARDS_MAX) || this.#hasDraft(item));
   }
 
-  #draw() {
+  #draw({ rereads = true } = {}) {
+    if (rereads) this.#threads = null;
     const { view } = this.editor;
     clearTimeout(this.#timer);
     this.#timer = 0;
     if (this.doc.destroyed || this.editor.isDestroyed) return;
     this.#readSelection();
     if (this.#known === null) this.#restoreDrafts();
+    const mayHaveNews = this.#threads === null;
     this.items = this.#read();
     const shown = this.#shown;
     if (!shown.some(({ id }) => id === this.openId)) this.openId = null;
@@ -303,7 +347,7 @@ export class Review {
     }
     this.margin.show(shown, this.openId);
     this.list.update();
-    this.#announceNews();
+    if (mayHaveNews) this.#announceNews();
     this.#followLink();
   }
 
@@ -401,12 +445,14 @@ export class Review {
 
   #onTransaction({ docChanged, selectionSet, mapping }) {
     if (docChanged) {
-      for (const range of this.#draft ? [...this.items, this.#draft] : this.items) {
+      const open = this.#threads?.open ?? [];
+      if (this.list.dialog.open || !onlyShifts(mapping, open)) this.#threads = null;
+      for (const range of [...this.items, ...open, ...(this.#draft ? [this.#draft] : [])]) {
         range.from = mapping.map(range.from);
         range.to = Math.max(range.from, mapping.map(range.to, -1));
       }
-      if (this.items.length > 0) this.#drawn = "";
-      this.refresh();
+      if (this.#drawn !== "[]") this.#drawn = "";
+      this.#drawSoon();
     }
     if (docChanged || !selectionSet) return;
     const item = this.#itemAt(this.editor.state.selection);

@@ -63,6 +63,7 @@ export class ReviewList {
   open(id = null) {
     show(this.dialog, $("menu")); // at the edge, where it covers the cards and not the text
     this.#wanted = id;
+    this.review.refresh(); // typing does not update the quotes of resolved comments
     this.#choose(this.review.items.some((item) => item.id === id && item.resolved));
     if (id !== null) this.#cards.get(id)?.element.focus();
   }
