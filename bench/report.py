@@ -282,6 +282,13 @@ def bindings():
                   for row in rows_of("editors") if "size" in row])
 
 
+def aging():
+    columns = {"days": "days", "visits": "visits", "bytes": "document, bytes", "compressed": "compressed",
+               "open_ms": "load, ms", "key_us": "a key, us", "key_bytes": "a key, bytes"}
+    return table(["", *columns.values()], [[LIBRARIES[row["peer"]], *(row[key] for key in columns)]
+                                           for row in sorted(rows_of("aging"), key=lambda row: row["days"])])
+
+
 def core():
     columns = {"edits": "edits", "agents": "authors", "local_ms.min": "local, ms",
                "gap_buffer_ms.min": "gap buffer, ms", "remote_message_ms.min": "update, ms",
@@ -315,7 +322,7 @@ def search():
 
 
 BLOCKS = {block.__name__: block for block in [summary, node, readme, sizing, shards, model, gossip, scaling, compare,
-                                              editors, bindings, core, worst, crowd, web, search]}
+                                              editors, bindings, aging, core, worst, crowd, web, search]}
 
 # ----------------------------------------------------------------------------------------------------------- files
 
