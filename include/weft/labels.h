@@ -23,22 +23,21 @@ WEFT_API bool weft_name_is_valid(const uint8_t *name, size_t size);
 
 // ----------------------------------------------------------------------------------------- labels
 
-/// A version with a name. All pointers are borrowed until the next change of the document.
+/// The name of a version. The name is borrowed until the next change of the document.
 struct weft_label {
     const uint8_t *name;
     size_t name_size;
-    const uint8_t *version; // a version vector (weft/version.h)
-    size_t version_size;
     uint64_t wall_ms;  // when it was named, by that agent's clock: ms since 1970
     struct weft_id id; // of the operation; id.agent named the version
     uint64_t lamport;  // of the operation
 };
 
-/// Names a version. If the name exists already, it moves to this version.
+/// Names a version. If the name exists already, it moves to this version. A long version is stored
+/// as what it adds to an earlier label, and may take several operations.
 /// @param version Untrusted. Size 0 removes the label; the empty version is the single byte 00.
-/// @return WEFT_OK, or with the document unchanged: WEFT_INVALID (not a valid name, or no agent
-/// set), WEFT_MALFORMED, WEFT_BEHIND (the document lacks operations of the version), WEFT_LIMIT
-/// (the version exceeds 16 KiB, which is enough for about 1,700 agents) or WEFT_NO_MEMORY.
+/// @return WEFT_OK; with the document unchanged: WEFT_INVALID (not a valid name, or no agent set),
+/// WEFT_MALFORMED or WEFT_BEHIND (the document lacks operations of the version); with its labels
+/// unchanged: WEFT_LIMIT (more than a million agents) or WEFT_NO_MEMORY.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_set_label(struct weft_doc *doc,
                                                            const uint8_t *name, size_t name_size,
                                                            const uint8_t *version,
@@ -51,6 +50,13 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_doc_set_label(struct weft_doc *doc,
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_doc_visit_labels(const struct weft_doc *doc,
                       bool (*visit)(void *context, const struct weft_label *label), void *context);
+
+/// Appends the version vector (weft/version.h) that a label names.
+/// @param label Its id, from weft_doc_visit_labels().
+/// @return WEFT_OK, WEFT_BEHIND (the document lacks an operation that has a part of the vector) or
+/// WEFT_NO_MEMORY. Cost: O(a log a) for a agents.
+WEFT_API WEFT_MUST_USE enum weft_status
+weft_doc_label_version(struct weft_buffer *out, const struct weft_doc *doc, struct weft_id label);
 
 // ---------------------------------------------------------------------------------------- authors
 

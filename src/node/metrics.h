@@ -31,8 +31,18 @@ enum metrics_reject {
     METRICS_REJECT_COUNT
 };
 
+#define METRICS_HISTORIES 8
+#define METRICS_NAME_BYTES 512
+
+/// A document whose history is close to a limit (node/rooms/growth.h). It need not be loaded.
+struct metrics_history {
+    uint64_t percent; // 0: unused
+    char document[METRICS_NAME_BYTES];
+};
+
 struct node_metrics {
     // gauges
+    struct metrics_history histories[METRICS_HISTORIES]; // the largest ones
     uint64_t clients;
     uint64_t clients_blocked;
     uint64_t subscriptions;

@@ -90,7 +90,7 @@ RESPONSES = {
     "add_comment": record(id=STRING),
     "get_data convert_markdown": values(ANY),
     "get_times": record({"times": values(array(array(INTEGER)))}),
-    "list_labels": record({"versions": array(record({"label": STRING, "version": STRING, "wall_ms": INTEGER,
+    "list_labels": record({"versions": array(record({"label": STRING, "version": NULLABLE, "wall_ms": INTEGER,
                                                      "agent": STRING}, author=STRING))}),
     "list_copies": page("recovery", record({"document": STRING, "epoch": STRING, "parts": INTEGER, "bytes": INTEGER,
                                             "wall_ms": INTEGER})),

@@ -8,6 +8,7 @@ import re
 import struct
 
 import access_reader
+import label_reader
 from reader import (AUTHOR, CANCEL, COMMENTS, DELETE, INSERT, MARK, MISTAKES, NEW, NOTES, RECEIPT, ROOT, SET, UNDELETE,
                     Authors, Comments, Document, Run, Tree, Unsupported, blake, difference, find_cut, heal, heir_of,
                     runs_of, u64, varint, without_empty)
@@ -111,6 +112,12 @@ def malformed_vectors():
     """both implementations refuse the deltas that they must refuse, and libweft applies no part of them"""
     for name, parts, lines in read_vectors("malformed.txt"):
         assert [our_verdict(parts["bytes"])] == [their_verdict(parts["bytes"])] == lines, name
+
+
+def label_vectors():
+    """a second implementation gets the labels of each vector"""
+    for name, parts, lines in read_vectors("labels.txt"):
+        assert label_reader.explain(Document(parts["bytes"])) == lines, name
 
 
 def access_vectors():
@@ -339,4 +346,4 @@ def random_discussions():
 
 if __name__ == "__main__":
     run(vectors_pass, comment_vectors, fork_vectors, malformed_vectors, access_vectors, mistakes_show, random_documents,
-        random_damage, random_forks, random_discussions)
+        random_damage, random_forks, random_discussions, label_vectors)

@@ -2,7 +2,7 @@
 # Properties, checked in random rounds. tests/support/property.h explains how to reproduce a failure.
 properties = {}
 foreach name : ['algebra', 'build', 'fork', 'history', 'hostile', 'initial', 'interleaving', 'memory', 'merge',
-                'model', 'rejection', 'rich', 'undo', 'units']
+                'labels', 'model', 'rejection', 'rich', 'undo', 'units']
   properties += {name: executable('test_property_' + name, 'test_' + name + '.c', dependencies: test_support_dep)}
 endforeach
 # The same properties, with small tree nodes and short text pages.

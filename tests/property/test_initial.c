@@ -151,8 +151,12 @@ Test(initial, a_different_name_epoch_or_text_gives_a_different_edit)
 static bool read_labelled(void *context, const struct weft_label *label)
 {
     struct weft_buffer *text = ((void **)context)[0];
-    cr_assert_eq(weft_doc_text_at(text, ((void **)context)[1], label->version, label->version_size),
-                 WEFT_OK);
+    const struct weft_doc *doc = ((void **)context)[1];
+    struct weft_buffer version;
+    weft_buffer_init(&version, NULL);
+    cr_assert_eq(weft_doc_label_version(&version, doc, label->id), WEFT_OK);
+    cr_assert_eq(weft_doc_text_at(text, doc, version.data, version.size), WEFT_OK);
+    weft_buffer_finish(&version);
     return false;
 }
 

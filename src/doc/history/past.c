@@ -151,6 +151,7 @@ out:
 }
 
 struct wanted {
+    const struct weft_doc *doc;
     struct span name;
     struct weft_buffer *version;
     enum weft_status status; // WEFT_NOT_FOUND until found
@@ -161,18 +162,34 @@ static bool take_label(void *context, const struct weft_label *label)
     struct wanted *wanted = context;
     if (!span_equal(wanted->name, (struct span){label->name, label->name_size}))
         return true;
-    wanted->status = weft_buffer_append(wanted->version, label->version, label->version_size);
+    wanted->status = weft_doc_label_version(wanted->version, wanted->doc, label->id);
     return false;
 }
 
 enum weft_status past_label(struct weft_buffer *out, const struct weft_doc *doc, struct span name)
 {
-    struct wanted wanted = {name, out, WEFT_NOT_FOUND};
+    struct wanted wanted = {doc, name, out, WEFT_NOT_FOUND};
     enum weft_status status = weft_doc_visit_labels(doc, take_label, &wanted);
     return status ? status : wanted.status;
 }
 
 // ------------------------------------------------------------------------------ parts of a version
+
+enum weft_status past_check_covered(const struct weft_doc *doc, struct span version)
+{
+    struct version_reader reader;
+    struct version_entry entry;
+    enum weft_status status = version_reader_init(&reader, version);
+    bool covered = true;
+    while (status == WEFT_OK) {
+        status = version_reader_next(&reader, &entry);
+        if (status == WEFT_OK)
+            covered &= weft_doc_next_seq(doc, entry.agent) >= entry.next;
+    }
+    if (status != WEFT_NOT_FOUND)
+        return status;
+    return covered ? WEFT_OK : WEFT_BEHIND;
+}
 
 enum weft_status past_timed(struct weft_buffer *out, const struct times *times)
 {
@@ -248,54 +265,57 @@ out:
     return status;
 }
 
-struct completion {
-    struct moment latest;
-    struct moment all; // an entry for each agent of the document
-    uint64_t missing;  // atoms of other agents than the latest
-};
-
-static bool complete_with_run(void *context, const struct weft_run *run)
+/// Takes the atoms that arrived last out of a document's version, except those of some agents.
+static void rewind_others(struct moment *all, const struct weft_doc *doc,
+                          const struct moment *except, uint64_t atoms)
 {
-    struct completion *completion = context;
-    if (past_entry_of(completion->latest.entries, completion->latest.count, run->agent))
-        return true;
-    uint64_t taken = run->length < completion->missing ? run->length : completion->missing;
-    past_entry_of(completion->all.entries, completion->all.count, run->agent)->next += taken;
-    completion->missing -= taken;
-    return completion->missing > 0;
+    const struct rga *rga = doc_rga(doc);
+    for (uint32_t row = rga->log.ops.count; atoms > 0;) {
+        const struct op *op = oplog_at(&rga->log, --row);
+        uint64_t agent = agents_id(&rga->agents, op->agent);
+        if (past_entry_of(except->entries, except->count, agent))
+            continue;
+        uint64_t taken = op_length(op) < atoms ? op_length(op) : atoms;
+        past_entry_of(all->entries, all->count, agent)->next -= taken;
+        atoms -= taken;
+    }
 }
 
 enum weft_status past_complete(struct weft_buffer *out, const struct weft_doc *doc,
                                struct span latest, uint64_t atoms)
 {
-    struct completion completion = {.missing = atoms};
-    struct moment *all = &completion.all;
+    struct moment listed = {.count = 0};
+    struct moment all = {.count = 0};
     struct weft_buffer current;
+    uint64_t others = weft_doc_stats(doc).atoms; // of the agents that are not listed
     weft_buffer_init(&current, &out->allocator);
-    weft_buffer_init(&all->bytes, &out->allocator);
-    weft_buffer_init(&completion.latest.bytes, &out->allocator);
-    enum weft_status status = read_entries(&completion.latest, latest);
+    weft_buffer_init(&all.bytes, &out->allocator);
+    weft_buffer_init(&listed.bytes, &out->allocator);
+    enum weft_status status = read_entries(&listed, latest);
     if (status)
         goto out;
     status = WEFT_NO_MEMORY;
-    if (weft_doc_version(&current, doc) || read_entries(all, span_of_buffer(&current)))
+    if (weft_doc_version(&current, doc) || read_entries(&all, span_of_buffer(&current)))
         goto out;
-    for (size_t i = 0; i < all->count; i++)
-        all->entries[i].next = 0;
-    for (size_t i = 0; i < completion.latest.count; i++) {
-        struct version_entry entry = completion.latest.entries[i];
-        status = entry.next > completion.missing ? WEFT_MALFORMED : WEFT_BEHIND;
-        if (entry.next > completion.missing || entry.next > weft_doc_next_seq(doc, entry.agent))
+    for (size_t i = 0; i < listed.count; i++) {
+        struct version_entry entry = listed.entries[i];
+        uint64_t next = weft_doc_next_seq(doc, entry.agent);
+        status = entry.next > atoms ? WEFT_MALFORMED : WEFT_BEHIND;
+        if (entry.next > atoms || entry.next > next)
             goto out;
-        *past_entry_of(all->entries, all->count, entry.agent) = entry;
-        completion.missing -= entry.next;
+        *past_entry_of(all.entries, all.count, entry.agent) = entry;
+        atoms -= entry.next;
+        others -= next;
     }
-    if (completion.missing > 0)
-        weft_doc_visit_runs(doc, complete_with_run, &completion);
-    status = completion.missing > 0 ? WEFT_BEHIND : put_moment(out, all);
+    status = WEFT_BEHIND;
+    if (atoms > others)
+        goto out;
+    if (atoms > 0)
+        rewind_others(&all, doc, &listed, others - atoms);
+    status = put_moment(out, atoms > 0 ? &all : &listed);
 out:
-    weft_buffer_finish(&completion.latest.bytes);
-    weft_buffer_finish(&all->bytes);
+    weft_buffer_finish(&listed.bytes);
+    weft_buffer_finish(&all.bytes);
     weft_buffer_finish(&current);
     return status;
 }

@@ -16,9 +16,13 @@ WEFT_MUST_USE enum weft_status past_version(struct weft_buffer *out, const struc
                                             const struct times *times, uint64_t second);
 
 /// Appends the version with a label.
-/// @return WEFT_OK, WEFT_NOT_FOUND (no such label) or WEFT_NO_MEMORY.
+/// @return WEFT_OK, WEFT_NOT_FOUND (no such label), or as weft_doc_label_version().
 WEFT_MUST_USE enum weft_status past_label(struct weft_buffer *out, const struct weft_doc *doc,
                                           struct span name);
+
+/// Checks that the document has all operations of a version.
+/// @return WEFT_OK, WEFT_MALFORMED or WEFT_BEHIND. Cost: O(agents).
+WEFT_MUST_USE enum weft_status past_check_covered(const struct weft_doc *doc, struct span version);
 
 /// Appends the version that covers all operations in a table of times.
 /// @return WEFT_OK or WEFT_NO_MEMORY.
@@ -38,6 +42,7 @@ WEFT_MUST_USE enum weft_status past_latest(struct weft_buffer *out, struct span 
 /// @param latest Untrusted.
 /// @param atoms In the whole version.
 /// @return WEFT_OK, WEFT_MALFORMED, WEFT_BEHIND (the document lacks operations) or WEFT_NO_MEMORY.
+/// Cost: O(agents + runs since the version).
 WEFT_MUST_USE enum weft_status past_complete(struct weft_buffer *out, const struct weft_doc *doc,
                                              struct span latest, uint64_t atoms);
 

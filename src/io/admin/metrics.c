@@ -60,6 +60,21 @@ static void labelled(struct page *page, const char *name, const char *label, con
     print(page, "%s{%s=\"%s\"} %" PRIu64 "\n", name, label, value, count);
 }
 
+static void histories(struct page *page, const struct metrics_history *all)
+{
+    head(page, "weft_history_usage_ratio", "gauge",
+         "How much of its limit a history has used, by `document`. Only the eight largest of those "
+         "that have reached 0.5.");
+    for (const struct metrics_history *each = all; each < all + METRICS_HISTORIES; each++) {
+        if (each->percent == 0)
+            continue;
+        print(page, "weft_history_usage_ratio{document=\"");
+        for (const char *at = each->document; *at; at++)
+            print(page, "%s%c", *at == '"' || *at == '\\' ? "\\" : "", *at);
+        print(page, "\"} %.2f\n", (double)each->percent / 100);
+    }
+}
+
 /// Writes the rows of a histogram. `labels` is empty or ends with a comma.
 static void histogram(struct page *page, const char *name, const char *labels,
                       const struct metrics_histogram *values)
@@ -151,6 +166,7 @@ static void write_documents(struct page *page, const struct admin_sample *sample
             "Times another node had edits of a document that can never be applied here.");
     gauge(page, "weft_documents_memory_bytes", node->documents_bytes,
           "Memory of loaded documents.");
+    histories(page, node->histories);
     counter(page, "weft_document_loads_total", node->documents_loads,
             "Documents loaded from disk.");
     counter(page, "weft_document_evictions_total", node->documents_evictions,

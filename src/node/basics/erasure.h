@@ -10,7 +10,10 @@
 //
 // An epoch also says whether it erases nothing but the history, and begins with the text. So a node
 // never takes a renewed document for deleted, however it has heard of the epoch. Such an id ends in
-// "renews"; after an erasure only in "ews", which leaves it 3 random bytes.
+// "renews"; after an erasure only in "ews", which leaves it 3 random bytes. Otherwise it also
+// says since when it has been the same document:
+//
+//   counter | 6 random bytes | u32 renewals in a row | "renews"
 //
 // May include: base/, weft/.
 #ifndef WEFT_NODE_ERASURE_H
@@ -25,9 +28,14 @@
 void erasure_set(struct weft_epoch *epoch, uint64_t before);
 /// Returns the counter below which everything is erased; 0: nothing is.
 uint64_t erasure_before(const struct weft_epoch *epoch);
-/// Marks a new epoch as beginning with the text of an earlier one. Call it after erasure_set().
-void erasure_set_renewed(struct weft_epoch *epoch);
+/// Marks a new epoch as beginning with the text of the one before. Call it after erasure_set().
+void erasure_set_renewed(struct weft_epoch *epoch, const struct weft_epoch *before);
 /// Returns whether an epoch has that mark. Those that weft 0.10 began do not.
 bool erasure_is_renewed(const struct weft_epoch *epoch);
+/// Returns the counter of the earliest epoch whose text this one is known to continue; its own if
+/// it is no renewal.
+uint64_t erasure_origin(const struct weft_epoch *epoch);
+/// Returns whether an epoch is known to have the same document as an older one, only renewed.
+bool erasure_continues(const struct weft_epoch *epoch, const struct weft_epoch *older);
 
 #endif

@@ -71,9 +71,13 @@ static struct refusal check_room(uint32_t *kinds_out, struct node *node, struct 
     bool shrinks =
         status == WEFT_OK && !(extent.kinds & ~(1U << WEFT_RUN_DELETE | 1U << WEFT_RUN_AUTHOR));
     if (status == WEFT_OK && !edit_fits(node, room, shrinks ? 0 : delta.size, &code))
-        return (struct refusal){.code = code, .reason = METRICS_REJECT_LIMIT};
+        return (struct refusal){.code = code,
+                                .reason = METRICS_REJECT_LIMIT,
+                                .detail = edit_unfit_detail(node, room, code)};
     if (status == WEFT_OK && !edit_extent_fits(node, room->doc, &extent))
-        return (struct refusal){.code = WIRE_TOO_LARGE, .reason = METRICS_REJECT_LIMIT};
+        return (struct refusal){.code = WIRE_TOO_LARGE,
+                                .reason = METRICS_REJECT_LIMIT,
+                                .detail = edit_unfit_detail(node, room, WIRE_TOO_LARGE)};
     *kinds_out = status == WEFT_OK ? extent.kinds : 0;
     return client_delta_refusal(status, &(struct weft_apply_result){0});
 }

@@ -5,23 +5,21 @@
 #include <assert.h>
 #include <string.h>
 
-#include <weft/rich.h>
-
 #include "base/endian.h"
 #include "base/hash.h"
 #include "base/hex.h"
-#include "codec/forks.h"
 #include "doc/history/past.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
+#include "node/basics/epoch_hex.h"
 #include "node/basics/erasure.h"
 #include "node/members/members.h"
 #include "node/requests/request.h"
 #include "node/rooms/authors.h"
 #include "node/rooms/heal.h"
+#include "node/rooms/past_edit.h"
 #include "node/storage/documents.h"
 #include "node/sync/catch_up.h"
-#include "rich/merge/merge_doc.h"
 
 enum {
     AGENTS_MAX = 32, // in a token
@@ -185,34 +183,89 @@ static bool is_lost(struct node *node, struct span name, struct span token)
     return false;
 }
 
+enum weft_status base_read_vector(struct weft_buffer *out, struct weft_epoch *epoch_out,
+                                  struct span text)
+{
+    const uint8_t *at = text.size ? memchr(text.data, '@', text.size) : NULL;
+    *epoch_out = (struct weft_epoch){0};
+    out->size = 0;
+    if (at) {
+        struct span digits = {at + 1, text.size - (size_t)(at + 1 - text.data)};
+        if (digits.size != 2 * WIRE_EPOCH_SIZE || !epoch_from_hex(epoch_out, digits))
+            return WEFT_MALFORMED;
+        text.size = (size_t)(at - text.data);
+    }
+    if (text.size == 0 || text.size % 2 != 0)
+        return WEFT_MALFORMED;
+    if (weft_buffer_reserve(out, text.size / 2))
+        return WEFT_NO_MEMORY;
+    if (!hex_decode(out->data, text.data, text.size / 2))
+        return WEFT_MALFORMED;
+    out->size = text.size / 2;
+    return version_check(span_of_buffer(out));
+}
+
+/// What a token says. A whole vector is read as a token that leaves out no agent.
+struct token {
+    struct weft_epoch epoch;
+    uint64_t atoms;
+    uint64_t hash;
+    struct weft_buffer latest;
+};
+
+static enum weft_status decode(struct token *token, struct span name, struct span hex)
+{
+    uint8_t bytes[TOKEN_SIZE_MAX];
+    size_t size = hex.size / 2;
+    if (hex.size % 2 == 0 && size <= sizeof(bytes) && size > VECTOR_AT + CHECK_SIZE &&
+        hex_decode(bytes, hex.data, size) &&
+        endian_get_u32(bytes + size - CHECK_SIZE) ==
+            (uint32_t)hash_of(name, (struct span){bytes, size - CHECK_SIZE})) {
+        token->epoch = wire_epoch_decode(bytes);
+        token->atoms = endian_get_u64(bytes + ATOMS_AT);
+        token->hash = endian_get_u64(bytes + HASH_AT);
+        return weft_buffer_append(&token->latest, bytes + VECTOR_AT, size - CHECK_SIZE - VECTOR_AT);
+    }
+    enum weft_status status = base_read_vector(&token->latest, &token->epoch, hex);
+    if (status)
+        return status;
+    token->atoms = count_atoms(span_of_buffer(&token->latest));
+    token->hash = hash_of(name, span_of_buffer(&token->latest));
+    return WEFT_OK;
+}
+
+static enum weft_status resolve(struct weft_buffer *out, const struct room *room,
+                                const struct token *token)
+{
+    struct span latest = span_of_buffer(&token->latest);
+    int order = weft_epoch_compare(&token->epoch, &room->head.epoch);
+    if (count_atoms(latest) == 0)
+        return WEFT_MALFORMED;
+    if (order < 0)
+        return token->epoch.counter < erasure_before(&room->head.epoch) ? WEFT_INVALID
+                                                                        : WEFT_CONFLICT;
+    out->size = 0;
+    enum weft_status status =
+        order > 0 ? WEFT_BEHIND : past_complete(out, room->doc, latest, token->atoms);
+    if (status == WEFT_BEHIND && has_cut_agent(room, latest))
+        return WEFT_NOT_FOUND;
+    if (status == WEFT_OK &&
+        hash_of(document_name(room->document), span_of_buffer(out)) != token->hash)
+        return WEFT_NOT_FOUND;
+    return status;
+}
+
 enum weft_status base_find(struct weft_buffer *out, struct node *node, const struct room *room,
                            struct span hex)
 {
     struct span name = document_name(room->document);
-    uint8_t token[TOKEN_SIZE_MAX];
-    size_t size = hex.size / 2;
-    if (hex.size % 2 != 0 || size > sizeof(token) || size <= VECTOR_AT + CHECK_SIZE ||
-        !hex_decode(token, hex.data, size))
-        return WEFT_MALFORMED;
-    size -= CHECK_SIZE;
-    struct span latest = {token + VECTOR_AT, size - VECTOR_AT};
-    if (endian_get_u32(token + size) != (uint32_t)hash_of(name, (struct span){token, size}) ||
-        count_atoms(latest) == 0)
-        return WEFT_MALFORMED;
-
-    struct weft_epoch epoch = wire_epoch_decode(token);
-    int order = weft_epoch_compare(&epoch, &room->head.epoch);
-    if (order < 0)
-        return epoch.counter < erasure_before(&room->head.epoch) ? WEFT_INVALID : WEFT_CONFLICT;
-    out->size = 0;
-    enum weft_status status =
-        order > 0 ? WEFT_BEHIND
-                  : past_complete(out, room->doc, latest, endian_get_u64(token + ATOMS_AT));
-    if (status == WEFT_BEHIND && (has_cut_agent(room, latest) || is_lost(node, name, hex)))
-        return WEFT_NOT_FOUND;
-    if (status == WEFT_OK && hash_of(name, span_of_buffer(out)) != endian_get_u64(token + HASH_AT))
-        return WEFT_NOT_FOUND;
-    return status;
+    struct token token = {.atoms = 0};
+    weft_buffer_init(&token.latest, &node->allocator);
+    enum weft_status status = decode(&token, name, hex);
+    if (status == WEFT_OK)
+        status = resolve(out, room, &token);
+    weft_buffer_finish(&token.latest);
+    return status == WEFT_BEHIND && is_lost(node, name, hex) ? WEFT_NOT_FOUND : status;
 }
 
 void base_refuse(struct node *node, struct request_id id, const struct room *room,
@@ -221,7 +274,7 @@ void base_refuse(struct node *node, struct request_id id, const struct room *roo
     assert(status != WEFT_OK);
     if (status == WEFT_MALFORMED)
         request_refuse(node, id, WIRE_BAD_REQUEST,
-                       "base must be an X-Weft-Version of this document");
+                       "base must be an X-Weft-Version or a version of this document");
     else if (status == WEFT_BEHIND)
         request_refuse(node, id, WIRE_BEHIND,
                        "this node does not have that version yet; retry later, or on another node");
@@ -283,32 +336,6 @@ uint64_t base_corrector(struct node *node, const struct room *room, struct span 
     return heal_is_cut(room, agent) ? node_agent(node) : agent;
 }
 
-/// Applies an agent's operations from `seq` on, which were made in a copy of the room's document.
-static enum weft_status apply(struct node *node, struct room *room, const struct weft_doc *copy,
-                              uint64_t agent, uint64_t seq)
-{
-    struct weft_buffer delta;
-    struct weft_apply_result result;
-    struct weft_id unlike;
-    uint64_t known = weft_doc_next_seq(room->doc, agent);
-    if (known > seq && known < weft_doc_next_seq(copy, agent))
-        return WEFT_CONFLICT;
-    weft_buffer_init(&delta, &node->allocator);
-    enum weft_status status = weft_doc_delta_own(&delta, copy, agent, seq);
-    if (status || delta.size == 0)
-        goto out;
-    if (known > seq) { // a retry, which must have made the same operations
-        status = weft_doc_check_delta(&unlike, room->doc, NULL, 0, delta.data, delta.size);
-        goto out;
-    }
-    status = weft_doc_apply(&result, room->doc, WEFT_APPLY_STRICT, delta.data, delta.size);
-    if (status == WEFT_OK && result.reason != WEFT_OK)
-        status = WEFT_CONFLICT;
-out:
-    weft_buffer_finish(&delta);
-    return status;
-}
-
 /// Returns whether the document may have edits that some member has not heard of. A request that
 /// made them may then be retried there, after the one that this node is merging.
 static bool may_be_unheard(const struct node *node, const struct room *room)
@@ -317,68 +344,43 @@ static bool may_be_unheard(const struct node *node, const struct room *room)
                                        !members_settled_since(node, node->now_ms - HEARD_MS));
 }
 
-/// Like apply(), for a whole text that is new. It also corrects the result.
-static enum weft_status merge(struct base_edit *edit, struct node *node,
-                              const struct request_params *params, struct room *room,
-                              const struct weft_doc *copy, uint64_t seq)
+enum weft_status base_edit(struct node *node, const struct request_params *params,
+                           struct room *room, struct span version, uint64_t agent,
+                           uint64_t corrector)
 {
-    struct weft_buffer local;
-    struct weft_buffer remote;
-    weft_buffer_init(&local, &node->allocator);
-    weft_buffer_init(&remote, &node->allocator);
-    enum weft_status status = WEFT_NO_MEMORY;
-    if (!weft_doc_version(&local, copy) && !weft_doc_version(&remote, room->doc))
-        status = apply(node, room, copy, edit->agent, seq);
-    struct merge_doc_versions versions = {edit->version, span_of_buffer(&local),
-                                          span_of_buffer(&remote),
-                                          params->agent && may_be_unheard(node, room)};
-    if (status == WEFT_OK)
-        status = merge_doc_correct(&edit->conflicts, room->doc, edit->corrector, &versions);
-    weft_buffer_finish(&local);
-    weft_buffer_finish(&remote);
-    return status;
+    if (count_atoms(version) == weft_doc_stats(room->doc).atoms)
+        return request_change_text(node, params, room->doc, agent);
+    bool corrects = !params->json || request_patch_only_replaces(params);
+    struct past_edit_options options = {corrects ? PAST_EDIT_MERGE : PAST_EDIT_APPLY, agent,
+                                        corrector, params->agent && may_be_unheard(node, room)};
+    node->requests.outcome.past = past_edit_create(&node->allocator, room->doc, version, options);
+    return node->requests.outcome.past ? WEFT_OK : WEFT_NO_MEMORY;
 }
 
-enum weft_status base_edit(struct base_edit *edit, struct node *node,
-                           const struct request_params *params, struct room *room)
+static enum weft_status change_past(const struct past_edit *edit, struct node *node,
+                                    const struct request_params *params, const struct room *room)
 {
-    struct span version = edit->version;
-    uint64_t agent = edit->agent;
-    uint64_t atoms = count_atoms(version);
-    enum weft_status status;
-    if (atoms == weft_doc_stats(room->doc).atoms) {
-        status = request_change_text(node, params, room->doc, agent);
-        edit->end = weft_doc_next_seq(room->doc, agent);
-        return status;
-    }
-    struct weft_doc *copy;
-    status = weft_doc_checkout(&copy, room->doc, version.data, version.size);
-    if (status)
-        return status;
-    uint64_t seq = weft_doc_next_seq(copy, agent);
-    uint64_t size_before = weft_doc_length(copy, WEFT_UTF8);
-    if (weft_doc_stats(copy).atoms != atoms) {
+    if (edit->options.kind == PAST_EDIT_RESTORE)
+        return request_allows_text(node, params, edit->text_bytes) ? WEFT_OK : WEFT_LIMIT;
+    if (weft_doc_stats(edit->past).atoms != count_atoms(span_of_buffer(&edit->version))) {
         node->requests.outcome.problem = "base is not a version that this document has had";
-        status = WEFT_MALFORMED;
-        goto out;
+        return WEFT_MALFORMED;
     }
-    status = request_change_text(node, params, copy, agent);
-    if (status)
-        goto out;
-    edit->end = weft_doc_next_seq(copy, agent);
-    uint64_t size = weft_doc_length(room->doc, WEFT_UTF8) + weft_doc_length(copy, WEFT_UTF8);
-    bool is_retry = weft_doc_next_seq(room->doc, agent) > seq;
-    if (!is_retry && size > size_before && !request_allows_text(node, params, size - size_before)) {
-        status = WEFT_LIMIT;
-        goto out;
-    }
-    if (!is_retry && edit->end > seq && (!params->json || request_patch_only_replaces(params)))
-        status = merge(edit, node, params, room, copy, seq);
-    else
-        status = apply(node, room, copy, agent, seq);
-    if (status == WEFT_CONFLICT)
-        node->requests.outcome.problem = "this X-Weft-Id was used for another edit of that version";
-out:
-    weft_doc_destroy(copy);
-    return status;
+    enum weft_status status = request_change_text(node, params, edit->past, edit->options.agent);
+    uint64_t size = weft_doc_length(room->doc, WEFT_UTF8) + weft_doc_length(edit->past, WEFT_UTF8);
+    bool is_retry = edit->agent_seq > edit->first;
+    if (status || is_retry || size <= edit->text_bytes)
+        return status;
+    return request_allows_text(node, params, size - edit->text_bytes) ? WEFT_OK : WEFT_LIMIT;
+}
+
+void base_change_past(struct past_edit *edit, struct node *node,
+                      const struct request_params *params, const struct room *room)
+{
+    if (edit->status)
+        return;
+    node->requests.outcome = (struct request_outcome){0};
+    edit->status = change_past(edit, node, params, room);
+    edit->problem = node->requests.outcome.problem;
+    node->requests.outcome.problem = NULL;
 }

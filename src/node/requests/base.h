@@ -22,13 +22,19 @@ void base_write_token(struct weft_buffer *out, const struct room *room, struct s
 bool base_write_stored_token(struct weft_buffer *out, const struct node *node, struct span name,
                              const struct doc_store_head *head);
 
+/// Reads a version as request_put_version() writes it.
+/// @param out Replaced.
+/// @param text Untrusted.
+/// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status base_read_vector(struct weft_buffer *out,
+                                                struct weft_epoch *epoch_out, struct span text);
 /// Finds the version vector that a token names.
 /// @param out Replaced.
-/// @param hex The token. Untrusted.
+/// @param hex The token, or a text for base_read_vector(). Untrusted.
 /// @return WEFT_OK, WEFT_MALFORMED (not a token of this document), WEFT_BEHIND (the version may
 /// still arrive), WEFT_CONFLICT (its epoch has ended), WEFT_INVALID (it was erased),
 /// WEFT_NOT_FOUND (this node cannot find it) or
-/// WEFT_NO_MEMORY. Cost: O(agents); O(runs) if the token leaves out agents.
+/// WEFT_NO_MEMORY. Cost: as past_complete().
 WEFT_MUST_USE enum weft_status base_find(struct weft_buffer *out, struct node *node,
                                          const struct room *room, struct span hex);
 /// Responds to an error of base_find().
@@ -47,23 +53,16 @@ uint64_t base_agent(struct node *node, const struct room *room, struct span vers
 uint64_t base_corrector(struct node *node, const struct room *room, struct span name,
                         struct span owner);
 
-/// An edit of a version.
-struct base_edit {
-    struct span version; // borrowed
-    uint64_t agent;
-    uint64_t corrector;
-    // Results:
-    uint64_t end;       // the agent's next seq after the edit
-    uint32_t conflicts; // as in rich/merge/merge.h; a retry has none
-};
-
-/// Makes the edit of a PUT or PATCH on a version, and merges it into the room's document. A PUT,
-/// and a PATCH that only finds and replaces, merge as rich/merge/merge_doc.h says. Others merge
-/// like typed keys.
-/// @return As the request's handler, and WEFT_CONFLICT: the agent has made another edit there.
-/// Cost: as weft_doc_checkout(), unless the version is the current one.
-WEFT_MUST_USE enum weft_status base_edit(struct base_edit *edit, struct node *node,
-                                         const struct request_params *params, struct room *room);
+/// Makes the edit of a PUT or PATCH on a version. Unless that is the current one, it only sets
+/// `outcome.past`. A PUT, and a PATCH that only finds and replaces, merge as rich/merge/merge_doc.h
+/// says. Others merge like typed keys.
+/// @return As the request's handler.
+WEFT_MUST_USE enum weft_status base_edit(struct node *node, const struct request_params *params,
+                                         struct room *room, struct span version, uint64_t agent,
+                                         uint64_t corrector);
+/// Does a request's part of an edit that has begun (node/rooms/past_edit.h), and sets its status.
+void base_change_past(struct past_edit *edit, struct node *node,
+                      const struct request_params *params, const struct room *room);
 /// Writes the token of a version plus an agent's operations before `end`.
 /// @param out As for base_write_token().
 void base_write_edited_token(struct weft_buffer *out, const struct room *room, struct span version,

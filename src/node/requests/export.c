@@ -10,6 +10,8 @@
 #include "node/access/sender.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
+#include "node/requests/base.h"
+#include "node/rooms/past_edit.h"
 #include "node/rooms/room.h"
 #include "node/rooms/task.h"
 #include "node/storage/documents.h"
@@ -130,6 +132,12 @@ void export_respond(struct node *node, struct request_id id, const struct reques
     weft_buffer_finish(&body);
 }
 
+void export_edit(struct node *node, struct request *request, struct room *room)
+{
+    assert(request->past && !request->past->is_complete);
+    enqueue(node, request, room, &(struct waiting_export){0});
+}
+
 // -------------------------------------------------------------------------------------- the worker
 
 /// Takes a request out of the queue.
@@ -183,7 +191,8 @@ void export_start_next(struct node *node)
     if (exported->through > journal_synced(node) && is_same_document(request))
         return;
     struct span version = exported->options.version;
-    struct task *task = task_create(node, TASK_EXPORT, request->params.document, exported->through);
+    struct task *task = task_create(node, request->past ? TASK_EDIT : TASK_EXPORT,
+                                    request->params.document, exported->through);
     if (!task || weft_buffer_append(&task->version, version.data, version.size)) {
         task_destroy(node, task);
         request_refuse_memory(node, request->id);
@@ -191,11 +200,26 @@ void export_start_next(struct node *node)
         return;
     }
     task->request = request->id;
+    task->edit = request->past;
+    request->past = NULL;
     task->digest = exported->digest;
     task->options = exported->options;
     task->options.version = span_of_buffer(&task->version);
     task_start(node, task);
     end_turn(node, exported->party);
+}
+
+static struct request *continue_edit(struct node *node, struct request *request, struct task *task)
+{
+    if (!task->edit->is_complete) {
+        base_change_past(task->edit, node, &request->params, request->room);
+        task_start(node, task);
+        return NULL;
+    }
+    request->past = task->edit;
+    task->edit = NULL;
+    dequeue(node, request);
+    return request;
 }
 
 struct request *export_finish(struct node *node, struct task *task)
@@ -207,6 +231,8 @@ struct request *export_finish(struct node *node, struct task *task)
     struct request_params *params = &request->params;
     bool is_valid = is_same_document(request) && !shard_map_redirect(node, params->document) &&
                     principal_right(node, params->principal, params->document) == exported->right;
+    if (is_valid && task->status == WEFT_OK && task->kind == TASK_EDIT)
+        return continue_edit(node, request, task);
     if (is_valid && task->status == WEFT_OK) {
         respond(node, request->id, task->export_status, &task->body, exported);
         export_end(node, request);

@@ -5,7 +5,8 @@
 //   export_respond() -> requests.exports -> its edits are on disk -> the worker -> export_finish()
 //
 // If the document was replaced or the requester's right has changed by then, the request starts
-// over. Private to node/. May include: rich/formats/export.h, node/requests/request.h.
+// over. Edits that replay a long history wait in the same queue.
+// Private to node/. May include: rich/formats/export.h, node/requests/request.h.
 #ifndef WEFT_NODE_REQUESTS_EXPORT_H
 #define WEFT_NODE_REQUESTS_EXPORT_H
 
@@ -20,9 +21,13 @@ void export_respond(struct node *node, struct request_id id, const struct reques
                     struct room *room, const struct export_options *options,
                     const struct request_head *head, const char *durability);
 
+/// Leaves request->past to the worker. The request is taken, and must own its body. It starts over
+/// afterwards, and request->past is then complete or NULL.
+void export_edit(struct node *node, struct request *request, struct room *room);
+
 /// Gives the oldest request to the worker, if that is idle.
 void export_start_next(struct node *node);
-/// Responds with the result of a TASK_EXPORT.
+/// Responds with the result of a TASK_EXPORT, or continues a TASK_EDIT, which may start it again.
 /// @return Its request if that must start over, owned by the caller; otherwise NULL.
 struct request *export_finish(struct node *node, struct task *task);
 /// Refuses requests that have waited as long as their requester allows.

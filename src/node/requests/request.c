@@ -9,6 +9,7 @@
 #include "node/basics/basics.h"
 #include "node/basics/idmap.h"
 #include "node/basics/queue.h"
+#include "node/rooms/past_edit.h"
 #include "node/rooms/quota.h"
 #include "node/rooms/room.h"
 #include "node/storage/documents.h"
@@ -106,6 +107,7 @@ void request_destroy(struct node *node, struct request *request)
 {
     assert(node->metrics.requests > 0);
     request_drop_body(node, request);
+    past_edit_destroy(request->past);
     weft_buffer_finish(&request->token);
     idmap_remove(&node->requests.table, request->id.value);
     principal_release(node, request->params.principal);

@@ -150,11 +150,11 @@ void request_put_version(struct json *json, const struct weft_epoch *epoch, stru
 /// Responds to an error of a label's handler.
 void request_refuse_label(struct node *node, struct request_id id, enum weft_status status);
 
-/// Reads a version in text form: hex digits, and '@' with the epoch unless that is the first one.
+/// Reads a version as request_put_version() writes it, or the token of base.h, or a label.
 /// @param out Replaced.
-/// @return WEFT_OK, WEFT_MALFORMED, WEFT_NO_MEMORY or WEFT_CONFLICT: it is from another epoch than
-/// the document.
-WEFT_MUST_USE enum weft_status request_read_version(struct weft_buffer *out,
+/// @return WEFT_OK, WEFT_MALFORMED, WEFT_BEHIND, WEFT_NO_MEMORY or WEFT_CONFLICT: it is from
+/// another epoch than the document.
+WEFT_MUST_USE enum weft_status request_read_version(struct weft_buffer *out, struct node *node,
                                                     const struct room *room, struct span words);
 /// Responds to an error of request_read_version(), or of what was done with the version.
 void request_refuse_version(struct node *node, struct request_id id, enum weft_status status);

@@ -12,11 +12,14 @@
 #include "node/access/sender.h"
 #include "node/members/members.h"
 #include "node/requests/base.h"
+#include "node/requests/export.h"
 #include "node/requests/request.h"
 #include "node/rooms/authors.h"
 #include "node/rooms/edit.h"
 #include "node/rooms/heal.h"
+#include "node/rooms/past_edit.h"
 #include "node/rooms/room.h"
+#include "node/rooms/task.h"
 #include "node/storage/journal.h"
 
 static bool matches(struct room *room, struct span if_match)
@@ -147,7 +150,7 @@ static bool refuse_unfit(struct node *node, struct request *request, struct room
     // The access list has limits of its own, which always leave room to lock somebody out.
     if (grows && !request_edits_list(&request->params) &&
         !edit_fits(node, room, growth_of(&request->params, room), &code)) {
-        request_fail(node, request, code, NULL);
+        request_fail(node, request, code, edit_unfit_detail(node, room, code));
         return true;
     }
     if (!matches(room, request->params.if_match)) {
@@ -202,20 +205,66 @@ static void write_token(struct request *request, const struct room *room, struct
         base_write_token(&request->token, room, (struct span){0});
 }
 
-/// Edits a version, and records the name of the agent that corrects the merge if it is new.
-/// @param end_out The agent's next seq after the edit.
-static enum weft_status edit_version(uint64_t *end_out, struct node *node, struct request *request,
-                                     struct room *room, const struct attribution *by,
-                                     struct base_edit edit)
+/// Returns whether the worker should replay a document's history.
+static bool needs_worker(const struct node *node, const struct request *request,
+                         const struct room *room)
 {
-    edit.corrector = base_corrector(node, room, by->name, owner_of(by));
-    bool first = weft_doc_next_seq(room->doc, edit.corrector) == 0;
-    enum weft_status status = base_edit(&edit, node, &request->params, room);
-    if (status == WEFT_OK && first && !by->has_receipt &&
-        weft_doc_next_seq(room->doc, edit.corrector) > 0)
-        authors_introduce(node, room, edit.corrector, edit.corrector, by->name);
-    request->conflicts = edit.conflicts;
-    *end_out = edit.end;
+    struct weft_doc_stats stats = weft_doc_stats(room->doc);
+    return !request->past->is_complete && !request->params.without_worker &&
+           task_suits(node, stats.atoms + stats.runs * TASK_RUN_WEIGHT);
+}
+
+/// Gives a request to the worker; taken.
+static void leave_to_worker(struct node *node, struct request *request, struct room *room)
+{
+    room->editor = request->id.value;
+    request->loads = room->loads;
+    if (request->text || request_save_body(node, request, request->params.body))
+        export_edit(node, request, room);
+}
+
+/// Makes the edit in request->past, or applies what the worker has made of it. Records the name of
+/// the agent that corrects a merge if it is new.
+/// @param end_out The agent's next seq after the edit.
+static enum weft_status edit_past(uint64_t *end_out, struct node *node, struct request *request,
+                                  struct room *room, const struct attribution *by)
+{
+    struct past_edit *edit = request->past;
+    uint64_t corrector = edit->options.corrector;
+    request->past = NULL;
+    if (edit->is_complete) {
+        past_edit_apply(edit, room->doc);
+    } else {
+        past_edit_begin(edit, room->doc);
+        base_change_past(edit, node, &request->params, room);
+        past_edit_complete(edit, room->doc);
+    }
+    enum weft_status status = edit->status;
+    if (status == WEFT_OK && edit->corrector_seq == 0 && !by->has_receipt &&
+        weft_doc_next_seq(room->doc, corrector) > 0)
+        authors_introduce(node, room, corrector, corrector, by->name);
+    node->requests.outcome.problem = edit->problem;
+    request->conflicts = edit->conflicts;
+    *end_out = edit->end;
+    past_edit_destroy(edit);
+    return status;
+}
+
+/// Calls the handler of a request, unless the worker has made its edit. May set request->past.
+static enum weft_status run_handler(struct node *node, struct request *request, struct room *room,
+                                    const struct attribution *by, struct span base, uint64_t agent)
+{
+    const struct request_params *params = &request->params;
+    node->requests.outcome = (struct request_outcome){0};
+    if (request->past)
+        return WEFT_OK;
+    node->metrics.deltas_received++;
+    enum weft_status status = base.size > 0
+                                  ? base_edit(node, params, room, base, agent,
+                                              base_corrector(node, room, by->name, owner_of(by)))
+                                  : params->endpoint->handler.edit(node, params, room, agent);
+    request->past = node->requests.outcome.past;
+    node->requests.outcome.past = NULL;
     return status;
 }
 
@@ -229,8 +278,8 @@ static void make_edit(struct node *node, struct request *request, struct room *r
     if (heal_is_cut(room, authors_agent(node, room, (struct span){0}, (struct span){0})) ||
         heal_is_cut(room, agent_for(node, room, by, (struct span){0})))
         authors_forget(node); // their edits depended on a removed branch
-    uint64_t agent = params->agent ? params->agent : agent_for(node, room, by, base);
-    uint64_t end = 0;
+    uint64_t chosen = request->past ? request->past->options.agent : params->agent;
+    uint64_t agent = chosen ? chosen : agent_for(node, room, by, base);
     struct sender_edit edit = {.since = weft_doc_mark(room->doc),
                                .on_behalf = by->on_behalf,
                                .write_receipts = by->has_receipt,
@@ -238,12 +287,14 @@ static void make_edit(struct node *node, struct request *request, struct room *r
                                .request = request->id};
     uint64_t before = weft_doc_stats(room->doc).atoms;
     bool first = weft_doc_next_seq(room->doc, agent) == 0;
-    node->metrics.deltas_received++;
-    node->requests.outcome = (struct request_outcome){0};
-    enum weft_status status =
-        base.size > 0 ? edit_version(&end, node, request, room, by,
-                                     (struct base_edit){.version = base, .agent = agent})
-                      : params->endpoint->handler.edit(node, params, room, agent);
+    enum weft_status status = run_handler(node, request, room, by, base, agent);
+    if (request->past && needs_worker(node, request, room)) {
+        leave_to_worker(node, request, room);
+        return;
+    }
+    uint64_t end = base.size > 0 ? weft_doc_next_seq(room->doc, agent) : 0;
+    if (request->past)
+        status = edit_past(&end, node, request, room, by);
     request->comment = node->requests.outcome.comment;
     request->left_out = node->requests.outcome.left_out;
     if (status == WEFT_OK && ends) {
@@ -307,10 +358,36 @@ static void find_and_edit_base(struct node *node, struct request *request, struc
     weft_buffer_finish(&base);
 }
 
+/// Returns whether the worker is making another request's edit of the document. Requests take
+/// turns, because they share agents, and a merge must see the texts that were sent before it.
+static bool must_wait(struct node *node, const struct request *request, const struct room *room)
+{
+    const struct request *editor =
+        room->editor ? request_find(node, (struct request_id){room->editor}) : NULL;
+    return editor && editor != request && (editor->past || editor->state == REQUEST_EXPORTING) &&
+           !(request->params.endpoint->flags & ENDPOINT_ENDS_EPOCH);
+}
+
+/// Drops what the worker has made if the document was replaced, or if its agents have edited since.
+static void drop_outdated(struct request *request, const struct room *room)
+{
+    if (!request->past || (room->editor == request->id.value && room->loads == request->loads &&
+                           past_edit_fits(request->past, room->doc)))
+        return;
+    past_edit_destroy(request->past);
+    request->past = NULL;
+}
+
 void request_edit(struct node *node, struct request *request, struct room *room)
 {
     assert(request->params.endpoint->kind == ENDPOINT_EDIT && room->doc);
     struct attribution by;
+    drop_outdated(request, room);
+    if (must_wait(node, request, room)) {
+        if (request->text || request_save_body(node, request, request->params.body))
+            request_enqueue(node, request, false);
+        return;
+    }
     attribute(&by, node, &request->params);
     if (request->params.agent && sender_is_other(&by.sender, room->doc, request->params.agent)) {
         request_fail(node, request, WIRE_AGENT_CONFLICT,

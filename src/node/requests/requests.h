@@ -24,6 +24,7 @@ enum request_state {
 };
 
 struct follower;
+struct past_edit;
 struct waiting_export;
 struct shared_changes;
 
@@ -65,6 +66,7 @@ struct request {
     bool behind;
     struct room_reader reader;       // REQUEST_DOWNLOADING
     struct waiting_export *exported; // REQUEST_EXPORTING; owned
+    struct past_edit *past;          // owned: its edit, before and after the worker has it
     size_t bytes_size;
     uint8_t bytes[];
 };
@@ -83,6 +85,7 @@ struct request_outcome {
     struct weft_id comment; // that it created; agent 0: none
     uint32_t left_out;      // the kinds of notes that a renewal could not keep
     bool keeps_part;        // what it has done before an error stays
+    struct past_edit *past; // owned: what is left to do; the document is unchanged so far
 };
 
 /// What the search index lacked after the last round.

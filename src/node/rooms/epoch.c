@@ -237,7 +237,7 @@ enum weft_status epoch_renew(uint32_t *left_out, struct node *node, struct room 
                              const struct weft_doc *source)
 {
     struct weft_epoch next = epoch_next(node, room, false);
-    erasure_set_renewed(&next);
+    erasure_set_renewed(&next, &room->head.epoch);
     bool has_notes = (weft_doc_stats(source).payload_kinds & WEFT_RICH_KINDS) != 0;
     struct weft_buffer content; // a delta if the document has notes, otherwise just the text
     struct weft_buffer version;
@@ -250,11 +250,9 @@ enum weft_status epoch_renew(uint32_t *left_out, struct node *node, struct room 
                                   : weft_doc_text(&content, source);
     if (status)
         goto out;
-    status = weft_doc_version(&version, source);
+    status = renewal_describe(&version, source);
     if (status)
         goto out;
-    if (version.size > ENTRY_DELTA_BYTES)
-        version.size = 0;
     if (*left_out)
         node_log_document(node, NODE_LOG_WARNING, "renewed_without", document_name(room->document),
                           "left_out=\"%s\"", epoch_left_out_text(*left_out));

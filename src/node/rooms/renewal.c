@@ -4,10 +4,49 @@
 
 #include <assert.h>
 
+#include "base/endian.h"
 #include "codec/version.h"
+#include "doc/history/past.h"
 #include "node/limits.h"
 #include "node/rooms/room.h"
 #include "node/storage/feeds.h"
+
+enum { SHORT_HEAD_SIZE = 1 + 8 };
+
+enum weft_status renewal_describe(struct weft_buffer *out, const struct weft_doc *doc)
+{
+    enum weft_status status = weft_doc_version(out, doc);
+    if (status || out->size <= ENTRY_DELTA_BYTES)
+        return status;
+    struct weft_buffer whole = *out;
+    uint8_t head[SHORT_HEAD_SIZE] = {0};
+    endian_put_u64(head + 1, weft_doc_stats(doc).atoms);
+    weft_buffer_init(out, &whole.allocator);
+    status = weft_buffer_append(out, head, sizeof(head));
+    if (status == WEFT_OK)
+        status = past_latest(out, span_of_buffer(&whole), ROOM_RENEWAL_AGENTS, doc, NULL);
+    weft_buffer_finish(&whole);
+    return status;
+}
+
+static bool is_short(const struct weft_buffer *from)
+{
+    return from->size > SHORT_HEAD_SIZE && from->data[0] == 0;
+}
+
+/// Replaces the short form of a version by its vector, if a document has all of it.
+static void complete(struct weft_buffer *from, const struct weft_doc *doc)
+{
+    struct span latest = {from->data + SHORT_HEAD_SIZE, from->size - SHORT_HEAD_SIZE};
+    struct weft_buffer whole;
+    weft_buffer_init(&whole, &from->allocator);
+    if (past_complete(&whole, doc, latest, endian_get_u64(from->data + 1))) {
+        weft_buffer_finish(&whole);
+        return;
+    }
+    weft_buffer_finish(from);
+    *from = whole;
+}
 
 /// Appends the part of a version that the document began with. Its agents never edit afterwards.
 static enum weft_status append_beginning(struct weft_buffer *out, struct span version)
@@ -52,7 +91,7 @@ static bool compare_ends(struct node *node, const struct room *room,
     ends_out->version = &node->version;
     ends_out->version->size = 0;
     weft_buffer_init(&ends_out->beginning, &node->allocator);
-    if (room->renewal.next_from.size == 0 ||
+    if (room->renewal.next_from.size == 0 || is_short(&room->renewal.next_from) ||
         weft_doc_version(ends_out->version, room->renewal.former) ||
         append_beginning(&ends_out->beginning, span_of_buffer(ends_out->version)))
         return false;
@@ -65,9 +104,12 @@ static bool compare_ends(struct node *node, const struct room *room,
 static void look_for_rest(struct node *node, struct room *room)
 {
     struct comparison_of_ends ends;
+    if (is_short(&room->renewal.next_from))
+        complete(&room->renewal.next_from, room->renewal.former);
     bool is_incomplete =
         compare_ends(node, room, &ends) && !ends.beside &&
         !covers(span_of_buffer(ends.version), span_of_buffer(&room->renewal.next_from));
+    is_incomplete |= is_short(&room->renewal.next_from);
     room->renewal.former_state = is_incomplete ? FORMER_INCOMPLETE : FORMER_READY;
     weft_buffer_finish(&ends.beginning);
 }

@@ -17,9 +17,14 @@
 
 #include "node/state.h"
 
+/// Writes the version of a document that is being renewed into an empty buffer, for the journal. If
+/// the vector is too long, it writes `00 | u64 atoms | vector of the latest agents` instead.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status renewal_describe(struct weft_buffer *out,
+                                                const struct weft_doc *doc);
 /// Notes that an epoch began.
 /// @param former The document before it (taken), for the clients that are still in it.
-/// @param from The version whose text the epoch begins with; empty: unknown.
+/// @param from From renewal_describe(), untrusted; empty: unknown.
 void renewal_begin(struct node *node, struct room *room, struct weft_doc *former, struct span from);
 /// Notes that another epoch began before the room was notified of the last one.
 void renewal_replace(struct room *room, struct span from);

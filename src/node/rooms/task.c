@@ -7,6 +7,7 @@
 
 #include "base/spans.h"
 #include "node/basics/basics.h"
+#include "node/rooms/past_edit.h"
 #include "node/rooms/room.h"
 #include "node/storage/documents.h"
 #include "node/storage/summary.h"
@@ -28,8 +29,18 @@ static enum weft_status use_copy(struct task *task, struct span name)
     }
     if (memcmp(digest.bytes, task->digest.bytes, sizeof(digest.bytes)) != 0)
         return WEFT_CONFLICT;
-    task->export_status = export_write(&task->body, task->doc, name, &task->options);
+    if (task->kind == TASK_EDIT)
+        past_edit_begin(task->edit, task->doc);
+    else
+        task->export_status = export_write(&task->body, task->doc, name, &task->options);
     return WEFT_OK;
+}
+
+/// Freeing a document takes time too, so the worker does it.
+static void drop_copy(struct task *task)
+{
+    weft_doc_destroy(task->doc);
+    task->doc = NULL;
 }
 
 static void run(struct worker_task *port, struct store *store)
@@ -37,16 +48,19 @@ static void run(struct worker_task *port, struct store *store)
     struct task *task = (struct task *)port;
     struct span name = record_key_span(&task->name);
     struct doc_store doc_store = task->doc_store;
+    if (task->doc) {
+        past_edit_complete_copy(task->edit, task->doc);
+        drop_copy(task);
+        return;
+    }
     doc_store.store = store;
     task->status = doc_store_load(&task->doc, &task->head, &doc_store, name, task->numbers,
                                   task->number_count, &task->times);
     store->release(store);
     if (task->status == WEFT_OK)
         task->status = use_copy(task, name);
-    if (task->kind != TASK_LOAD) { // freeing it takes time too
-        weft_doc_destroy(task->doc);
-        task->doc = NULL;
-    }
+    if (task->kind != TASK_LOAD && (task->kind != TASK_EDIT || task->status))
+        drop_copy(task);
 }
 
 // -------------------------------------------------------------------------------------- life cycle
@@ -109,6 +123,7 @@ void task_destroy(struct node *node, struct task *task)
     if (task->room)
         room_unpin(node, task->room);
     weft_doc_destroy(task->doc);
+    past_edit_destroy(task->edit);
     weft_buffer_finish(&task->version);
     weft_buffer_finish(&task->body);
     times_finish(&task->times);

@@ -18,6 +18,7 @@ enum task_kind {
     TASK_LOAD,       // the copy becomes the document of a room
     TASK_CHECKPOINT, // it becomes a snapshot
     TASK_EXPORT,     // it becomes a response
+    TASK_EDIT,       // it is edited; the task runs twice, for the two steps of rooms/past_edit.h
 };
 
 struct task {
@@ -29,24 +30,25 @@ struct task {
     struct room *room;         // TASK_CHECKPOINT, as the next two; pinned
     uint32_t loads;            // of the room, when the task began
     uint64_t tail_bytes;       // the same
-    struct request_id request; // TASK_EXPORT
+    struct request_id request; // TASK_EXPORT, TASK_EDIT
 
     // Constant while the worker has the task.
     struct doc_store doc_store; // without a store
     struct record_key name;
     uint64_t through;              // the copy has the journal entries up to this number
-    struct weft_digest digest;     // TASK_EXPORT, as the next two: what the copy must have
-    struct export_options options; // its version is in `version`
+    struct weft_digest digest;     // TASK_EXPORT, TASK_EDIT: what the copy must have
+    struct export_options options; // TASK_EXPORT; its version is in `version`
     struct weft_buffer version;
 
     // The result.
     enum weft_status status; // as doc_store_load(); WEFT_CONFLICT: the copy has another digest
     struct doc_store_head head;
     struct times times;
-    struct weft_doc *doc;               // TASK_LOAD
+    struct weft_doc *doc;               // TASK_LOAD, and between the runs of a TASK_EDIT
     struct doc_store_snapshot snapshot; // TASK_CHECKPOINT
     enum weft_status export_status;     // TASK_EXPORT: of export_write()
     struct weft_buffer body;
+    struct past_edit *edit; // TASK_EDIT; owned
 
     uint32_t number_count;
     uint64_t numbers[]; // of the document's journal entries; constant too

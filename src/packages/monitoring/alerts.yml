@@ -63,6 +63,12 @@ groups:
       runbook: >-
         Search the log for `quarantined`. Start the nodes that are down, or restore the document from a backup.
         Check the disk and the memory of this machine.
+  - alert: WeftHistoryLarge
+    expr: weft_history_usage_ratio >= 0.5
+    labels: {severity: ticket}
+    annotations:
+      summary: "The history of {{ $labels.document }} has used half of what {{ $labels.instance }} allows"
+      runbook: "At the limit, the document gets no more edits. `weft renew URL DOC` drops only its history."
   - alert: WeftIncomplete
     expr: increase(weft_documents_incomplete_total[1h]) > 0
     labels: {severity: ticket}

@@ -146,6 +146,38 @@ enum weft_status doc_author(const struct weft_doc *doc, uint64_t agent, uint64_t
     return give_visit(&visit, status);
 }
 
+struct label_visit {
+    struct visit visit;
+    const struct weft_doc *doc;
+};
+
+// u32 size of the name, size of the version | name | version.
+static bool put_label(void *context, const struct weft_label *label)
+{
+    struct label_visit *labels = context;
+    struct visit *visit = &labels->visit;
+    struct weft_buffer version;
+    weft_buffer_init(&version, &visit->out->allocator);
+    enum weft_status status = weft_doc_label_version(&version, labels->doc, label->id);
+    if (status != WEFT_BEHIND) {
+        visit->status = status;
+        put_u32(visit, label->name_size);
+        put_u32(visit, version.size);
+        put_bytes(visit, label->name, label->name_size);
+        put_bytes(visit, version.data, version.size);
+    }
+    weft_buffer_finish(&version);
+    return visit->status == WEFT_OK;
+}
+
+/// Answer: the labels whose versions are known.
+enum weft_status CORE_EXPORT(doc_labels)(const struct weft_doc *doc);
+enum weft_status doc_labels(const struct weft_doc *doc)
+{
+    struct label_visit labels = {{core_part(0), WEFT_OK}, doc};
+    return give_visit(&labels.visit, weft_doc_visit_labels(doc, put_label, &labels));
+}
+
 // A run in the answer, followed by its text. WebAssembly is little-endian.
 struct run {
     uint64_t agent;

@@ -97,6 +97,19 @@ export function people(doc) {
 }
 
 /**
+ * The labels, in the order in which they were set.
+ * @param {Document} doc
+ */
+export function labelsOf(doc) {
+  check(doc.exports.doc_labels(doc.handle), "labels");
+  return readRecords(doc.core, 8, (data, at, bytes) => {
+    const middle = at + 8 + data.getUint32(at, true);
+    const end = middle + data.getUint32(at + 4, true);
+    return [{ label: decoder.decode(bytes.subarray(at + 8, middle)), version: bytes.slice(middle, end) }, end - at - 8];
+  });
+}
+
+/**
  * Restores the text of a version, as an edit. Returns patches.
  * @param {Document} doc
  * @param {Uint8Array} version

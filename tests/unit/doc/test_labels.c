@@ -72,7 +72,11 @@ static bool write_label(void *context, const struct weft_label *label)
     size_t used = strlen(words->text);
     struct weft_buffer text;
     weft_buffer_init(&text, NULL);
-    cr_assert_eq(weft_doc_text_at(&text, words->doc, label->version, label->version_size), WEFT_OK);
+    struct weft_buffer version;
+    weft_buffer_init(&version, NULL);
+    cr_assert_eq(weft_doc_label_version(&version, words->doc, label->id), WEFT_OK);
+    cr_assert_eq(weft_doc_text_at(&text, words->doc, version.data, version.size), WEFT_OK);
+    weft_buffer_finish(&version);
     snprintf(words->text + used, sizeof words->text - used, "%.*s@%llu=%.*s;",
              (int)label->name_size, (const char *)label->name, (unsigned long long)label->wall_ms,
              (int)text.size, text.size > 0 ? (const char *)text.data : "");
@@ -197,7 +201,6 @@ Test(labels, an_invalid_label_leaves_the_document_unchanged)
 {
     struct weft_doc *doc = make(1);
     struct weft_doc *nobody;
-    struct weft_buffer version;
     cr_assert_eq(weft_doc_create(&nobody, NULL), WEFT_OK);
     insert(doc, 0, "a");
     uint64_t atoms = weft_doc_stats(doc).atoms;
@@ -214,18 +217,6 @@ Test(labels, an_invalid_label_leaves_the_document_unchanged)
     cr_assert_eq(weft_doc_set_label(doc, (const uint8_t *)"x", 1, broken, sizeof broken, 1),
                  WEFT_MALFORMED);
     cr_assert_eq(weft_doc_stats(doc).atoms, atoms);
-    for (uint64_t agent = 10; agent < 2000; agent++) {
-        cr_assert_eq(weft_doc_set_agent(doc, agent), WEFT_OK);
-        insert(doc, 0, "b");
-    }
-    weft_buffer_init(&version, NULL);
-    cr_assert_eq(weft_doc_version(&version, doc), WEFT_OK);
-    cr_assert_gt(version.size, 16384);
-    atoms = weft_doc_stats(doc).atoms;
-    cr_assert_eq(weft_doc_set_label(doc, (const uint8_t *)"x", 1, version.data, version.size, 1),
-                 WEFT_LIMIT);
-    cr_assert_eq(weft_doc_stats(doc).atoms, atoms);
-    weft_buffer_finish(&version);
     expect_labels(doc, "");
     weft_doc_destroy(nobody);
     weft_doc_destroy(doc);

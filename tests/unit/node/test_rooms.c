@@ -307,6 +307,26 @@ Test(rooms, joining_with_a_newer_epoch_reports_that_the_node_is_behind)
     cr_assert_eq(rig_take(rig, 0)->code, WIRE_BEHIND);
 }
 
+Test(rooms, a_large_history_is_named_before_it_is_refused_and_a_renewal_cures_it)
+{
+    static char text[50000];
+    struct rig *rig = rig_start("a", &(struct node_limits){.documents_bytes_max = 2 << 20}, NULL);
+    const struct metrics_history *named = node_metrics(rig->node)->histories;
+    int warned = 0;
+    for (int i = 0; i < 200 && rig->response.status < 400; i++) {
+        warned += named->percent > 0;
+        memset(text, 'a' + i % 2, sizeof(text) - 1);
+        rig_put(rig, document, text);
+    }
+    cr_assert(rig->response.status == 413 && strstr(rig->response.body, "weft renew"));
+    cr_assert(warned > 3 && strcmp(named->document, document) == 0);
+    rig_put(rig, "other", text);
+    cr_assert_eq(rig->response.status, 201);
+    cr_assert_eq(rig_request(rig, &endpoint_renew_document, document, ""), 200);
+    rig_put(rig, document, "text");
+    cr_assert(rig->response.status == 200 && named->percent == 0);
+}
+
 Test(rooms, documents_over_their_share_of_memory_cannot_grow)
 {
     enum { BYTES = 4 << 20 };

@@ -363,3 +363,87 @@ Test(worker, guests_with_many_exports_do_not_keep_others_waiting)
     }
     cr_expect_null(request_find(rig->node, id));
 }
+
+// ------------------------------------------------------------------------------- edits of the past
+
+/// Starts a node whose document was "one and two", and is now "one and 2". Its worker is paused.
+static struct rig *start_edited(char base_out[NODE_VERSION_BYTES_MAX + 1])
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    put_large(rig, "", TASK_BYTES_MIN);
+    rig_put(rig, document, "one and two");
+    strcpy(base_out, rig->response.version);
+    rig_put(rig, document, "one and 2");
+    rig->worker_paused = true;
+    return rig;
+}
+
+static void put_from(struct rig *rig, const char *base, const char *body)
+{
+    uint32_t responses = rig->response.count;
+    submit_as(rig, "",
+              (struct request_params){.endpoint = &endpoint_put_text,
+                                      .document = rig_text(document),
+                                      .base = rig_text(base),
+                                      .body = rig_text(body)});
+    cr_assert(rig->task && rig->response.count == responses);
+}
+
+Test(worker, merges_into_a_long_history_take_turns_while_people_type)
+{
+    char base[NODE_VERSION_BYTES_MAX + 1];
+    struct rig *rig = start_edited(base);
+    struct author ada;
+    rig_greet(rig, 0, 0);
+    uint32_t room = rig_join(rig, 0, document);
+    put_from(rig, base, "1 and two");
+    put_from(rig, base, "1 and two");
+    author_init(&ada, document, 7);
+    author_type(&ada, rig, 0, room, "!");
+    rig_put(rig, "small", "text");
+    cr_assert(rig_find(rig, 0, WIRE_ACK) && rig->response.status == 201);
+    uint32_t responses = rig->response.count;
+    resume(rig);
+    cr_assert(rig->response.status == 200 && rig->response.count == responses + 2);
+    cr_assert(rig_shows(rig, document, "1 and 2!") || rig_shows(rig, document, "!1 and 2"), "%s",
+              rig->response.body);
+    author_finish(&ada);
+}
+
+Test(worker, it_restores_a_version_of_a_long_history)
+{
+    char base[NODE_VERSION_BYTES_MAX + 1];
+    struct rig *rig = start_edited(base);
+    submit_as(rig, "",
+              (struct request_params){.endpoint = &endpoint_restore_version,
+                                      .document = rig_text(document),
+                                      .body = rig_text(base)});
+    cr_assert(rig->task && rig_shows(rig, document, "one and 2"));
+    resume(rig);
+    cr_assert(rig_shows(rig, document, "one and two"));
+}
+
+Test(worker, a_merge_is_refused_if_the_document_was_renewed_meanwhile)
+{
+    char base[NODE_VERSION_BYTES_MAX + 1];
+    struct rig *rig = start_edited(base);
+    put_from(rig, base, "1 and two");
+    rig_run_task(rig);
+    cr_assert_eq(call_as(rig, "", &endpoint_renew_document, document), 200);
+    resume(rig);
+    cr_assert_eq(rig->response.status, 410);
+    cr_assert(rig_shows(rig, document, "one and 2"));
+}
+
+Test(worker, requesters_may_leave_and_the_node_may_end_during_a_merge)
+{
+    char base[NODE_VERSION_BYTES_MAX + 1];
+    struct rig *rig = start_edited(base);
+    put_from(rig, base, "1 and two");
+    request_closed(rig->node, (struct request_id){rig->next_request});
+    rig_put(rig, document, "one or 2");
+    resume(rig);
+    cr_assert(rig_shows(rig, document, "one or 2"));
+    put_from(rig, base, "1 and two");
+    rig_run_task(rig);
+}

@@ -170,9 +170,9 @@ static enum weft_status read_file(struct weft_buffer *out, struct node *node, st
     return status;
 }
 
-/// Checks that a file belongs to the document as it is now. A file from an earlier epoch does if
-/// the document mentions it, as it does after it was renewed or restored. So a later document of
-/// the same name does not give access to it.
+/// Checks that a file belongs to the document as it is now. A file from before a deletion does
+/// only if the document mentions it, as it does after it was restored. So a later document of the
+/// same name does not give access to it.
 /// @return WEFT_OK, WEFT_NOT_FOUND, WEFT_BEHIND or an error of the store.
 static enum weft_status check_owner(struct node *node, const struct request_params *params,
                                     struct span name)
@@ -188,7 +188,7 @@ static enum weft_status check_owner(struct node *node, const struct request_para
     if (file.counter > owner.counter || !catch_up_knows(node, name))
         return WEFT_BEHIND;
     if (file.counter < erasure_before(&owner) ||
-        (file.counter < owner.counter && !is_mentioned(node, params)))
+        (file.counter < erasure_origin(&owner) && !is_mentioned(node, params)))
         return WEFT_NOT_FOUND;
     return WEFT_OK;
 }

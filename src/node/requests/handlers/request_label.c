@@ -6,6 +6,7 @@
 
 #include <weft/labels.h>
 
+#include "doc/history/labels.h"
 #include "node/basics/json.h"
 #include "node/requests/request.h"
 #include "node/rooms/room.h"
@@ -16,6 +17,8 @@ struct label_list {
     struct json *json;
     const struct room *room;
     uint32_t count;
+    struct weft_buffer labels;   // struct weft_label each
+    struct weft_buffer *version; // scratch
 };
 
 static void put_author(struct label_list *list, struct weft_id label)
@@ -29,22 +32,42 @@ static void put_author(struct label_list *list, struct weft_id label)
                           (struct span){text, weft_author_format(text, &author)});
 }
 
-static bool put_label(void *context, const struct weft_label *label)
+static void put_label(struct label_list *list, const struct weft_label *label, bool has_version)
 {
-    struct label_list *list = context;
     struct json *json = list->json;
     char agent[17];
     snprintf(agent, sizeof(agent), "%016llx", (unsigned long long)label->id.agent);
     json_raw(json, list->count++ ? ",\n{" : "\n{");
     json_add_string(json, "label", (struct span){label->name, label->name_size});
     json_name(json, "version");
-    request_put_version(json, &list->room->head.epoch,
-                        (struct span){label->version, label->version_size});
+    list->version->size = 0;
+    if (has_version && weft_doc_label_version(list->version, list->room->doc, label->id) == WEFT_OK)
+        request_put_version(json, &list->room->head.epoch, span_of_buffer(list->version));
+    else
+        json_raw(json, "null");
     json_add_u64(json, "wall_ms", label->wall_ms);
     json_add_string(json, "agent", span_of_text(agent));
     put_author(list, label->id);
     json_raw(json, "}");
-    return !json->failed;
+}
+
+static bool collect_label(void *context, const struct weft_label *label)
+{
+    struct label_list *list = context;
+    list->json->failed |= weft_buffer_append(&list->labels, label, sizeof(*label)) != WEFT_OK;
+    return !list->json->failed;
+}
+
+/// A label of a few bytes may stand for a long version, so only the latest ones are spelled out.
+static void put_labels(struct label_list *list)
+{
+    const struct weft_label *labels = (const void *)list->labels.data;
+    size_t count = list->labels.size / sizeof(*labels);
+    size_t first = count;
+    for (uint64_t bytes = 0; first > 0 && bytes < LIST_LABEL_BYTES;)
+        bytes += labels_linked_bytes(list->room->doc, labels[--first].id);
+    for (size_t i = 0; i < count && !list->json->failed; i++)
+        put_label(list, &labels[i], i >= first || labels_is_whole(list->room->doc, labels[i].id));
 }
 
 void handle_list_labels(struct node *node, struct request_id id,
@@ -54,11 +77,15 @@ void handle_list_labels(struct node *node, struct request_id id,
     struct weft_buffer body;
     struct weft_digest digest = {0};
     struct json json = {&body, false};
-    struct label_list list = {.json = &json, .room = room};
+    struct label_list list = {.json = &json, .room = room, .version = &node->version};
+    weft_buffer_init(&list.labels, &node->allocator);
     weft_buffer_init(&body, &node->allocator);
     json_raw(&json, "{\"versions\":[");
-    if (weft_doc_digest(&digest, room->doc) || weft_doc_visit_labels(room->doc, put_label, &list))
+    if (weft_doc_digest(&digest, room->doc) ||
+        weft_doc_visit_labels(room->doc, collect_label, &list))
         json.failed = true;
+    put_labels(&list);
+    weft_buffer_finish(&list.labels);
     json_raw(&json, "]}");
     struct request_head head = request_head_of(&room->head.epoch, &digest);
     request_respond_json(node, id, 200, &json, &head, room_on_disk(room) ? "durable" : NULL);
@@ -106,7 +133,7 @@ enum weft_status handle_set_label(struct node *node, const struct request_params
     version->size = 0;
     enum weft_status status = params->body.size == 0
                                   ? weft_doc_version(version, room->doc)
-                                  : request_read_version(version, room, params->body);
+                                  : request_read_version(version, node, room, params->body);
     if (status)
         return status;
     return write_label(node, room, agent, params->label, span_of_buffer(version));

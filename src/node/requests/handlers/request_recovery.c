@@ -394,13 +394,16 @@ static bool was_renewed(struct node *node, const struct room *room, struct weft_
 {
     struct span name = document_name(room->document);
     struct weft_epoch next;
-    while (doc_store_was_renewed(&next, &node->storage.doc_store, name, &epoch) &&
-           next.counter > epoch.counter) {
+    // Not every epoch counts its renewals, so the copies also record which epoch followed them.
+    while (!erasure_continues(&room->head.epoch, &epoch)) {
+        if (!doc_store_was_renewed(&next, &node->storage.doc_store, name, &epoch) ||
+            next.counter <= epoch.counter)
+            return false;
         if (weft_epoch_compare(&next, &room->head.epoch) == 0)
-            return true;
+            break;
         epoch = next;
     }
-    return false;
+    return true;
 }
 
 /// @return WEFT_OK, even if the document had everything. Otherwise the document is unchanged:

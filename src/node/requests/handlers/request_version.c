@@ -6,57 +6,42 @@
 #include <weft/history.h>
 #include <weft/undo.h>
 
-#include "base/hex.h"
 #include "base/moment.h"
 #include "codec/version.h"
 #include "doc/history/past.h"
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
+#include "node/requests/base.h"
 #include "node/requests/export.h"
 #include "node/requests/request.h"
+#include "node/rooms/past_edit.h"
 #include "node/rooms/room.h"
-
-#define EPOCH_DIGITS (2 * WIRE_EPOCH_SIZE)
 
 // ----------------------------------------------------------------------------------- understanding
 
-static enum weft_status read_hex(struct weft_buffer *out, struct span hex)
+enum weft_status request_read_version(struct weft_buffer *out, struct node *node,
+                                      const struct room *room, struct span words)
 {
+    struct weft_epoch epoch;
+    enum weft_status status = base_read_vector(out, &epoch, words);
+    if (status == WEFT_OK)
+        return weft_epoch_compare(&epoch, &room->head.epoch) == 0 ? WEFT_OK : WEFT_CONFLICT;
+    status = base_find(out, node, room, words);
+    if (status != WEFT_MALFORMED)
+        return status == WEFT_INVALID     ? WEFT_CONFLICT
+               : status == WEFT_NOT_FOUND ? WEFT_BEHIND
+                                          : status;
     out->size = 0;
-    if (hex.size % 2 != 0)
-        return WEFT_MALFORMED;
-    if (weft_buffer_reserve(out, hex.size / 2))
-        return WEFT_NO_MEMORY;
-    if (!hex_decode(out->data, hex.data, hex.size / 2))
-        return WEFT_MALFORMED;
-    out->size = hex.size / 2;
-    return WEFT_OK;
-}
-
-enum weft_status request_read_version(struct weft_buffer *out, const struct room *room,
-                                      struct span words)
-{
-    struct weft_epoch epoch = {0};
-    const uint8_t *at = words.size ? memchr(words.data, '@', words.size) : NULL;
-    if (at) {
-        struct span digits = {at + 1, words.size - (size_t)(at + 1 - words.data)};
-        if (digits.size != EPOCH_DIGITS || !epoch_from_hex(&epoch, digits))
-            return WEFT_MALFORMED;
-        words.size = (size_t)(at - words.data);
-    }
-    enum weft_status status = words.size == 0 ? WEFT_MALFORMED : read_hex(out, words);
-    if (status == WEFT_OK && weft_epoch_compare(&epoch, &room->head.epoch) != 0)
-        return WEFT_CONFLICT;
-    return status;
+    status = past_label(out, room->doc, words);
+    return status == WEFT_NOT_FOUND ? WEFT_MALFORMED : status;
 }
 
 void request_refuse_version(struct node *node, struct request_id id, enum weft_status status)
 {
     switch (status) {
     case WEFT_MALFORMED:
-        request_refuse(
-            node, id, WIRE_BAD_REQUEST,
-            "the body must be a version as this API gives it: hex digits, @ and the epoch");
+        request_refuse(node, id, WIRE_BAD_REQUEST,
+                       "the body must be a version, an X-Weft-Version or a label of this document");
         break;
     case WEFT_CONFLICT:
         request_refuse(node, id, WIRE_EPOCH_MISMATCH,
@@ -77,34 +62,19 @@ void request_refuse_version(struct node *node, struct request_id id, enum weft_s
 
 // --------------------------------------------------------------------------------------- restoring
 
-/// Checks that the text at a version is no larger than a document may be.
-static enum weft_status check_size_at(struct node *node, const struct request_params *params,
-                                      const struct room *room, const struct weft_buffer *version)
-{
-    uint64_t bytes;
-    enum weft_status status =
-        weft_doc_length_at(&bytes, room->doc, WEFT_UTF8, version->data, version->size);
-    if (status)
-        return status;
-    return request_allows_text(node, params, bytes) ? WEFT_OK : WEFT_LIMIT;
-}
-
 enum weft_status handle_restore_version(struct node *node, const struct request_params *params,
                                         struct room *room, uint64_t agent)
 {
     struct weft_buffer *version = &node->version;
     if (weft_doc_stats(room->doc).atoms == 0)
         return WEFT_NOT_FOUND;
-    enum weft_status status = request_read_version(version, room, params->body);
+    enum weft_status status = request_read_version(version, node, room, params->body);
     if (status)
         return status;
-    status = check_size_at(node, params, room, version);
-    if (status)
-        return status;
-    status = weft_doc_set_agent(room->doc, agent);
-    if (status)
-        return status;
-    return weft_doc_restore(room->doc, version->data, version->size);
+    struct past_edit_options options = {.kind = PAST_EDIT_RESTORE, .agent = agent};
+    node->requests.outcome.past =
+        past_edit_create(&node->allocator, room->doc, span_of_buffer(version), options);
+    return node->requests.outcome.past ? WEFT_OK : WEFT_NO_MEMORY;
 }
 
 // ---------------------------------------------------------------------------------------- the past
@@ -125,20 +95,30 @@ static bool read_time(uint64_t *second_out, struct span text, enum time_end end)
 }
 
 /// @return WEFT_OK; WEFT_RANGE: no such label; otherwise as request_read_version().
-static enum weft_status find_version(struct weft_buffer *out, const struct room *room,
-                                     struct span at)
+static enum weft_status find_version(struct weft_buffer *out, struct node *node,
+                                     const struct room *room, struct span at)
 {
     uint64_t second;
-    enum weft_status status = request_read_version(out, room, at);
-    if (status == WEFT_OK)
-        status = version_check(span_of_buffer(out));
-    if (status != WEFT_MALFORMED)
-        return status;
     out->size = 0;
     if (read_time(&second, at, TIME_LAST))
         return past_version(out, room->doc, &room->times, second);
-    status = past_label(out, room->doc, at);
-    return status == WEFT_NOT_FOUND ? WEFT_RANGE : status;
+    enum weft_status status = request_read_version(out, node, room, at);
+    return status == WEFT_MALFORMED ? WEFT_RANGE : status;
+}
+
+/// Checks that the document has a version, and that its text is no larger than a document may be.
+static enum weft_status check_size_at(struct node *node, const struct request_params *params,
+                                      const struct room *room, const struct weft_buffer *version)
+{
+    struct weft_doc_stats stats = weft_doc_stats(room->doc);
+    uint64_t bytes = 4 * (stats.length + stats.tombstones); // at most; measuring reads the history
+    if (request_allows_text(node, params, bytes))
+        return past_check_covered(room->doc, span_of_buffer(version));
+    enum weft_status status =
+        weft_doc_length_at(&bytes, room->doc, WEFT_UTF8, version->data, version->size);
+    if (status)
+        return status;
+    return request_allows_text(node, params, bytes) ? WEFT_OK : WEFT_LIMIT;
 }
 
 /// Responds with the document at the requested version, unless there is an error.
@@ -147,7 +127,7 @@ static enum weft_status respond_past(struct node *node, struct request_id id,
 {
     struct weft_buffer *version = &node->version;
     struct request_head head = {0};
-    enum weft_status status = find_version(version, room, params->at);
+    enum weft_status status = find_version(version, node, room, params->at);
     if (status)
         return status;
     if (version->size <= 1)
@@ -179,13 +159,13 @@ void handle_get_past_text(struct node *node, struct request_id id,
 
 /// Finds the version before a moment.
 /// @param since A time, which is included; or a version or a label, whose edits are not.
-static enum weft_status find_version_before(struct weft_buffer *out, const struct room *room,
-                                            struct span since)
+static enum weft_status find_version_before(struct weft_buffer *out, struct node *node,
+                                            const struct room *room, struct span since)
 {
     uint64_t last;
     uint64_t before;
     if (!read_time(&last, since, TIME_LAST) || !read_time(&before, since, TIME_BEFORE))
-        return find_version(out, room, since);
+        return find_version(out, node, room, since);
     out->size = 0;
     // For a time with seconds, both are that second.
     return past_version(out, room->doc, &room->times, before - (before == last && before > 0));
@@ -215,7 +195,7 @@ enum weft_status handle_undo_author(struct node *node, const struct request_para
     struct weft_buffer steps;
     if (weft_doc_stats(room->doc).atoms == 0)
         return WEFT_NOT_FOUND;
-    enum weft_status status = find_version_before(&node->version, room, params->since);
+    enum weft_status status = find_version_before(&node->version, node, room, params->since);
     if (status == WEFT_NO_MEMORY)
         return status;
     if (status) {

@@ -28,12 +28,16 @@ static bool show_label(void *context, const struct weft_label *label)
     const char *author = people_name(&listing->people, label->id.agent);
     time_format(time, label->wall_ms);
     id_format(id, label->id);
+    struct weft_buffer version;
+    weft_buffer_init(&version, NULL);
+    bool is_known = weft_doc_label_version(&version, listing->doc, label->id) == WEFT_OK;
     output_row(
         &listing->output,
         json_pack("{s:o, s:s, s:s, s:s?, s:o}", "label",
                   output_text((struct span){label->name, label->name_size}), "time", time, "id", id,
                   "author", author, "version",
-                  version_words(listing->doc, (struct span){label->version, label->version_size})));
+                  is_known ? version_words(listing->doc, span_of_buffer(&version)) : json_null()));
+    weft_buffer_finish(&version);
     return true;
 }
 

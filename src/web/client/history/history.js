@@ -10,7 +10,7 @@ import { Unwrapped } from "../emitter.js";
  * A stretch of text that is in one version, in the other, or in both. `before` and `after` are its indexes in them.
  * @typedef {{ kind: "kept" | "inserted" | "deleted", text: string, agent: bigint, before: number, after: number }} Span
  */
-/** @typedef {{ label: string, version: string, wall_ms: number, agent: string, author: string }} Label */
+/** @typedef {{ label: string, version: string | null, wall_ms: number, agent: string, author: string }} Label */
 /** @typedef {Record<string, [next: number, second: number][]>} Times */
 
 export class History extends Unwrapped {

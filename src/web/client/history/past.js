@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Implements doc.history with the complete core. A version is an encoded version vector (docs/internals/crdt.md), as
 // bytes or as the string that nodes use; a time or a label also works. Getting the text of a version needs no replay.
-import { blameAt, diff, people, restore, textAt } from "../../core/history.js";
+import { blameAt, diff, labelsOf, people, restore, textAt } from "../../core/history.js";
 import { authorName } from "../author.js";
 import { bytesOfHex } from "../bytes.js";
-import { labelsOf } from "./labels.js";
 import { Moments } from "./moments.js";
 import { describeMoments } from "./moment_descriptions.js";
 import { LATER, runsOf, UNDELETE } from "./phrases.js";
@@ -229,15 +228,15 @@ export class Past {
     return found.version;
   }
 
-  // A node also knows labels that were set just now. Offline, read the labels from the document.
+  // A node also knows labels that were set just now. The document has the versions that a node leaves out.
   async #labels() {
-    try {
-      const { versions } = await this.versions();
-      return versions.map(({ label, version }) => ({ label, version: bytesOfHex(version.split("@")[0]) }));
-    } catch {
-      await this.open();
-      return labelsOf(this.#runs());
-    }
+    const [response] = await Promise.all([this.versions().catch(() => null), this.open()]);
+    const own = response?.versions.every(({ version }) => version) ? [] : labelsOf(this.#follow());
+    return (
+      response?.versions.flatMap(({ label, version }) =>
+        version ? { label, version: bytesOfHex(version.split("@")[0]) } : own.filter((each) => each.label === label),
+      ) ?? own
+    );
   }
 
   // Brings the copy up to date with the document, and returns it.

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: MIT
+// An edit that starts from an earlier version, and so takes time for the document's whole history.
+//
+//   past_edit_begin() --> the request makes its changes and checks --> past_edit_complete()
+//
+// Both calls use nothing of the node. For a short history, the node makes them with the room's
+// document. For a long one, the worker makes them with its copy, and the node applies the resulting
+// delta like an edit from another node (docs/decisions/0257). May include: base/, weft/.
+#ifndef WEFT_NODE_PAST_EDIT_H
+#define WEFT_NODE_PAST_EDIT_H
+
+#include <weft/doc.h>
+
+#include "base/bytes.h"
+
+enum past_edit_kind {
+    PAST_EDIT_APPLY,   // edits of the version are merged like typed keys
+    PAST_EDIT_MERGE,   // the same, and the result is corrected (rich/merge/merge_doc.h)
+    PAST_EDIT_RESTORE, // the document gets the content of the version
+};
+
+struct past_edit_options {
+    enum past_edit_kind kind;
+    uint64_t agent;
+    uint64_t corrector; // PAST_EDIT_MERGE, as the next one
+    bool is_contested;
+};
+
+struct past_edit {
+    struct past_edit_options options;
+    struct weft_buffer version;
+    uint64_t agent_seq;      // the agent's next seq in the document when the edit was created
+    uint64_t corrector_seq;  // the same
+    enum weft_status status; // after an error, the remaining steps do nothing
+    const char *problem;     // a static sentence about the error, or NULL
+
+    // Set by past_edit_begin().
+    struct weft_doc *past; // the document at the version, to be edited; NULL for PAST_EDIT_RESTORE
+    uint64_t text_bytes;   // at the version
+    uint64_t first;        // the agent's next seq there
+
+    // Set by past_edit_complete().
+    bool is_complete;
+    uint64_t end;             // the agent's next seq after its edits of `past`
+    uint32_t conflicts;       // as in rich/merge/merge.h; a retry has none
+    struct weft_buffer delta; // from past_edit_complete_copy()
+};
+
+/// @param version Copied.
+/// @return Owned by the caller; NULL if memory runs out.
+struct past_edit *past_edit_create(const struct weft_allocator *allocator,
+                                   const struct weft_doc *doc, struct span version,
+                                   struct past_edit_options options);
+/// NULL is allowed.
+void past_edit_destroy(struct past_edit *edit);
+
+/// Reads the version. Sets `status` as weft_doc_checkout() does.
+void past_edit_begin(struct past_edit *edit, const struct weft_doc *doc);
+/// Edits the document. After an error, it may have a part of the edit. The status WEFT_CONFLICT
+/// means that the agent has made another edit of that version.
+void past_edit_complete(struct past_edit *edit, struct weft_doc *doc);
+/// Does the same, and also writes the new operations to `delta`.
+void past_edit_complete_copy(struct past_edit *edit, struct weft_doc *copy);
+
+/// Returns whether the ids of the edit's operations are still unused in a document.
+bool past_edit_fits(const struct past_edit *edit, const struct weft_doc *doc);
+/// Applies `delta` to such a document.
+void past_edit_apply(struct past_edit *edit, struct weft_doc *doc);
+
+#endif
