@@ -46,6 +46,7 @@ export function rowsIn(rows, epoch) {
   return rows.filter((row, at) => sameEpoch(row.epoch ?? epochAt(at), epoch));
 }
 
+const view = ({ buffer, byteOffset }) => new DataView(buffer, byteOffset);
 const ERASURE_MARK = 0xff6572617365n; // the byte ff, then "erase"
 
 /**
@@ -54,6 +55,30 @@ const ERASURE_MARK = 0xff6572617365n; // the byte ff, then "erase"
  */
 export const renews = (epoch) => String.fromCharCode(...epoch).endsWith(erases(epoch, FIRST_EPOCH) ? "ews" : "renews");
 
+// The counter of the earliest epoch whose content this one is known to continue.
+function originOf(epoch) {
+  const counter = view(epoch).getBigUint64(0);
+  const count = BigInt(view(epoch).getUint32(14));
+  if (!renews(epoch)) return counter;
+  return counter - (count > 0n && count <= counter && !erases(epoch, FIRST_EPOCH) ? count : 1n);
+}
+
+/**
+ * Whether an epoch is known to have the same document as an older one, only renewed (src/node/basics/erasure.h).
+ * @param {Uint8Array | null} epoch
+ * @param {Uint8Array | null} older
+ */
+export function continues(epoch, older) {
+  if (epoch === null || older === null || !renews(epoch) || compareEpochs(older, epoch) >= 0) return false;
+  return originOf(older) <= originOf(epoch) && originOf(epoch) <= view(older).getBigUint64(0);
+}
+
+/**
+ * Whether two epochs began at the same time, at different nodes.
+ * @type {(a: Uint8Array | null, b: Uint8Array | null) => boolean}
+ */
+export const areRivals = (a, b) => view(a ?? FIRST_EPOCH).getBigUint64(0) === view(b ?? FIRST_EPOCH).getBigUint64(0);
+
 /**
  * Whether an epoch says that everything of an older one was erased (src/node/basics/erasure.h).
  * @param {Uint8Array | null} epoch
@@ -61,7 +86,6 @@ export const renews = (epoch) => String.fromCharCode(...epoch).endsWith(erases(e
  */
 export function erases(epoch, older) {
   if (epoch === null || older === null) return false;
-  const view = ({ buffer, byteOffset }) => new DataView(buffer, byteOffset);
   const bytes = view(epoch);
   return (
     bytes.getBigUint64(8) >> 16n === ERASURE_MARK &&

@@ -20,7 +20,7 @@ export function applyBeginning(begun, doc) {
  * if `text` differs in other ways. left: for other authors with missing edits, the seq up to which `text` has them;
  * those authors reapply their own edits. late: the agent's LateNotes, if it can have written any.
  */
-export function changesUpon(text, doc, agent, { version, left }, late) {
+export function changesUpon(text, doc, agent, { version, left = new Map() }, late) {
   const changes = [];
   const undone = [];
   const stepsOf = (by) => {

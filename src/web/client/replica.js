@@ -172,9 +172,9 @@ export class Replica {
    * @param {Vector} version what a node has
    */
   waiting(rows, version) {
-    const there = new Map([...version, ...this.ledger.beyond(version)]);
+    const there = this.ledger.beyond(version);
     const waiting = this.ledger.waiting();
-    const isMissing = ({ agent, end }) => agent !== this.agent && (there.get(agent) ?? 0n) < end;
+    const isMissing = ({ agent, end }) => agent !== this.agent && (there.get(agent) ?? version.get(agent) ?? 0n) < end;
     this.tabEdits = this.tabEdits.filter(isMissing);
     for (const { agent, end } of waiting) there.set(agent, end); // so that none is listed twice
     for (const own of [...rows.flatMap((row) => row.own), ...this.tabEdits]) {

@@ -12,15 +12,27 @@
 import { Conflicts } from "./conflicts.js";
 import { difference } from "./difference.js";
 import { hold, holdLater } from "./emitter.js";
-import { compareEpochs, erases, FIRST_EPOCH, latestEpoch, renews, rowsIn, rowsOf, sameEpoch } from "./epochs.js";
+import {
+  areRivals,
+  compareEpochs,
+  continues,
+  erases,
+  FIRST_EPOCH,
+  latestEpoch,
+  renews,
+  rowsIn,
+  rowsOf,
+  sameEpoch,
+} from "./epochs.js";
 import { inTime, Persistence } from "./storage/persistence.js";
 import { Replica } from "./replica.js";
 import { Merged } from "./merged.js";
-import { copyOfReplica, copyOfRows, LOST, REFUSED, unlessUnsupported } from "./storage/recovery.js";
+import { copyOfReplica, copyOfRows, LOST, REFUSED, unsentAtRenewal, unlessUnsupported } from "./storage/recovery.js";
 import { applyBeginning, changesUpon, makeChanges } from "./renewal.js";
 import { Room } from "./connection/room.js";
+import { wholeMeta } from "./storage/confirmed.js";
 import { Tabs } from "./storage/tabs.js";
-import { readVersion, writeVersion } from "./versions.js";
+import { readVersion, sharedVersion, writeVersion } from "./versions.js";
 import { DURABLE, mayWrite, NONE, READ, UNKNOWN } from "./connection/wire.js";
 
 /** @import { Core } from "../core/core.js" */
@@ -137,7 +149,8 @@ export class Replication {
   /** @type {<T extends { cluster?: string, at?: string }>(rows: T[], replica?: { clusters: string[] }) => T[]} */
   ours = (rows, replica = this.replica) => rowsOf(rows, replica, this.session.urls);
   row = (since) => ({ ...this.#home, delta: this.replica.doc.deltaSince(since ?? undefined), own: [] });
-  waiting = (rows) => this.replica.waiting(rows, readVersion(this.room.saved.version));
+  confirmed = () => sharedVersion(this.room.saved.version);
+  waiting = (rows) => this.replica.waiting(rows, this.confirmed());
   syncTarget = () => this.#next ?? this.replica;
   earlier = () => this.replica.ledger.earlier(this.replica.agent);
   save = () => this.persistence.touch();
@@ -187,11 +200,11 @@ export class Replication {
     const { ledger } = this.replica;
     const { name } = this.#document;
     const { first, skipped } = this.replica.load(now);
-    const meta = !skipped && (all.length === 0 || last?.cluster === clusters[0]) ? last : null;
+    const meta = !skipped && (all.length === 0 || last?.cluster === clusters[0]) ? wholeMeta(last, now) : null;
     this.#seen = meta?.seen ?? null;
     this.#person = meta?.person ?? null;
     if (Array.isArray(meta?.merges)) this.conflicts.due = [...meta.merges];
-    if (meta?.version) ledger.settle(readVersion(meta.version), meta.disks);
+    if (meta?.version) ledger.settle(sharedVersion(meta.version), meta.disks);
     if (meta?.acked) for (const [agent, end] of readVersion(meta.acked)) ledger.reach(DURABLE, agent, end);
     this.room = new Room(name, this, { level: ledger.level, saved: meta });
     const copies = mayWrite(this.right) ? [] : await inTime(this.#options.store.copies(name)).catch(() => []);
@@ -277,11 +290,22 @@ export class Replication {
   // `late` is the LateNotes, or null if no notes are missing. begun: a document with the initial text.
   #lateInText(begun, given) {
     const { doc, agent } = this.replica;
-    const known = given.left.get(agent) ?? given.version.get(agent) ?? 0n;
+    const known = given.left?.get(agent) ?? given.version.get(agent) ?? 0n;
     const rich = this.#on.rich();
     const late = rich && doc.nextSeq(agent) > known ? new rich.LateNotes(doc, begun, agent, known) : null;
     const changes = changesUpon(begun.text(), doc, agent, given, late);
     return { changes, late: changes !== null && late?.prepare() ? late : null };
+  }
+
+  // Returns whether edits of this device may be missing from the next replica. Sets `unsent` in the copy.
+  #losesEdits(next, copy) {
+    const { epoch } = this.replica;
+    if (copy?.reason !== "epoch" || !continues(next.epoch, epoch) || areRivals(next.epoch, epoch)) return true;
+    const scratch = this.#core.create({ name: this.#document.name, epoch });
+    const unsent = unsentAtRenewal(this.replica, next.given, copy.delta, scratch);
+    scratch.destroy();
+    copy.unsent = unsent ?? "";
+    return unsent !== null;
   }
 
   // Swaps the replicas and keeps a recovery copy of the old one. A renewed document starts with the old text; edits
@@ -305,6 +329,8 @@ export class Replication {
     const renewed = !(elsewhere || erased || reason === REFUSED || isEmpty || isSame);
     const { changes = null, late = null } = renewed ? this.#lateInText(begun, next.given) : {};
     const reapplies = changes !== null && (late !== null || changes.length > 0);
+    const loses = changes === null && this.#losesEdits(next, copy);
+    if (copy !== null && changes !== null && continues(next.epoch, epoch)) Object.assign(copy, { unsent: "" });
     this.#next = null;
     this.#begin(next);
     this.#checkFormat();
@@ -317,10 +343,9 @@ export class Replication {
     if (reapplies) this.#document.editElsewhere((by) => makeChanges(changes, begun, next.doc, by, late), text);
     else this.#on.changed(difference(text, next.doc.text()));
     begun.destroy();
-    if (changes === null) this.#on.refuse({ reason });
+    if (loses) this.#on.refuse({ reason });
     this.#on.reached(true);
-    if (reason !== LOST)
-      this.#document.emit("epoch", { reason, deleted, erased, recovery: changes === null ? copy : null });
+    if (reason !== LOST) this.#document.emit("epoch", { reason, deleted, erased, recovery: loses ? copy : null });
     this.changed();
   }
 
@@ -420,7 +445,7 @@ export class Replication {
       cluster: this.#home.cluster,
       token,
       version,
-      acked: writeVersion(ledger.beyond(readVersion(version))),
+      acked: writeVersion(ledger.beyond(this.confirmed())),
       seen: this.#seen,
       merges: [...this.conflicts.due],
       used: Date.now(),
@@ -682,7 +707,7 @@ export class Replication {
     if (right === NONE && !this.replica.empty) {
       this.#next?.free();
       this.#next = null;
-      this.#takeNext(this.#prepare(null, { reason: REFUSED, version: readVersion(this.room.saved.version) }));
+      this.#takeNext(this.#prepare(null, { reason: REFUSED, version: this.confirmed() }));
     }
     if (right === NONE) this.#document.forgetCopies();
     this.persistence.touch();

@@ -92,8 +92,9 @@
  */
 
 /**
- * A recovery copy. Its `reason` is that of the event `epoch`.
- * @typedef {{ epoch: Uint8Array, text: string, delta: Uint8Array, at: number, reason: string }} Copy
+ * A recovery copy. Its `reason` is that of the event `epoch`. After a renewal, `unsent` is the text that this
+ * device wrote and the renewed document may lack, one piece per line.
+ * @typedef {{ epoch: Uint8Array, text: string, delta: Uint8Array, at: number, reason: string, unsent?: string }} Copy
  */
 
 // ---------------------------------------------------------------------------------------------------------- positions
@@ -174,6 +175,7 @@
  * @property {Uint8Array} delta
  * @property {{ agent: bigint, end: bigint, at: number, edits: number }[]} own This device's edits at the end of the
  *   delta: their agent, the seq after them, when they were made (ms) and how many they are.
+ * @property {Uint8Array} [confirmed] A part of the version in a meta that is `partial`.
  * @property {bigint} by The agent of the replica that saved the row.
  * @property {string} [cluster] The id of the document's cluster; absent until a node has reported it.
  * @property {string} [at] The first URL of the page that wrote it.
@@ -186,6 +188,7 @@
  * @property {string} [cluster]
  * @property {Uint8Array | null} [token]
  * @property {Uint8Array | null} [version]
+ * @property {boolean} [partial] Whether the rows have the rest of `version`.
  * @property {Uint8Array} [acked] For each agent, how far a node has acked its edits beyond `version`.
  * @property {number | null} [seen] When a node was last connected, in ms.
  * @property {[Uint8Array, Uint8Array][]} [merges] Versions that have met while the document was closed.

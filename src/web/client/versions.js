@@ -33,21 +33,38 @@ export function readVersion(bytes) {
   return version;
 }
 
+/** @type {WeakMap<Uint8Array, Vector>} */
+const decoded = new WeakMap();
+
+/**
+ * Like readVersion(), but decodes the same bytes only once. Change neither them nor the result.
+ * @param {Uint8Array} bytes
+ */
+export function sharedVersion(bytes) {
+  const version = decoded.get(bytes) ?? readVersion(bytes);
+  decoded.set(bytes, version);
+  return version;
+}
+
 /**
  * Whether a version includes another one.
  * @param {Vector} version
  * @param {Vector} other
  */
 export function covers(version, other) {
-  return [...other].every(([agent, next]) => (version.get(agent) ?? 0n) >= next);
+  for (const [agent, next] of other) if ((version.get(agent) ?? 0n) < next) return false;
+  return true;
 }
 
 /**
  * The entries of a version that are greater than those of `base`.
  * @type {(version: Vector, base: Vector) => Vector}
  */
-export const beyond = (version, base) =>
-  new Map([...version].filter(([agent, next]) => next > (base.get(agent) ?? 0n)));
+export const beyond = (version, base) => {
+  const greater = new Map();
+  for (const [agent, next] of version) if (next > (base.get(agent) ?? 0n)) greater.set(agent, next);
+  return greater;
+};
 
 /**
  * The fields by which a JOIN names its base version: the number of atoms, and the 64-bit FNV-1a hash.

@@ -29,7 +29,8 @@
 //     giveUp(reason, epoch, version, left)  the replica's epoch or branch has ended, or it has edits that the user may
 //                             not make ("refused"): keep a copy and start over, empty, in this epoch (null: not known
 //                             yet). version: what a node had of the replica at the last SYNC_POINT. left: for authors
-//                             with edits that the new epoch's initial text lacks, the seq up to which it has them
+//                             with edits that the new epoch's initial text lacks, the seq up to which it has them;
+//                             undefined if this page was not in the room at that moment
 //     allowed(right)          what the user may do from now on; NONE: not even read, so nothing may stay here
 //     refused()               whether there are own edits that no node has, now that the user may not write
 //     presence(entries, own, all)  who is there; own: the number of this client; all: the list is complete
@@ -39,7 +40,7 @@
 //     later(ms, call)         sets a timer; returns a function that cancels it
 import { bytesOfHex, equalBytes, withLast } from "../bytes.js";
 import * as CODE from "./codes.js";
-import { FIRST_EPOCH } from "../epochs.js";
+import { continues, FIRST_EPOCH } from "../epochs.js";
 import {
   canInflate,
   COMMENT,
@@ -56,7 +57,7 @@ import {
 } from "./wire.js";
 import { MalformedError } from "./msgpack.js";
 import { LOST } from "../storage/recovery.js";
-import { beyond, covers, nameBase, overlapVersion, readVersion, writeVersion } from "../versions.js";
+import { beyond, covers, nameBase, overlapVersion, readVersion, sharedVersion, writeVersion } from "../versions.js";
 
 /** @import { Replication } from "../replication.js" */
 /** @import { Meta } from "../types.js" */
@@ -122,6 +123,7 @@ export class Room {
   /** @type {bigint | null} */
   #presence = null; // the number by which others know this client
   #retryMs = RETRY_MS;
+  #hasRejoined = false; // in place of a SYNC, since the replica last matched the node's
   #restarts = 0; // times in a row that the replica has started over
   redirects = 0; // `moved` errors since a node last gave another answer to JOIN
   /** @type {Map<number, { type: string, ref: number, link: Link }>} */
@@ -317,7 +319,7 @@ export class Room {
   #join(mayUseBase = true) {
     const { epoch, empty } = this.host.syncTarget();
     const held = this.#held();
-    const last = readVersion(this.#tokenVersion);
+    const last = sharedVersion(this.#tokenVersion);
     this.#reset("joining");
     if (mayUseBase && this.#tokenVersion.length > this.#connected.versionBytes && covers(held, last)) this.#base = last;
     this.ref = this.#connected.ref();
@@ -444,6 +446,13 @@ export class Room {
   // Asks what the node has, and requests what is missing here.
   requestSync() {
     if (this.state !== "in" || this.#syncPending) return;
+    // A version that does not fit would bring most of the history again. A JOIN lists only what is new.
+    if (this.#tokenVersion.length > this.#connected.frameBytes && !this.#hasRejoined) {
+      this.#hasRejoined = true;
+      this.#unsubscribe();
+      this.#join();
+      return;
+    }
     this.#syncPending = true;
     this.#connected.send({ type: "SYNC", room: this.#number, version: this.#fitted(this.#held()) });
   }
@@ -480,7 +489,7 @@ export class Room {
     }
     this.#presence = presence;
     const current = token.length > 0 && version.length === 0; // the node holds what the token stands for
-    this.#nodeVersion = current ? readVersion(this.#tokenVersion) : new Map([...this.#base, ...readVersion(version)]);
+    this.#nodeVersion = current ? sharedVersion(this.#tokenVersion) : new Map([...this.#base, ...readVersion(version)]);
     if (token.length > 0) this.#token = token.slice();
     if (!(flags & UNSAVED)) this.#confirm();
     this.host.joined(empty, empty || known === null, this.#nodeVersion);
@@ -553,11 +562,11 @@ export class Room {
     const isKnown = equal || version.length > 0; // the node leaves out a long version
     this.#syncPending = false;
     const named = version.length > 0 ? version.slice() : doc.version();
-    if (isKnown) this.#nodeVersion = readVersion(named);
+    if (isKnown) this.#nodeVersion = sharedVersion(named);
     if (isKnown && !(flags & UNSAVED)) {
       this.#confirm();
       // Someone who may not write remembers the most that was saved; see #hasLost().
-      if (mayWrite(this.right) || covers(this.#nodeVersion, readVersion(this.#tokenVersion))) {
+      if (mayWrite(this.right) || covers(this.#nodeVersion, sharedVersion(this.#tokenVersion))) {
         this.#token = token.slice();
         this.#tokenVersion = named;
       }
@@ -566,6 +575,7 @@ export class Room {
     this.host.synced(equal);
     if (equal) {
       this.#restarts = 0;
+      this.#hasRejoined = false;
       this.#gaps = 0;
       this.#refused = false;
       this.#stop("widened");
@@ -610,7 +620,9 @@ export class Room {
   #hasLost() {
     const overdue = this.#overdue;
     this.#overdue = null;
-    return overdue && !covers(this.#nodeVersion, overdue) && covers(this.#nodeVersion, readVersion(this.#tokenVersion));
+    return (
+      overdue && !covers(this.#nodeVersion, overdue) && covers(this.#nodeVersion, sharedVersion(this.#tokenVersion))
+    );
   }
 
   // A SYNC_POINT named edits that should have arrived by now. Ask once more; after that, assume that this is a fork.
@@ -672,7 +684,7 @@ export class Room {
   }
 
   // Hands in whatever the node may lack, and starts over with an empty replica in the epoch `next`.
-  #lose(reason, version, next, left = new Map()) {
+  #lose(reason, version, next, left) {
     const { doc, epoch, empty } = this.host.syncTarget();
     const last = this.#tokenVersion;
     if (!empty && mayWrite(this.right))
@@ -739,11 +751,10 @@ export class Room {
     if (empty) return this.#joinLater();
     const named = bytesOfHex(detail);
     const same = epoch !== null && equalBytes(named, epoch);
-    return this.#lose(
-      "epoch",
-      ofJoin || same ? new Map() : this.#nodeVersion,
-      named.length === FIRST_EPOCH.length ? named : null,
-    );
+    const next = named.length === FIRST_EPOCH.length ? named : null;
+    // A renewed document needs no second upload of its whole history from everybody who has ever opened it.
+    const known = continues(next, epoch) ? sharedVersion(this.#tokenVersion) : new Map();
+    return this.#lose("epoch", ofJoin || same ? known : this.#nodeVersion, next);
   }
 
   // The node refused a DELTA. Edits that would make the document too large stay here, since a retry would fail too.

@@ -23,6 +23,7 @@
 // A replica of a document is one epoch of it in one cluster: { epoch, clusters }, as in replica.js.
 import { hold } from "../emitter.js";
 import { rowsIn, sameEpoch } from "../epochs.js";
+import { Confirmed } from "./confirmed.js";
 
 /** @import { Replication } from "../replication.js" */
 /** @import { Row, Storage } from "../types.js" */
@@ -89,6 +90,7 @@ export class Persistence {
   /** @type {{ by: bigint, bytes: number, version: Uint8Array } | null} */
   #first = null; // the first stored row; by and bytes identify it
   #tailBytes = 0; // size of the other rows
+  #confirmed = new Confirmed([]);
   #closed = false;
 
   /**
@@ -119,6 +121,7 @@ export class Persistence {
 
   /** Records the rows that were loaded. version: the document's version after the first of them. */
   note(rows, version) {
+    this.#confirmed = new Confirmed(rows);
     for (const row of rows) this.#counted(row);
     this.#since = this.#document.version();
     if (rows.length === 0) return;
@@ -160,6 +163,7 @@ export class Persistence {
     const lost = { epoch, clusters, copy, saved: this.idle && this.#rows.length === 0 };
     this.#rows = this.#rows.filter((row) => !isOf(row, lost));
     this.#since = null;
+    this.#confirmed = new Confirmed([]);
     this.#lost.push(lost);
     this.#start();
   }
@@ -288,12 +292,17 @@ export class Persistence {
     const rows = this.#take();
     const isEdited = rows.some(({ own }) => own.length > 0);
     this.#metaDue ||= (rows.length > 0 && Boolean(this.#timers.acked)) || (isEdited && !this.#unsent);
-    const meta = this.#metaDue && this.#lost.length === 0 ? this.#document.meta() : null;
+    this.#metaDue ||= this.#count === 0 && Boolean(this.#timers.meta); // a long version belongs in the first row
+    const meta = this.#metaDue && this.#lost.length === 0 ? this.#metaWith(rows) : null;
     if (isEdited) this.#written = performance.now();
     if (meta !== null) this.#noted(meta);
     const hadRows = await inTime(this.#store.append(this.#name, rows, meta));
     if (hadRows === false && this.#count > 0) this.invalidate(true); // the document was evicted to make room
     for (const row of rows) this.#counted(row);
+  }
+
+  #metaWith(newRows) {
+    return this.#confirmed.split(this.#document.meta(), newRows);
   }
 
   // Called when the meta is being written.
@@ -330,8 +339,9 @@ export class Persistence {
           if (first === null) this.#startsWith(row, this.#since);
           this.#rows = []; // the new row includes them
           this.#metaDue = this.#unsent = false;
+          this.#confirmed = new Confirmed(made);
           return {
-            meta: this.#document.meta(),
+            meta: this.#metaWith(made.slice(first ? 1 : 0)),
             rows: [...made, ...unread, ...rows.filter((each) => !mine.includes(each))],
           };
         }),

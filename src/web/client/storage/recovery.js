@@ -38,14 +38,39 @@ export function copyOfReplica(replica, { reason, version }) {
 }
 
 /**
+ * Returns the text that this device wrote and a renewal may have left out. That is "" if it only deleted or formatted,
+ * and null if nothing is left out. delta: the replica's history. scratch: an empty document.
+ */
+export function unsentAtRenewal(replica, { version, left }, delta, scratch) {
+  const { doc, agent, ledger } = replica;
+  const known = new Map([...version, ...ledger.beyond(version), ...(left ?? [])]);
+  const edits = replica.waiting([], version);
+  // A page that was in the room has seen all of the new text. If that differs, its acked edits may be what is missing.
+  if (left && doc.nextSeq(agent) > 0n) {
+    edits.push({ agent });
+    known.set(agent, left.get(agent) ?? 0n);
+  }
+  if (edits.length === 0) return null;
+  scratch.apply(delta, { patches: false });
+  return textOf(scratch, edits, known);
+}
+
+/**
  * Returns a recovery copy of one epoch's saved rows, plus what a replica held of that epoch. If they refer to missing
  * text, another tab has moved that text to an earlier copy. doc: an empty one.
  */
-export function copyOfRows(doc, rows, { epoch, delta = null, at = Date.now(), reason }, copies) {
+export function copyOfRows(doc, rows, { epoch, delta = null, at = Date.now(), reason, unsent }, copies) {
   const isMissing = (each) => unlessUnsupported(() => doc.apply(each.delta, { patches: false }).parked > 0);
   if ((delta === null ? rows : [{ delta }, ...rows]).filter(isMissing).length > 0)
     copies.filter((each) => sameEpoch(each.epoch, epoch)).forEach(isMissing);
-  return { epoch: epoch ?? FIRST_EPOCH, text: doc.text(), delta: doc.deltaSince(), at, reason };
+  return {
+    epoch: epoch ?? FIRST_EPOCH,
+    text: doc.text(),
+    delta: doc.deltaSince(),
+    at,
+    reason,
+    ...(unsent !== undefined && { unsent }),
+  };
 }
 
 // Returns the text that some edits wrote after a version, one piece per line, or the whole text if that cannot be

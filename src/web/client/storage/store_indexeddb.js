@@ -10,6 +10,7 @@
 // the rows that it depends on.
 import { Unwrapped } from "../emitter.js";
 import { readVersion } from "../versions.js";
+import { wholeMeta } from "./confirmed.js";
 
 /** @import { Copy, Meta, Row, Saved } from "../types.js" */
 
@@ -69,7 +70,9 @@ const rowOf = ({ name: _, ...row }) => row;
  * @param {Saved} saved
  */
 export function countUnsent({ meta, rows }) {
-  const there = new Map([meta?.version, meta?.acked].flatMap((version) => [...readVersion(version ?? NOTHING)]));
+  const there = new Map(
+    [wholeMeta(meta, rows)?.version, meta?.acked].flatMap((version) => [...readVersion(version ?? NOTHING)]),
+  );
   return rows
     .flatMap(({ own }) => own)
     .reduce((sum, { agent, end, edits }) => sum + ((there.get(agent) ?? 0n) >= end ? 0 : edits), 0);

@@ -9,6 +9,7 @@ import { notice, removeNotice } from "../shell/notices.js";
 import { personOf } from "./people.js";
 import { moment, plural } from "../shell/words.js";
 import { isUnwritten } from "./kinds.js";
+import { isRenewed } from "./restore_copy.js";
 import { updateMemory } from "./memory.js";
 
 /** @import { Copy, WeftDocument } from "../../client/index.js" */
@@ -83,7 +84,8 @@ export class Recovery {
       check(synced);
       return;
     }
-    if (text.length === 0 && recovery.text !== "" && !presence.state?.deletes) this.showDeleted(recovery);
+    if (text.length === 0 && recovery.text !== "" && !presence.state?.deletes && !isRenewed(this.doc, recovery))
+      this.showDeleted(recovery);
   }
 
   // The client has deleted its copies, so there is nothing to offer any more.
@@ -111,7 +113,7 @@ export class Recovery {
     if (!isNew()) return;
     const copies = doc.persisted ? await doc.copies().catch(() => []) : [];
     const copy = copies.filter(({ reason }) => reason !== "refused").at(-1);
-    if (copy?.text && isNew()) this.onEpoch(copy);
+    if (copy?.text && !isRenewed(doc, copy) && isNew()) this.onEpoch(copy);
   }
 
   // The document was deleted, and nobody has written in it since.
@@ -154,16 +156,21 @@ export class Recovery {
       text.length === 0
         ? `This server doesn't have “${name}”.`
         : `This server has a different document named “${name}”.`;
-    const what = recovery.reason === "cluster" ? missing : "This document was deleted or replaced.";
+    const ended = isRenewed(this.doc, recovery)
+      ? "Your latest edits couldn't be merged, because this document's history was cleared."
+      : "This document was deleted or replaced.";
+    const what = recovery.reason === "cluster" ? missing : ended;
     notice("epoch", `${what} Your copy is saved on this device.`, {
       tone: "bad",
       done,
       actions: {
         Download: () => download(name, recovery.text),
-        "Restore my copy": (close) => {
-          close();
-          this.restore(recovery);
-        },
+        ...(recovery.unsent !== "" && {
+          "Restore my copy": (close) => {
+            close();
+            this.restore(recovery);
+          },
+        }),
       },
     });
   }
@@ -184,6 +191,11 @@ export class Recovery {
           button("Restore", () => {
             hide($("copies_card"), { elsewhere: true });
             if (doc.text.toString().includes(copy.text)) notice("there", "This text is already in the document.");
+            else if (isRenewed(doc, copy))
+              notice(
+                "there",
+                "This is an earlier state of the document, so only missing text is added. Download it to see the rest.",
+              );
             this.restore(copy);
           }),
           button("Delete copy", () => doc.forgetCopy(copy.key).then(() => this.showCopies())),

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Restores a recovery copy from this device. A node restores the original operations, with authors and history, and
 // only once however many people ask. Without a node, the text is inserted as a new edit.
+import { continues } from "../../client/epochs.js";
 import { kindOf } from "./kinds.js";
 
 /** @import { Copy, WeftDocument } from "../../client/index.js" */
 
+const RENEWED = "renewed";
 const REQUEST_MS = 20000;
 const ARRIVAL_MS = 5000; // for the restored text to arrive from the node
 
@@ -12,14 +14,14 @@ const hex = (bytes) => [...bytes].map((byte) => byte.toString(16).padStart(2, "0
 
 // The node may lack what was typed just as the document was deleted, so send it the whole copy. If that is too large,
 // or from another branch, ask the node to restore only what it has. Returns whether the copy was restored, or null if
-// it may still be on its way. 412 means that the document was renewed, so old operations no longer apply.
+// it may still be on its way, or RENEWED if old operations no longer apply.
 async function requestRestore(doc, { epoch, delta }) {
   const path = `/v1/recovery/${encodeURIComponent(doc.name)}?epoch=${hex(epoch)}`;
   try {
     for (const body of [delta, null]) {
       const { ok, status } = await doc.http(path, { method: "POST", body, signal: AbortSignal.timeout?.(REQUEST_MS) });
       if (ok) return true;
-      if (status === 412) return doc.synced ? false : null;
+      if (status === 412) return doc.synced ? RENEWED : null;
     }
   } catch {
     return null;
@@ -82,6 +84,26 @@ function append(doc, copy) {
 }
 
 /**
+ * Whether the document has gone on with a copy's text, without its history.
+ * @type {(doc: WeftDocument, copy: Copy) => boolean}
+ */
+export const isRenewed = (doc, copy) => copy.reason === "epoch" && continues(doc.epoch, copy.epoch);
+
+// A renewed document has most of the copy already. This adds the rest at the end, and returns where it starts.
+function appendMissing(doc, copy) {
+  const present = doc.text.toString();
+  const lines = (copy.unsent ?? copy.text).replaceAll("\ufffc", "").split("\n");
+  const missing = lines.filter((line) => !present.includes(line.trim()));
+  if (missing.length === 0) return 0;
+  if (kindOf(doc) === "rich") {
+    const added = missing.map((text) => ({ type: "paragraph", content: [{ type: "text", text }] }));
+    doc.undo.stop();
+    doc.rich.replace({ type: "doc", content: [...doc.rich.toJSON().content, ...added] });
+  } else append(doc, { text: missing.join("\n") });
+  return present.length;
+}
+
+/**
  * Restores a copy, unless someone else already has. Returns the index at which its text starts.
  * @param {WeftDocument} doc
  * @param {Copy} copy
@@ -89,10 +111,12 @@ function append(doc, copy) {
 export async function restoreCopy(doc, copy) {
   const place = () => doc.text.toString().indexOf(copy.text);
   if (place() >= 0) return place();
+  if (isRenewed(doc, copy)) return appendMissing(doc, copy);
   const isThere = () => doc.destroyed || place() >= 0;
   // The text may arrive before the answer. Don't wait then, or the caret would jump after the user has resumed typing.
   const requested = doc.status === "connected" && requestRestore(doc, copy);
   const done = requested && (await Promise.race([requested, arrival(doc, isThere, requested).then(() => null)]));
+  if (done === RENEWED && !doc.destroyed) return appendMissing(doc, copy);
   if (done !== false) await arrival(doc, isThere);
   if (doc.destroyed) return 0;
   if (place() < 0 && !done) append(doc, copy);
