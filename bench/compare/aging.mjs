@@ -6,7 +6,8 @@ import { deflateSync } from "node:zlib";
 import weft from "./peers/weft.mjs";
 import yjs from "./peers/yjs.mjs";
 
-const LENGTH = 10000, VISITS_A_DAY = 12, KEYS = 300, REPEATS = 5;
+const LENGTH = 10000, VISITS_A_DAY = 12, KEYS = 100, REPEATS = 5;
+const BATCH = 100; // visits in one transaction of Yjs, each of which takes time for all agents
 const WORDS = "we agreed that the budget for next year needs another review before anyone orders new desks".split(" ");
 const BECOME = {
   weft: (doc, agent) => doc.setAgent(doc.agent = BigInt(agent) * 0x7fffffffn), // ids have up to 63 random bits
@@ -51,12 +52,15 @@ for (const [name, peer] of Object.entries({ weft, yjs })) {
   peer.edit(doc, { at16: 0, deleted16: 0, text: Array.from({ length: 300 }, sentence).join("").slice(0, LENGTH) });
   measure(name, peer, peer.encode(doc)); // warms up the compiler
   for (const days of process.argv.slice(2).map(Number)) {
-    for (; visits < days * VISITS_A_DAY; visits++) {
-      const text = sentence();
-      BECOME[name](doc, draw());
-      peer.transaction(doc, [{ at16: draw() % 500, deleted16: 0, text },
-        { at16: LENGTH, deleted16: text.length, text: "" }]);
-    }
+    const grow = () => {
+      for (const end = Math.min(visits + BATCH, days * VISITS_A_DAY); visits < end; visits++) {
+        const text = sentence();
+        BECOME[name](doc, draw());
+        peer.edit(doc, { at16: draw() % 500, deleted16: 0, text });
+        peer.edit(doc, { at16: LENGTH, deleted16: text.length, text: "" });
+      }
+    };
+    while (visits < days * VISITS_A_DAY) name === "yjs" ? doc.transact(grow) : grow();
     console.log(JSON.stringify({ peer: name, days, visits, ...measure(name, peer, peer.encode(doc)) }));
   }
 }
