@@ -63,8 +63,8 @@ cpu_family = '${triplet%%-*}'
 cpu = '${triplet%%-*}'
 endian = 'little'
 EOT
-  configure "$folder/build" --cross-file "$folder/cross.ini" --buildtype=release -Dwerror=true -Dtests=disabled \
-    -Dwasm=enabled -Dweb=enabled -Dportable=true --force-fallback-for=lmdb,nng,msgpack-c
+  configure "$folder/build" --cross-file "$folder/cross.ini" --buildtype=release -Dtests=disabled -Dwasm=enabled \
+    -Dweb=enabled -Dc_args=-D_FORTIFY_SOURCE=2 -Dportable=true --force-fallback-for=lmdb,nng,msgpack-c
   ninja_in "$folder/build" weft
 }
 

@@ -10,7 +10,8 @@ if web_needs.enabled() and not (core_found and web_modules_there)
   error('the pages need the WebAssembly core (option wasm) and src/web/node_modules: npm ci in src/web')
 endif
 web_found = web_needs.allowed() and core_found and web_node.found() and web_modules_there
-summary('Pages in the program', web_found)
+summary('Editor and client',
+  web_found ? 'yes' : 'left out; they need the WebAssembly core, Node.js, npm ci in src/web, and the option web')
 
 web_sources = files('web_none.c')
 if web_found

@@ -9,7 +9,7 @@ if web_found
       'alone', 'conflicts', 'meaning', 'rich_merges', 'programs', 'shards', 'unsaved', 'levels', 'aging']
     foreach suffix, part : name in ['client', 'offline'] ? {'_1': '0/2', '_2': '1/2'} : {'': '0/1'}
       test('client_' + name + suffix, web_node, args: [files(name + '.mjs'), meson.current_source_dir() / '../golden'],
-        env: client_env + {'WEFT_PART': part, 'WEFT_RECORDER': weft_recorder.full_path()},
+        env: client_env + preload_env + {'WEFT_PART': part},
         depends: [weft_binary, core_modules['weft_core'], weft_recorder, weft_next] +
           (name == 'types' ? [web_package] : []),
         suite: name in ['programs', 'backend', 'rich_random', 'shards', 'aging'] ? ['client', 'full'] : ['client'],

@@ -3,14 +3,20 @@
 
 # Preloaded into programs under test; the sanitizers' own preloading would come too late.
 weft_recorder = shared_module('weft_recorder', 'recorder/recorder.c',
-  c_args: '-U_FILE_OFFSET_BITS', # it defines both open and open64
+  c_args: ['-U_FILE_OFFSET_BITS', '-U_FORTIFY_SOURCE'], # it defines both open and open64
   dependencies: threads,
   link_args: shared,
   override_options: ['b_sanitize=none', 'b_lundef=false'])
 weft_other_system = shared_module('weft_other_system', 'recorder/other_system.c',
-  c_args: '-U_FILE_OFFSET_BITS',
+  c_args: ['-U_FILE_OFFSET_BITS', '-U_FORTIFY_SOURCE'],
   link_args: shared,
   override_options: ['b_sanitize=none', 'b_lundef=false'])
+# Names without their folder, because LD_PRELOAD cannot hold a path with a space.
+preload_env = {
+  'LD_LIBRARY_PATH': meson.current_build_dir(),
+  'WEFT_RECORDER': 'libweft_recorder.so',
+  'WEFT_OTHER_SYSTEM': 'libweft_other_system.so',
+}
 # The linker finds the functions of next_level.c first, and so leaves out those in the libraries.
 weft_next = executable('weft-next', cli_main, 'next_level.c', dependencies: cli_dep)
 committer = executable('committer', 'recorder/committer.c',
@@ -22,19 +28,17 @@ test('power_loss', executable('test_power_loss', 'test_power_loss.c',
   suite: 'integration', timeout: 300, protocol: 'tap',
   args: ['--tap=/dev/stdout', '--quiet'],
   depends: [weft_recorder, committer],
-  env: {'WEFT_RECORDER': weft_recorder.full_path(), 'WEFT_COMMITTER': committer.full_path()})
+  env: preload_env + {'WEFT_COMMITTER': committer.full_path()})
 
 # Scenarios with real nodes. Each is a Python program (meson needs Python anyway) that speaks TAP; what they
 # share is in support/. The long forms are in the suite `torture`, which ./dev torture runs.
 python = import('python').find_installation('python3')
 sanitized = get_option('b_sanitize') != 'none'
 asan_runtime = sanitized ? run_command(cc, '-print-file-name=libasan.so', check: true).stdout().strip() : ''
-scenario_env = {
+scenario_env = preload_env + {
   'WEFT_BINARY': weft_binary.full_path(),
   'WEFT_NEXT': weft_next.full_path(),
   'WEFT_LIBRARY': test_libweft.full_path(),
-  'WEFT_RECORDER': weft_recorder.full_path(),
-  'WEFT_OTHER_SYSTEM': weft_other_system.full_path(),
   'WEFT_SOURCE': meson.project_source_root(),
   'WEFT_SLOW': sanitized ? '3' : '1',
   'WEFT_PRELOAD': asan_runtime,

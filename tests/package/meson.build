@@ -13,6 +13,13 @@ if installable and meson.can_run_host_binaries()
     },
     depends: [weft_binary, libweft, libweft_static, man_commands, man_api, completion],
     suite: 'package', timeout: 120, protocol: 'tap')
+
+  test('first_run', import('python').find_installation('python3'), args: files('first_run.py'),
+    env: scenario_env + {
+      'WEFT_OPTIMIZATION': get_option('optimization'),
+      'PYTHONPATH': meson.project_source_root() / 'tests/integration',
+    },
+    depends: weft_binary, suite: 'package', timeout: 120, protocol: 'tap')
 endif
 
 # Tests that need npm's registry, root, or a whole minute: ./dev test release.
@@ -26,13 +33,13 @@ if web_found and chromium.found()
 endif
 test('release_prometheus', import('python').find_installation('python3'), args: files('prometheus.py'),
   env: scenario_env + {'PYTHONPATH': meson.project_source_root() / 'tests/integration'},
-  depends: [weft_binary, libweft], suite: 'release', timeout: 120, protocol: 'tap')
+  depends: [weft_binary, test_libweft], suite: 'release', timeout: 120, protocol: 'tap')
 test('release_upgrade', import('python').find_installation('python3'), args: files('upgrade.py'),
   env: scenario_env + {
     'PYTHONPATH': meson.project_source_root() / 'tests/integration',
     'WEFT_RELEASE': meson.project_build_root() / 'last/build/weft',
   },
-  depends: [weft_binary, libweft], suite: ['release', 'upgrade'], timeout: 600, protocol: 'tap')
+  depends: [weft_binary, test_libweft], suite: ['release', 'upgrade'], timeout: 600, protocol: 'tap')
 test('release_helm_shards', import('python').find_installation('python3'), args: files('helm_shards.py'),
   env: scenario_env + {'PYTHONPATH': meson.project_source_root() / 'tests/integration'},
   depends: weft_binary, suite: 'release', timeout: 600, protocol: 'tap')

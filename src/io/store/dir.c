@@ -74,7 +74,7 @@ enum weft_status store_lmdb_dir_lock(int *lock_fd_out, const char *path, char *e
     char text[32];
     int size = snprintf(text, sizeof(text), "%ld\n", (long)getpid());
     if (ftruncate(fd, 0) != 0 || pwrite(fd, text, (size_t)size, 0) != size)
-        (void)ftruncate(fd, 0);
+        (void)!ftruncate(fd, 0); // the pid only serves error messages
     *lock_fd_out = fd;
     return WEFT_OK;
 }

@@ -1,0 +1,116 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""./dev and the build on machines that differ from ours."""
+import contextlib
+import os
+import shutil
+import subprocess
+import tempfile
+from pathlib import Path
+
+from support.network import enter_or_skip
+from support.tap import Skip, run
+
+SOURCE, BINARY = Path(os.environ["WEFT_SOURCE"]), os.environ["WEFT_BINARY"]
+NO_NETWORK = None
+try:
+    enter_or_skip()  # ./dev up uses fixed ports
+except Skip as reason:
+    NO_NETWORK = reason
+
+
+def output(*command, **options):
+    result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False,
+                            **options)
+    assert result.returncode == 0, result.stdout
+    return result.stdout
+
+
+@contextlib.contextmanager
+def other_machine():
+    """Yields an empty folder with a space in its path, and an environment with a dead proxy, no apt and no Node.js."""
+    with tempfile.TemporaryDirectory() as top:
+        folder, tools = Path(top, "my weft"), Path(top, "tools")
+        folder.mkdir()
+        tools.mkdir()
+        for name in os.listdir("/usr/bin"):
+            if not name.startswith(("dpkg", "apt", "sudo", "node", "npm", "meson", "ninja")):
+                (tools / name).symlink_to(f"/usr/bin/{name}")
+        yield folder, {"PATH": str(tools), "HOME": top, "http_proxy": "http://127.0.0.1:1"}
+
+
+def add_tool(env, name, script):
+    path = Path(env["PATH"], name)
+    path.unlink(missing_ok=True)
+    path.write_text(f"#!/bin/sh\n{script}\n", encoding="utf-8")
+    path.chmod(0o755)
+
+
+def up_and_down():
+    """./dev up works without apt and Node.js, behind a proxy, and with a space in the path"""
+    if NO_NETWORK:
+        raise NO_NETWORK
+    output("ip", "link", "set", "lo", "up")
+    with other_machine() as (folder, env):
+        dev = shutil.copy(SOURCE / "dev", folder)
+        (folder / "docs").symlink_to(SOURCE / "docs")
+        add_tool(env, "meson", 'echo "$@" >>build/build.ninja')
+        add_tool(env, "ninja", f'ln -sf "{BINARY}" build/weft')
+        try:
+            said = output(dev, "up", env=env)
+            assert "browser" not in said, said
+            advice = said.split("in your shell:\n")[1].splitlines()[0]
+            assert "welcome" in output("bash", "-ec", advice + "; weft ls $A", env=env)
+            output(dev, "status", env=env)
+        finally:
+            said = output(dev, "down", env=env)
+        assert "stopped" in said, said
+        options = (folder / "build/build.ninja").read_text(encoding="utf-8")
+        assert "werror=true" not in options and "=enabled" not in options, options
+
+
+def old_pids():
+    """./dev down ends neither another program with a node's old pid, nor the node of another checkout"""
+    with other_machine() as (folder, env):
+        dev = shutil.copy(SOURCE / "dev", folder)
+        like_a_node = ["sh", "-c", "read line; exit 0", "build/weft", "serve", "--data", ".weft/2", "--node", "node-2"]
+        with subprocess.Popen(["cat"], stdin=subprocess.PIPE, cwd=folder) as program, \
+                subprocess.Popen(like_a_node, stdin=subprocess.PIPE, cwd="/") as node:
+            (folder / ".weft").mkdir()
+            for number, pid in enumerate((program.pid, node.pid, ""), 1):
+                (folder / f".weft/{number}.pid").write_text(f"{pid}\n", encoding="ascii")
+            assert output(dev, "down", env=env) == "nothing was running\n"
+        assert (program.returncode, node.returncode) == (0, 0)
+
+
+def left_out():
+    """without Criterion and Node.js, meson setup succeeds and says what it leaves out"""
+    with other_machine() as (folder, env):
+        add_tool(env, "pkg-config", 'case "$*" in *criterion*) exit 1; esac; exec /usr/bin/pkg-config "$@"')
+        add_tool(env, "ninja", f'exec "{shutil.which("ninja")}" "$@"')
+        said = output(shutil.which("meson"), "setup", folder, SOURCE, env=env)
+        lines = [line for line in said.splitlines() if "left out" in line]
+        assert all(any(name in line for line in lines) for name in ("Criterion", "Node.js")), said
+
+
+def tarball_in_a_repository():
+    """a tarball inside another repository does not take its version from that repository"""
+    with other_machine() as (folder, env):
+        output("sh", "-c", "git init && git -c user.name=Ada -c user.email=ada@example.org commit --allow-empty -m x",
+               cwd=folder.parent, env=env)
+        for top, is_checkout in ((folder, False), (folder.parent, True)):
+            (top / "src/tools").mkdir(parents=True)
+            version = output(shutil.copy(SOURCE / "src/tools/version.sh", top / "src/tools"), "1.2.3", env=env)
+            assert version.startswith("1.2.3~dev.1+g" if is_checkout else "1.2.3\n"), version
+
+
+def hardened():
+    """an optimised program has _FORTIFY_SOURCE and full RELRO"""
+    if os.environ["WEFT_OPTIMIZATION"] not in ("2", "3", "s"):
+        raise Skip("this build is not optimised")
+    said = output("readelf", "--wide", "--program-headers", "--dynamic", "--dyn-syms", BINARY)
+    for word in ("GNU_RELRO", "BIND_NOW", "printf_chk"):
+        assert word in said, word
+
+
+run(up_and_down, old_pids, left_out, tarball_in_a_repository, hardened)
