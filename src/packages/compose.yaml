@@ -1,25 +1,27 @@
-# Three weft nodes on one machine, to try out a cluster:
+# Builds weft and starts three nodes on one machine, to try out a cluster. In this folder, run:
 #
-#   docker load --input weft-VERSION-amd64-oci.tar
-#   (umask 077; openssl rand -hex 32 >cluster.key); sudo chown 10001 cluster.key
-#   docker compose up --detach
+#   docker compose up
 #
 # Then open http://localhost:9338, 9348 and 9358. Only this machine can reach them, so they have no access control.
 x-node: &node
-  image: weft
+  build: &build {context: ../.., dockerfile: src/packages/Dockerfile}
   restart: unless-stopped
   stop_grace_period: 15s
-  secrets: [cluster_key]
+  depends_on: {key: {condition: service_completed_successfully}}
 
 x-settings: &settings
-  WEFT_CLUSTER_KEY_FILE: /run/secrets/cluster_key
+  WEFT_CLUSTER_KEY_FILE: /keys/cluster
   WEFT_INSECURE: "true"
 
 services:
+  key: # creates the key that the nodes share, once
+    build: *build
+    volumes: ["keys:/keys"]
+    entrypoint: [sh, -c, "umask 077; test -s /keys/cluster || openssl rand -hex 32 >/keys/cluster"]
   node-1:
     <<: *node
     ports: ["127.0.0.1:9338:9338"]
-    volumes: ["node-1:/data"]
+    volumes: ["node-1:/data", "keys:/keys:ro"]
     environment:
       <<: *settings
       WEFT_NODE: node-1
@@ -28,7 +30,7 @@ services:
   node-2:
     <<: *node
     ports: ["127.0.0.1:9348:9338"]
-    volumes: ["node-2:/data"]
+    volumes: ["node-2:/data", "keys:/keys:ro"]
     environment:
       <<: *settings
       WEFT_NODE: node-2
@@ -38,7 +40,7 @@ services:
   node-3:
     <<: *node
     ports: ["127.0.0.1:9358:9338"]
-    volumes: ["node-3:/data"]
+    volumes: ["node-3:/data", "keys:/keys:ro"]
     environment:
       <<: *settings
       WEFT_NODE: node-3
@@ -47,10 +49,7 @@ services:
       WEFT_PUBLIC_URL: http://localhost:9358
 
 volumes:
+  keys:
   node-1:
   node-2:
   node-3:
-
-secrets:
-  cluster_key:
-    file: ./cluster.key
