@@ -220,6 +220,7 @@ struct request_params {
     bool head;           // only the size of the body is needed
     bool trusted;        // from the control socket: may do everything
     bool json;           // the body is a msgpack array that io made from JSON; see codec/wire.h
+    bool plain_only;     // the body of a PUT is some other JSON, which must not replace rich text
 };
 
 struct node_event {

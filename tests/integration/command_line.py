@@ -74,6 +74,39 @@ def default_address():
         expect(weft("put", "./mistyped", "a", stdin=b"", env=env, check=False).returncode, 4, "a mistyped directory")
         expect(weft("rm", other.url, env=env, check=False).returncode, 2, "a missing name")
         expect(weft("cat", "a", check=False).returncode, 2, "without WEFT_URL")
+        for words in (("ls",), ("cat", "a"), ("put", "a", file), ("recovery", "ls", "a")):
+            expect(b"WEFT_URL" in weft(*words, check=False).stderr, True, f"the advice for {words}")
+        expect(b"WEFT_URL" in weft("cat", other.url, check=False).stderr, False, "advice that would not help")
+
+
+def missing_token():
+    """a command that needs a token, or a better one, says where to put it"""
+    with Cluster(1) as cluster:
+        node = cluster[0]
+        node.env["WEFT_PUBLIC_URL"] = "https://docs.example.org"
+        node.start()
+        for env in ({}, {"WEFT_TOKEN": "mistyped"}):
+            for words in (("ls", node.url), ("put", node.url, "a"), ("watch", node.url, "a"),
+                          ("verify", "--all", "--nodes", f"{node.url},{node.data}"),
+                          ("sync", node.url, os.path.join(cluster.folder, "files"))):
+                error = weft(*words, stdin=b"text", env=env, check=False).stderr
+                expect(b"WEFT_TOKEN" in error, True, f"{words}: {error}")
+
+
+def empty_input():
+    """empty input creates a document, but empties one only with --allow-empty"""
+    with Cluster(1) as cluster:
+        node = cluster.start()[0]
+        for name in ("text", "markdown"):
+            for text in (b"", b"", b"Our work"):
+                weft("put", node.url, name, "--format", name, stdin=text)
+            for words, text in (((), b""), ((), b"\n"), ((os.devnull,), b""), (("--format", name), b" \r\n")):
+                result = weft("put", node.url, name, *words, stdin=text, check=False)
+                expect((result.returncode, b"--allow-empty" in result.stderr), (2, True), result.stderr)
+            weft("put", node.url, name, "--create", stdin=b"", check=False)
+            expect(node.text(name).strip(), "Our work", name)
+            weft("put", node.url, name, "--allow-empty", stdin=b"")
+            expect(node.text(name).strip(), "", name)
 
 
 def questions():
@@ -115,4 +148,4 @@ def fewer_copies():
             expect((result.returncode, "[y/N]" in result.stderr), (0, shard == "b"), result.stderr)
 
 
-run(short_flags, no_dangerous_guess, default_address, questions, fewer_copies)
+run(short_flags, no_dangerous_guess, default_address, missing_token, empty_input, questions, fewer_copies)

@@ -335,6 +335,24 @@ def plain_documents_stay_plain():
         equal(call(node, "PUT", "file", "", "<p>x</p>", Content_Type=HTML)[0], 415, "HTML into a rich document")
 
 
+def json_does_not_become_the_text():
+    """a rich document is never replaced by the source of its JSON, while a plain one stores any JSON"""
+    with Cluster(1) as cluster:
+        node = cluster.start()[0]
+        weft("put", node.url, "rich", "--format", "markdown", stdin=b"Call **Ada**")
+        source = weft("cat", node.url, "rich", "--format", "json").stdout
+        base = node.get("/v1/docs/rich").getheader("X-Weft-Version")
+        for kind in ("application/json", "Application/JSON ; charset=utf-8", "application/ld+json"):
+            for query in ("", f"?base={base}"):
+                response = node.request("PUT", "/v1/docs/rich" + query, source, {"Content-Type": kind})
+                equal((response.status, JSON.encode() in response.body), (415, True), kind + query)
+            equal(node.request("PUT", "/v1/docs/plain", source, {"Content-Type": kind}).status // 100, 2, kind)
+        equal((node.text("rich"), node.text("plain")), ("\nCall Ada", source.decode()), "the texts")
+        indented = json.dumps(json.loads(source), indent=2).replace("Ada", "Ben") + "\n"
+        weft("put", node.url, "rich", stdin=indented.encode())
+        equal(node.text("rich"), "\nCall Ben", "after JSON with another layout")
+
+
 def each_format_has_an_etag():
     """If-None-Match compares the format, too; If-Match takes the tag of any format, also from a proxy"""
     with Cluster(1).start() as (node,):
@@ -534,4 +552,5 @@ run(the_page_begins_with_html, open_suggestions_count_as_rejected, markdown_come
     markdown_survives_other_nodes_and_the_command_line, commands_show_notes,
     markdown_changes_only_what_it_can_express, small_changes_of_markdown_stay_small, written_markdown_means_the_same,
     plain_documents_stay_plain, each_format_has_an_etag, comments_and_data_work_in_plain_documents,
+    json_does_not_become_the_text,
     scripts_are_harmless, expensive_markdown_is_refused, large_trees_are_refused, examples_of_the_specification)

@@ -133,7 +133,7 @@ def after_an_accident():
             weft("put", node.url, name, stdin=f"the {name} one".encode())
         before = words(next_second())
         weft("put", node.url, "changed", stdin=b"rubbish")
-        weft("put", node.url, "emptied", stdin=b"")
+        weft("put", node.url, "emptied", "--allow-empty", stdin=b"")
         weft("put", node.url, "new", stdin=b"new")
         weft("put", node.url, "brief", stdin=b"created and deleted since then")
         weft("put", node.url, "second", stdin=b"first try")

@@ -431,11 +431,22 @@ static void read_patch(struct http_params_reader *reader)
     }
 }
 
+/// Returns whether a media type is application/json, or a relative such as application/ld+json.
+static bool is_json(struct span type)
+{
+    struct span name = http_trim(span_split(&type, ';'));
+    size_t size = strlen("json");
+    return name.size > size &&
+           http_field_has((struct span){name.data + name.size - size, size}, "json");
+}
+
 /// Checks the body of a PUT. With a type that is no format, it is plain text.
 static void read_text(struct http_params_reader *reader)
 {
     struct request_params *params = &reader->params;
-    enum doc_format format = format_of(reader->head->fields[HTTP_CONTENT_TYPE]);
+    struct span type = reader->head->fields[HTTP_CONTENT_TYPE];
+    enum doc_format format = format_of(type);
+    params->plain_only = format == DOC_FORMAT_COUNT && is_json(type);
     params->format = format == DOC_FORMAT_COUNT ? DOC_FORMAT_TEXT : format;
     if (!utf8_is_valid(params->body))
         fail(reader, 400, WIRE_BAD_REQUEST, "the text must be UTF-8");

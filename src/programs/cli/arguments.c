@@ -233,9 +233,12 @@ static int take_words(struct arguments *arguments, int count, char **words)
 {
     const struct command *command = arguments->command;
     const char *url = default_url(command, count, words);
+    bool lacks_url =
+        !url && strncmp(command->arguments, "URL", 3) == 0 && (count == 0 || !is_place(words[0]));
     assert(command->positional_max <= ARGUMENTS_WORDS_MAX);
     if (count + (url != NULL) < command->positional_min)
-        return print_error(EXIT_USAGE, "usage: weft %s %s", command->name, command->arguments);
+        return print_error(EXIT_USAGE, "usage: weft %s %s%s", command->name, command->arguments,
+                           lacks_url ? "; to leave out the URL, set WEFT_URL" : "");
     if (count > command->positional_max)
         return print_error(EXIT_USAGE, "unexpected argument \"%.80s\"; usage: weft %s %s",
                            words[command->positional_max], command->name, command->arguments);

@@ -78,11 +78,12 @@ bool sync_call(struct sync *sync, struct remote *remote, const struct remote_req
 void sync_report_refusal(struct sync *sync, const struct remote *remote, const char *subject)
 {
     char detail[REMOTE_DETAIL_BYTES];
-    char message[240];
+    char message[320];
     long status = remote->status;
     remote_problem(detail, remote, "detail");
-    snprintf(message, sizeof(message), "not synced: %ld %s", status,
-             detail[0] != '\0' ? detail : "from something that is not a weft node");
+    snprintf(message, sizeof(message), "not synced: %ld %s%s", status,
+             detail[0] != '\0' ? detail : "from something that is not a weft node",
+             status == 401 ? "; " REMOTE_TOKEN_HELP : "");
     sync_report(sync, status >= 502 && status <= 504 ? EXIT_UNREACHABLE : EXIT_REFUSED, subject,
                 message);
     if (status == 401)

@@ -38,6 +38,11 @@ enum weft_status request_change_text(struct node *node, const struct request_par
     bool rich = false;
     if (status || (status = weft_rich_is_rich(&rich, doc)))
         return status;
+    if (rich && params->plain_only) {
+        node->requests.outcome.problem =
+            "this document has rich text; send its JSON as application/vnd.weft.rich+json";
+        return WEFT_UNSUPPORTED;
+    }
     if (params->json)
         status = request_apply_patch(node, params, doc);
     else if (params->base.size > 0)

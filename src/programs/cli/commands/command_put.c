@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/json_scan.h"
 #include "base/spans.h"
 #include "programs/cli/arguments.h"
 #include "programs/cli/source/remote.h"
@@ -66,7 +67,10 @@ static int guess_format(enum doc_format *format_out, struct remote *remote, cons
         if (code != EXIT_FINE || remote->status != 200 ||
             begins_with_break != (format == DOC_FORMAT_TEXT))
             return code;
-        size_t common = count_common(file, saved);
+        // Tools such as jq lay JSON out anew, so it may resemble nothing.
+        bool is_json = format == DOC_FORMAT_RICH_JSON && span_begins(file, span_of_text("{")) &&
+                       json_scan_is_valid(file, JSON_SCAN_DEPTH_MAX);
+        size_t common = is_json ? SIZE_MAX : count_common(file, saved);
         if (format == DOC_FORMAT_TEXT ||
             (common > most && !span_begins(file, span_of_text("\n")))) {
             most = common;
@@ -74,6 +78,28 @@ static int guess_format(enum doc_format *format_out, struct remote *remote, cons
         }
     }
     return EXIT_FINE;
+}
+
+static bool is_blank(struct span text)
+{
+    return json_scan_trim(text).size == 0;
+}
+
+/// Refuses to empty a document. Input is mostly empty by accident: under cron, or because the
+/// command before it in a pipe has failed.
+static int check_emptying(struct remote *remote, const char *name)
+{
+    struct remote_request request = {.path = {"/v1/docs/", name}, .accept = "text/plain"};
+    int code = remote_call(remote, &request);
+    if (code != EXIT_FINE || remote->status == 404)
+        return code;
+    if (remote->status != 200)
+        return remote_refusal(remote, &request);
+    if (is_blank(span_of_buffer(&remote->body)))
+        return EXIT_FINE;
+    return print_error(
+        EXIT_USAGE,
+        "the input is empty, so \"%.200s\" was not changed; to empty it, add --allow-empty", name);
 }
 
 static int put(const struct arguments *arguments, struct remote *remote,
@@ -125,6 +151,9 @@ static int run_put(const struct arguments *arguments)
     code = remote_init(&remote, arguments_word(arguments, 0));
     if (code == EXIT_FINE)
         code = read_file(&text, arguments_word(arguments, 2));
+    if (code == EXIT_FINE && is_blank(span_of_buffer(&text)) &&
+        !arguments_has(arguments, "allow-empty") && !arguments_has(arguments, "create"))
+        code = check_emptying(&remote, arguments_word(arguments, 1));
     if (code == EXIT_FINE)
         code = put(arguments, &remote, &text, replicas);
     remote_finish(&remote);
@@ -136,6 +165,7 @@ static const struct command_option put_options[] = {
     {"format", 'f', "FORMAT", "text, markdown or json; the last two make it a rich document"},
     {"create", '\0', NULL, "only if the document does not exist; safe to repeat"},
     {"if-match", '\0', "DIGEST", "only if the document still has this digest"},
+    {"allow-empty", '\0', NULL, "let empty input delete all of the document's text"},
     {"author", 'a', "NAME", "who makes the edit, as shown by weft blame and weft log"},
     {"replicas", 'r', "N", "wait until N disks have it; exit code 1 if that takes over 10 s"},
     {.name = NULL},

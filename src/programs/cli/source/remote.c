@@ -24,8 +24,7 @@ static int find_socket(struct remote *remote, const char *directory)
     snprintf(remote->base, sizeof(remote->base), "%.200s", directory);
     if (!local_path(remote->socket, &remote->directory_fd, directory, "control") ||
         access(directory, F_OK) != 0)
-        return print_error(EXIT_REFUSED, "%s: %s; a node's URL begins with http://", remote->base,
-                           strerror(errno));
+        return print_error(EXIT_REFUSED, "%s: %s; " REMOTE_URL_HELP, remote->base, strerror(errno));
     bool is_missing = access(remote->socket, F_OK) != 0;
     if (is_missing && errno == ENOTDIR)
         return print_error(EXIT_USAGE, "%s is a file, but this command needs a running node",
@@ -435,14 +434,18 @@ int remote_refusal(const struct remote *remote, const struct remote_request *req
                            where, subject, detail);
     if ((status == 401 || status == 403) && remote->socket[0] != '\0' && strstr(where, "://") &&
         credential().size == 0)
-        return print_error(EXIT_REFUSED,
-                           "%s: ask the shard at %s; use one of its data directories, or --token",
-                           subject, where);
+        return print_error(
+            EXIT_REFUSED,
+            "%s: ask the shard at %s; use one of its data directories, WEFT_TOKEN or --token",
+            subject, where);
     int code = remote_is(remote, 503, "quarantined") ? EXIT_DAMAGED // only this document is
                : status >= 502 && status <= 504      ? EXIT_UNREACHABLE
                                                      : EXIT_REFUSED;
-    return print_error(code, "%s: %s: %ld %s%s%s", where, subject, status, reason,
-                       detail[0] != '\0' ? ": " : "", detail);
+    bool needs_token =
+        status == 401 || (status == 403 && credential().size == 0 && remote->socket[0] == '\0');
+    return print_error(code, "%s: %s: %ld %s%s%s%s", where, subject, status, reason,
+                       detail[0] != '\0' ? ": " : "", detail,
+                       needs_token ? "; " REMOTE_TOKEN_HELP : "");
 }
 
 int remote_expect(struct remote *remote, const struct remote_request *request)

@@ -25,6 +25,8 @@
 #define REMOTE_DETAIL_BYTES 200
 #define REMOTE_FILE_TYPE "application/gzip" // of a response that goes into a file
 #define REMOTE_STALL_S 30L                  // without any data of an answer
+#define REMOTE_URL_HELP "a node's URL begins with http://, and comes first or from WEFT_URL"
+#define REMOTE_TOKEN_HELP "give a valid link or token in WEFT_TOKEN, or with --token FILE"
 
 /// A node, and a connection that is kept between requests. It uses the clients' port, or the
 /// control socket in the node's data directory, where everything is allowed.

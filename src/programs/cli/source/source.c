@@ -66,8 +66,7 @@ int source_open(struct source *source, const char *text)
         return remote_init(&source->remote, text);
     }
     if (is_stdin ? fstat(STDIN_FILENO, &info) : stat(text, &info))
-        return print_error(EXIT_REFUSED, "%s: %s; a node's URL begins with http://", text,
-                           strerror(errno));
+        return print_error(EXIT_REFUSED, "%s: %s; " REMOTE_URL_HELP, text, strerror(errno));
     if (S_ISDIR(info.st_mode))
         return source_dir_open(source);
     if (S_ISCHR(info.st_mode)) // such as a terminal
