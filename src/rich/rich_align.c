@@ -5,6 +5,7 @@
 // further pass asks for less, in the gaps that are left. The last gaps are compared by words.
 #include "rich/rich_align.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #include "doc/diff/diff.h"
@@ -63,6 +64,7 @@ static enum weft_status label_cells(struct label *labels, const struct weft_rich
     for (int pass = 0; pass < 2; pass++) {
         uint32_t above = 0;
         for (uint32_t row = table + 1; row < end; row = rich_tree_at(tree, row)->end) {
+            assert(rich_tree_at(tree, row)->shape == WEFT_SHAPE_ROW); // a tree allows nothing else
             uint32_t name = 0;
             uint32_t left = 0;
             for (uint32_t cell = row + 1, x = 0; cell < rich_tree_at(tree, row)->end;
@@ -83,6 +85,7 @@ static enum weft_status label_nodes(struct label *labels, const struct rich_alig
 {
     for (uint32_t i = 1; i < rich_tree_count(side->tree); i++) {
         const struct rich_tree_node *node = rich_tree_at(side->tree, i);
+        assert(node->parent < i); // so it has its label already
         uint32_t *parts = labels[i].parts;
         for (int part = 0; part < PARTS; part++)
             parts[part] += labels[node->parent].parts[part];
@@ -128,6 +131,7 @@ static enum weft_status read_lines(struct lines *lines, const struct rich_align_
 static struct span text_of(const struct lines *lines, int32_t first, int32_t end)
 {
     const struct label *labels = (const void *)lines->labels.data;
+    assert(first >= 0 && first <= end);
     size_t from = first < lines->count ? labels[first].position : lines->text.size;
     size_t to = end < lines->count ? labels[end].position : lines->text.size;
     return (struct span){lines->text.data + from, to - from};

@@ -2,6 +2,8 @@
 // Reads notes from the operation log into the index, and finds out which of them are in force.
 #include "rich/rich_index.h"
 
+#include <assert.h>
+
 #include "base/endian.h"
 #include "base/hex.h"
 #include "base/json_scan.h"
@@ -17,6 +19,7 @@ static uint32_t agent_of(uint64_t atom)
 
 static const struct op *row_of(struct rga *rga, uint64_t atom)
 {
+    assert(atom < RICH_NOTHING); // names that a document lacks were resolved to RICH_NOTHING
     return oplog_at(&rga->log, oplog_find(&rga->log, agent_of(atom), (uint32_t)atom));
 }
 
@@ -154,6 +157,7 @@ static bool is_by_author(struct rich_index *index, const struct rich_note *set)
 static void offer(struct rich_index *index, struct rich_register *reg, uint32_t pair)
 {
     const struct rich_note *note = rich_note_at(index, rich_pair_at(index, pair)->note);
+    assert(note->form == WEFT_NOTE_NEW || note->form == WEFT_NOTE_SET);
     if ((!note->cancelled || note->permanent) &&
         (reg->winner == RICH_NONE || rich_index_wins(index, pair, reg->winner)) &&
         (!reg->personal || note->form == WEFT_NOTE_NEW || is_by_author(index, note)))
@@ -283,6 +287,7 @@ static bool link_pair(struct rich_index *index, uint64_t subject, uint32_t at)
         ordmap_put(&index->by_key, key, pair->reg);
     }
     struct rich_register *reg = pool_at(&index->registers, pair->reg);
+    assert(reg->newest == RICH_NONE || reg->newest < at); // so the list of older pairs ends
     pair->older = reg->newest;
     const struct rich_note *note = rich_note_at(index, pair->note);
     reg->newest = at;
@@ -348,11 +353,13 @@ static void cover(struct rich_index *index, struct rich_range range)
 static void toggle(struct rich_index *index, uint32_t at)
 {
     struct rich_note *note = rich_note_at(index, at);
+    assert(!note->comment && note->form != WEFT_NOTE_NEW); // no CANCEL affects these
     note->cancelled = !note->cancelled;
     if (note->form == WEFT_NOTE_CANCEL) {
         lower_floor(index, note);
         return;
     }
+    assert(!note->cancelled || index->formatting > 0 || !is_formatting(index, note));
     note->toggled = true;
     if (at < index->first_toggled)
         index->first_toggled = at;
@@ -360,6 +367,7 @@ static void toggle(struct rich_index *index, uint32_t at)
         index->formatting += note->cancelled ? UINT32_MAX : 1;
     for (uint32_t i = 0; note->form == WEFT_NOTE_SET && i < note->pair_count; i++) {
         uint32_t reg = rich_pair_at(index, note->first_pair + i)->reg;
+        assert(reg != RICH_NONE); // only comments have pairs that do not count
         ((struct rich_register *)pool_at(&index->registers, reg))->stale = true;
     }
 }
@@ -429,6 +437,7 @@ static bool read_names(struct reading *reading, struct names_reader *names)
 
 static struct run_name *name_at(const struct reading *reading, size_t at)
 {
+    assert(at < reading->names.size / sizeof(struct run_name)); // the reader refuses others
     return (struct run_name *)(void *)reading->names.data + at;
 }
 
@@ -455,6 +464,7 @@ static bool add_string(struct reading *reading, struct notes_string string)
 
 static struct run_string *string_at(const struct reading *reading, uint32_t at)
 {
+    assert(at - NOTES_TABLE_COUNT < reading->strings.size / sizeof(struct run_string));
     return (struct run_string *)(void *)reading->strings.data + (at - NOTES_TABLE_COUNT);
 }
 
@@ -612,6 +622,7 @@ static bool comment_accepts(struct rich_index *index, const struct rich_note *no
 static bool link_values(struct rich_index *index, uint32_t at)
 {
     struct rich_note *note = rich_note_at(index, at);
+    assert(note->form != WEFT_NOTE_CANCEL); // its ranges take the place of the pairs
     uint64_t subject = note->form == WEFT_NOTE_NEW ? note->atom : note->refs[0];
     const struct rich_pair *gone = rich_index_note_pair(index, at, NOTES_GONE, WEFT_RICH_JSON);
     note->permanent = gone && is_element(index->rga, subject) &&

@@ -197,6 +197,8 @@ static void append(struct weft_rich_tree *tree, struct rich_tree_node node, stru
 {
     uint32_t count = rich_tree_count(tree);
     struct rich_tree_node *last = count > 0 ? rich_tree_at(tree, count - 1) : NULL;
+    assert(count == 0 ? node.kind == WEFT_NODE_ROOT : node.parent < count); // parents come first
+    assert(text.size <= tree->text.capacity - tree->text.size);
     node.start = (uint32_t)tree->text.size;
     node.size = (uint32_t)text.size;
     if (text.size > 0)
@@ -238,6 +240,7 @@ static enum weft_status add_checked(struct weft_rich_tree *tree, const struct ri
         weft_buffer_reserve(&tree->text, text.size + 1) != WEFT_OK)
         return WEFT_NO_MEMORY;
     if (tree->filler && node->parent == rich_tree_count(tree) - 2) {
+        assert(rich_tree_at(tree, node->parent + 1)->kind == WEFT_NODE_LINE);
         tree->nodes.size -= sizeof(*node);
         tree->text.size--;
     }
@@ -355,6 +358,7 @@ uint32_t rich_tree_find(const struct weft_rich_tree *tree, size_t position)
         else
             high = middle;
     }
+    assert(position - rich_tree_at(tree, low)->start < rich_tree_at(tree, low)->size); // no gaps
     return low;
 }
 

@@ -2,6 +2,8 @@
 // Collects notes into runs, and adds them to a document.
 #include "rich/rich_writer.h"
 
+#include <assert.h>
+
 #include <weft/history.h>
 
 #include "base/json_scan.h"
@@ -73,6 +75,7 @@ void weft_rich_writer_destroy(struct weft_rich_writer *writer)
 
 static const struct sealed *run_at(const struct weft_rich_writer *writer, size_t at)
 {
+    assert(at < writer->runs.size / sizeof(struct sealed));
     return (const struct sealed *)(const void *)writer->runs.data + at;
 }
 
@@ -99,6 +102,7 @@ static struct weft_run run_of(const struct weft_rich_writer *writer, const struc
 static enum weft_status seal(struct weft_rich_writer *writer)
 {
     const struct rga *rga = doc_rga(writer->doc);
+    assert(writer->open.count > 0); // no run is empty
     struct sealed sealed = {
         .id = writer->open.run,
         .first = writer->count - writer->open.count,
@@ -133,6 +137,7 @@ static void settle_id(const struct weft_rich_writer *writer, struct weft_id *id)
     const struct sealed *sealed = run_at(writer, run_count(writer) - 1);
     while (sealed->first > number)
         sealed--;
+    assert(number - sealed->first < sealed->count); // the runs number the notes without gaps
     *id = (struct weft_id){sealed->id.agent, number - sealed->first};
 }
 
@@ -375,6 +380,7 @@ static enum weft_status apply(const struct weft_rich_writer *writer)
 {
     struct rga *rga = doc_rga(writer->doc);
     struct weft_apply_result result = {0};
+    assert(writer->open.count == 0 && rga->log.atoms == writer->atoms); // so the ids are still free
     uint64_t lamport = rga->lamport;
     for (size_t i = 0; i < run_count(writer); i++) {
         struct weft_run run = run_of(writer, run_at(writer, i), lamport);

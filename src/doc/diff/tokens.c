@@ -2,6 +2,8 @@
 // Implements doc/diff/tokens.h. A token is a line or a word.
 #include "doc/diff/tokens.h"
 
+#include <assert.h>
+
 #include "doc/diff/diff.h"
 #include "doc/diff/words.h"
 
@@ -54,6 +56,7 @@ static enum weft_status split(struct list *list, const struct tokens_texts *text
                         : next_line(list->text, at, texts->breaks_lead);
         if (by_words && !words_is_at(list->text, (size_t)at))
             continue;
+        assert(next > at);
         struct span text = tokens_part(list->text, at, next);
         struct token token = {at, next, hash_of(text), by_words || words_any(text), true};
         if (list->count++ == TOKENS_MAX)
@@ -164,6 +167,7 @@ static enum weft_status match(struct list *old, struct list *new, int64_t *work)
     for (int32_t i = 0, j = 0; status == WEFT_OK && (i = skip_changed(old, i)) < old->count;
          i++, j++) {
         j = skip_changed(new, j);
+        assert(j < new->count); // both texts keep the same number of tokens
         old->all[i].is_changed = new->all[j].is_changed = !is_same(old, i, new, j);
     }
     return status;
@@ -319,6 +323,7 @@ static enum weft_status add_gaps(struct weft_buffer *out, const struct tokens_te
         i = skip_changed(&lists[0], i);
         j = skip_changed(&lists[1], j);
         bool is_last = i == lists[0].count;
+        assert(is_last || j < lists[1].count); // sliding has not changed that number
         gap.old_end = is_last ? all.old_end : lists[0].all[i].start;
         gap.new_end = is_last ? all.new_end : lists[1].all[j].start;
         if (!span_equal(tokens_part(texts->old_text, gap.old_start, gap.old_end),

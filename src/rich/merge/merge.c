@@ -3,6 +3,8 @@
 // each other: first the edits of lines, and then those of the words in each such group.
 #include "rich/merge/merge.h"
 
+#include <assert.h>
+
 #include "base/spans.h"
 #include "doc/diff/tokens.h"
 #include "doc/diff/words.h"
@@ -76,6 +78,7 @@ static void put_twin(struct merger *merger, struct part part, int32_t twin)
 {
     struct merge *result = merger->result;
     struct span text = text_of(merger, part);
+    assert(part.start <= part.end); // the result never goes back in a side's text
     struct merge_piece piece = {(int32_t)result->text.size, (int32_t)text.size, part.side,
                                 part.start, twin};
     if (text.size > 0)
@@ -120,6 +123,7 @@ static enum weft_status separate_words(struct merge *result)
         return WEFT_NO_MEMORY;
     for (size_t i = 0; i <= count && count > 0; i++) {
         size_t at = i < count ? (size_t)pieces[i].at : result->text.size;
+        assert(copied <= at && at <= result->text.size); // pieces are in the order of the result
         memcpy(text.data + text.size, result->text.data + copied, at - copied);
         text.size += at - copied;
         copied = at;
@@ -176,6 +180,7 @@ static enum merge_side first_of(const struct merger *merger, const struct part p
 /// Writes two different insertions, whole and apart.
 static void put_both(struct merger *merger, struct part first, struct part second)
 {
+    assert(first.side != second.side);
     struct span a = text_of(merger, first);
     struct span b = text_of(merger, second);
     bool has_words = words_any(a) && words_any(b);
@@ -378,6 +383,7 @@ static bool put_insertions(struct merger *merger, struct edits edits[MERGE_SIDES
         bool local_fits = local && (!remote || local->old_end <= remote->old_start);
         bool remote_fits = remote && (!local || remote->old_end <= local->old_start);
         if (local_fits == remote_fits) {
+            assert(local && remote); // an edit without a counterpart always fits
             struct part parts[] = {inserted_by(local, MERGE_LOCAL),
                                    inserted_by(remote, MERGE_REMOTE)};
             uint32_t conflicts = merger->result->conflicts;
@@ -494,6 +500,7 @@ static bool next_group(struct group *group, const struct weft_buffer edits[MERGE
     }
     if (!last)
         return false;
+    assert(has_edits(group, MERGE_LOCAL) || has_edits(group, MERGE_REMOTE)); // so grouping ends
     group->end = last->old_end;
     for (enum merge_side side = 0; side < MERGE_SIDES; side++)
         group->parts[side].end = group->end + shift[side];

@@ -2,6 +2,8 @@
 // Implements rich/merge/merge_doc.h. All positions are in bytes.
 #include "rich/merge/merge_doc.h"
 
+#include <assert.h>
+
 #include <weft/history.h>
 #include <weft/rich.h>
 
@@ -240,6 +242,7 @@ static int32_t find_piece(const struct version *version, int32_t position, int32
     const struct match *match = match_at(&version->matches, index);
     int32_t offset = position - match->from;
     int32_t left = offset < 0 ? -offset : match->size - offset;
+    assert(left > 0); // so a walk from piece to piece ends
     *size = left < *size ? left : *size;
     return offset < 0 ? INT32_MAX : match->at + offset;
 }
