@@ -243,13 +243,13 @@ static bool find_lines(struct diff_lines *lines, const struct weft_allocator *al
     return found;
 }
 
-/// Moves the border of a gap in front of the line break, if that begins the next line as in rich
-/// text, or if find_lines() has added it.
+/// Moves the border of a gap in front of the line break, which begins the next line in rich text,
+/// or was added by find_lines().
 static void place_border(int32_t *old_at, int32_t *new_at, struct span old_text,
-                         struct span new_text, bool rich)
+                         struct span new_text)
 {
     bool is_past_end = (size_t)*old_at > old_text.size || (size_t)*new_at > new_text.size;
-    if (is_past_end || (rich && *old_at > 0 && *new_at > 0)) {
+    if (is_past_end || (*old_at > 0 && *new_at > 0)) {
         --*old_at;
         --*new_at;
     }
@@ -258,15 +258,15 @@ static void place_border(int32_t *old_at, int32_t *new_at, struct span old_text,
 /// Appends the edits for all gaps, unless that takes too much work.
 /// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY.
 static enum weft_status diff_gaps(struct weft_buffer *edits, struct diff_lines *lines,
-                                  struct span old_text, struct span new_text, bool rich)
+                                  struct span old_text, struct span new_text)
 {
     struct weft_buffer part;
     enum weft_status status = WEFT_OK;
     uint64_t work = 0;
     weft_buffer_init(&part, &edits->allocator);
     for (struct diff_box gap; status == WEFT_OK && diff_lines_next(lines, &gap);) {
-        place_border(&gap.old_start, &gap.new_start, old_text, new_text, rich);
-        place_border(&gap.old_end, &gap.new_end, old_text, new_text, rich);
+        place_border(&gap.old_start, &gap.new_start, old_text, new_text);
+        place_border(&gap.old_end, &gap.new_end, old_text, new_text);
         struct span old = {old_text.data + gap.old_start, (size_t)(gap.old_end - gap.old_start)};
         struct span new = {new_text.data + gap.new_start, (size_t)(gap.new_end - gap.new_start)};
         if (span_equal(old, new))
@@ -274,7 +274,7 @@ static enum weft_status diff_gaps(struct weft_buffer *edits, struct diff_lines *
         uint64_t size = old.size > 0 && new.size > 0 ? old.size + new.size : 0;
         work += size * size < GAP_WORK_MAX ? size * size : GAP_WORK_MAX;
         part.size = 0;
-        status = work > GAPS_WORK_MAX ? WEFT_LIMIT : run(&part, old, new, rich);
+        status = work > GAPS_WORK_MAX ? WEFT_LIMIT : run(&part, old, new, true);
         if (status == WEFT_OK)
             status = weft_buffer_append(edits, part.data, part.size);
     }
@@ -291,19 +291,19 @@ static size_t count_deleted(const struct weft_buffer *edits)
     return size;
 }
 
-static enum weft_status run_by_lines(struct weft_buffer *edits, struct span old_text,
-                                     struct span new_text, bool rich)
+enum weft_status diff_words_rich(struct weft_buffer *edits, struct span old_text,
+                                 struct span new_text)
 {
     struct diff_lines lines = {0};
     struct weft_buffer by_lines;
-    enum weft_status status = run(edits, old_text, new_text, rich);
+    enum weft_status status = run(edits, old_text, new_text, true);
     if (status || edits->size == 0 || old_text.size == 0 || new_text.size == 0 ||
         old_text.size + new_text.size > BY_LINES_BYTES_MAX)
         return status;
     if (!find_lines(&lines, &edits->allocator, old_text, new_text))
         return WEFT_NO_MEMORY;
     weft_buffer_init(&by_lines, &edits->allocator);
-    status = diff_gaps(&by_lines, &lines, old_text, new_text, rich);
+    status = diff_gaps(&by_lines, &lines, old_text, new_text);
     // A short line that has moved is no reason to write the long ones around it again.
     if (status == WEFT_OK && by_lines.size > 0 &&
         count_deleted(&by_lines) <= 2 * count_deleted(edits) + CHANCE_MAX) {
@@ -313,16 +313,4 @@ static enum weft_status run_by_lines(struct weft_buffer *edits, struct span old_
     weft_buffer_finish(&by_lines);
     diff_lines_finish(&lines, &edits->allocator);
     return status == WEFT_LIMIT ? WEFT_OK : status;
-}
-
-enum weft_status diff_words_by_lines(struct weft_buffer *edits, struct span old_text,
-                                     struct span new_text)
-{
-    return run_by_lines(edits, old_text, new_text, false);
-}
-
-enum weft_status diff_words_rich(struct weft_buffer *edits, struct span old_text,
-                                 struct span new_text)
-{
-    return run_by_lines(edits, old_text, new_text, true);
 }

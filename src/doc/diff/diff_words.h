@@ -39,13 +39,9 @@ struct diff_words_edit {
 WEFT_MUST_USE enum weft_status diff_words(struct weft_buffer *edits, struct span old_text,
                                           struct span new_text);
 
-/// Like diff_words(), for edits that will merge with others. A line that occurs once in both texts
-/// stays whole, even if an edit that cuts through it or writes it again would be smaller.
-WEFT_MUST_USE enum weft_status diff_words_by_lines(struct weft_buffer *edits, struct span old_text,
-                                                   struct span new_text);
-
-/// Like diff_words_by_lines(), for rich text. There, a line end, an embed or a short word can have
-/// values that would be lost with it, so it stays even if the text on both sides of it is replaced.
+/// Like diff_words(), for rich text. A line that occurs once in both texts stays whole, even if an
+/// edit that cuts through it would be smaller. A line end, an embed or a short word can have values
+/// that would be lost with it, so it stays even if the text on both sides of it is replaced.
 WEFT_MUST_USE enum weft_status diff_words_rich(struct weft_buffer *edits, struct span old_text,
                                                struct span new_text);
 

@@ -133,12 +133,11 @@ Test(diff_words, by_lines_is_correct_for_all_short_texts)
     }
     struct weft_buffer edits;
     weft_buffer_init(&edits, NULL);
-    for (size_t i = 0; i < 2 * TEXTS * TEXTS; i++) {
-        struct span from = span_of_text(texts[i / 2 % TEXTS]);
-        struct span to = span_of_text(texts[i / 2 / TEXTS]);
+    for (size_t i = 0; i < TEXTS * TEXTS; i++) {
+        struct span from = span_of_text(texts[i % TEXTS]);
+        struct span to = span_of_text(texts[i / TEXTS]);
         edits.size = 0;
-        if ((i % 2 ? diff_words_rich : diff_words_by_lines)(&edits, from, to) ||
-            !is_correct(&edits, from, to))
+        if (diff_words_rich(&edits, from, to) || !is_correct(&edits, from, to))
             cr_assert_fail("pair %zu", i);
     }
     weft_buffer_finish(&edits);
