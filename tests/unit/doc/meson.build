@@ -26,6 +26,9 @@ test('labels', executable('test_labels', 'test_labels.c', 'test_authors.c',
     dependencies: test_support_dep, kwargs: quick_build),
   suite: 'unit', args: ['--tap=/dev/stdout', '--quiet'], protocol: 'tap', timeout: 300)
 
+test('lines', executable('test_lines', 'test_lines.c', dependencies: test_support_dep, kwargs: quick_build),
+  suite: 'unit', args: ['--tap=/dev/stdout', '--quiet'], protocol: 'tap', timeout: 300)
+
 test('parked', executable('test_parked', 'test_parked.c', dependencies: test_support_dep, kwargs: quick_build),
   suite: 'unit', args: ['--tap=/dev/stdout', '--quiet'], protocol: 'tap', timeout: 300)
 
