@@ -66,66 +66,108 @@ static enum edit_admission apply_logged(struct node *node, struct room *room,
     return held ? EDIT_ADMITTED : EDIT_STALLED;
 }
 
+/// Journals an entry for a document that this node cannot read. The feed then holds it, and so will
+/// the document once it can be read.
+static enum edit_admission admit_to_unreadable(struct node *node, struct room *room,
+                                               struct feed *feed, const struct record_entry *entry,
+                                               struct span value)
+{
+    struct weft_epoch now;
+    if (entry->kind == RECORD_DELTA &&
+        doc_store_epoch(&now, &node->storage.doc_store, entry->document) == WEFT_OK &&
+        weft_epoch_compare(&entry->epoch, &now) < 0)
+        epoch_save_to_recovery(node, room, &entry->epoch, entry->delta);
+    return stage_foreign(node, room, feed, value) ? EDIT_REFUSED : EDIT_ADMITTED;
+}
+
+/// Journals an entry that has had its effect already.
+/// @return false if that fails. The whole batch then fails, which undoes the effect.
+static bool stage_applied(struct node *node, struct room *room, struct feed *feed,
+                          struct span value)
+{
+    if (stage_foreign(node, room, feed, value) == WEFT_OK)
+        return true;
+    journal_fail(node);
+    stage_room(node, room);
+    return false;
+}
+
+/// Puts the edits of an epoch that has ended here into its recovery copy.
+static enum edit_admission admit_to_ended_epoch(struct node *node, struct room *room,
+                                                struct feed *feed, const struct record_entry *entry,
+                                                struct span value)
+{
+    if (entry->kind == RECORD_DELTA) {
+        renewal_on_entry(node, room, &entry->epoch, entry->delta);
+        epoch_save_to_recovery(node, room, &entry->epoch, entry->delta);
+    }
+    if (!stage_applied(node, room, feed, value))
+        return EDIT_REFUSED;
+    edit_stage_known(node, room); // this node has skipped the entry; see members/replicas.h
+    // The feed needs the entry, even if its text was erased before it arrived.
+    if (entry->kind == RECORD_DELTA && entry->epoch.counter < epoch_erased_before(room))
+        journal_erase(node);
+    return EDIT_ADMITTED;
+}
+
+/// Begins the later epoch that an entry belongs to.
+static enum weft_status follow_epoch(struct node *node, struct room *room, const struct feed *feed,
+                                     const struct record_entry *entry)
+{
+    struct span from = entry->kind == RECORD_EPOCH ? entry->delta : (struct span){0};
+    uint64_t wall_ms = entry->wall_ms ? entry->wall_ms : node->clock->wall_ms(node->clock);
+    enum weft_status status = epoch_begin_at(node, room, &entry->epoch, false, from, wall_ms);
+    if (status == WEFT_OK && from.size > 0)
+        renewal_expect_text(room, feed);
+    return status;
+}
+
+/// Applies an entry of the room's epoch, or of a later one, which then becomes the room's.
+static enum edit_admission admit_to_current_epoch(struct node *node, struct room *room,
+                                                  struct feed *feed,
+                                                  const struct record_entry *entry,
+                                                  struct span value, bool is_pulled)
+{
+    bool is_later = weft_epoch_compare(&entry->epoch, &room->head.epoch) > 0;
+    if (is_later && follow_epoch(node, room, feed, entry))
+        return EDIT_REFUSED;
+    if (entry->kind == RECORD_DELTA) {
+        enum edit_admission admission = apply_logged(node, room, entry, is_pulled);
+        if (admission != EDIT_ADMITTED) {
+            room->is_in_feeds &= !is_later; // the epoch has begun without its entry
+            return admission;
+        }
+    }
+    if (!stage_applied(node, room, feed, value))
+        return EDIT_REFUSED;
+    if (entry->kind == RECORD_DELTA && entry->wall_ms &&
+        times_note_delta(&room->times, entry->delta, entry->wall_ms / 1000) != WEFT_OK)
+        node->metrics.limit_hits++;
+    if (entry->kind == RECORD_TIMES && times_merge(&room->times, entry->delta) == WEFT_NO_MEMORY)
+        node->metrics.limit_hits++;
+    return EDIT_ADMITTED;
+}
+
 static enum edit_admission admit_to_room(struct node *node, struct room *room, struct feed *feed,
                                          const struct record_entry *entry, struct span value,
                                          bool is_pulled)
 {
     assert(entry->sequence == feed->prefix + 1); // a feed has no gaps
-    if (room->doc && record_entry_is_newer(entry) &&
-        weft_epoch_compare(&entry->epoch, &room->head.epoch) >= 0) {
+    bool has_ended = weft_epoch_compare(&entry->epoch, &room->head.epoch) < 0;
+    if (room->doc && record_entry_is_newer(entry) && !has_ended) {
         if (stage_foreign(node, room, feed, value))
             return EDIT_REFUSED;
         room->unsupported = true;
         return EDIT_ADMITTED;
     }
-    if (room->health == ROOM_DAMAGED || room->unsupported) {
-        // Journal it anyway: the feed then holds it, and so will the document once it can be read.
-        struct weft_epoch now;
-        if (entry->kind == RECORD_DELTA &&
-            doc_store_epoch(&now, &node->storage.doc_store, entry->document) == WEFT_OK &&
-            weft_epoch_compare(&entry->epoch, &now) < 0)
-            epoch_save_to_recovery(node, room, &entry->epoch, entry->delta);
-        return stage_foreign(node, room, feed, value) ? EDIT_REFUSED : EDIT_ADMITTED;
-    }
+    if (room->health == ROOM_DAMAGED || room->unsupported)
+        return admit_to_unreadable(node, room, feed, entry, value);
     if (!epoch_is_credible(room, &entry->epoch)) {
         node->metrics.gossip_malformed++;
         return EDIT_REFUSED;
     }
-    int order = weft_epoch_compare(&entry->epoch, &room->head.epoch);
-    struct span from = entry->kind == RECORD_EPOCH ? entry->delta : (struct span){0};
-    uint64_t wall_ms = entry->wall_ms ? entry->wall_ms : node->clock->wall_ms(node->clock);
-    if (order > 0 && epoch_begin_at(node, room, &entry->epoch, false, from, wall_ms))
-        return EDIT_REFUSED;
-    if (order > 0 && from.size > 0)
-        renewal_expect_text(room, feed);
-    if (order < 0 && entry->kind == RECORD_DELTA) {
-        renewal_on_entry(node, room, &entry->epoch, entry->delta);
-        epoch_save_to_recovery(node, room, &entry->epoch, entry->delta);
-    }
-    if (order >= 0 && entry->kind == RECORD_DELTA) {
-        enum edit_admission admission = apply_logged(node, room, entry, is_pulled);
-        if (admission != EDIT_ADMITTED) {
-            room->is_in_feeds &= order == 0; // the epoch has begun without its entry
-            return admission;
-        }
-    }
-    if (stage_foreign(node, room, feed, value)) {
-        journal_fail(node);
-        stage_room(node, room);
-        return EDIT_REFUSED;
-    }
-    if (order < 0)
-        edit_stage_known(node, room); // this node has skipped the entry; see members/replicas.h
-    // The feed needs the entry, even if its text was erased before it arrived.
-    if (entry->kind == RECORD_DELTA && entry->epoch.counter < epoch_erased_before(room))
-        journal_erase(node);
-    if (order >= 0 && entry->kind == RECORD_DELTA && entry->wall_ms &&
-        times_note_delta(&room->times, entry->delta, entry->wall_ms / 1000) != WEFT_OK)
-        node->metrics.limit_hits++;
-    if (order >= 0 && entry->kind == RECORD_TIMES &&
-        times_merge(&room->times, entry->delta) == WEFT_NO_MEMORY)
-        node->metrics.limit_hits++;
-    return EDIT_ADMITTED;
+    return has_ended ? admit_to_ended_epoch(node, room, feed, entry, value)
+                     : admit_to_current_epoch(node, room, feed, entry, value, is_pulled);
 }
 
 enum edit_admission edit_admit(struct node *node, const struct peer_feed *declared,
