@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""weft dump and weft cat give the same output for a data directory, live or stopped, as over the network."""
+"""The commands that read give the same output for a data directory, live or stopped, as over the network."""
 import json
 
 from support.client import Editor
@@ -94,6 +94,48 @@ def backups():
             weft("check", to)
 
 
+QUESTIONS = [
+    "ls {}", "ls {} -o json", "ls {} --prefix p", "cat {} plan", "cat {} plan --format markdown",
+    "cat {} plan --format json", "cat {} plan --format html", "cat {} plan --at first", "log {} plan", "blame {} plan",
+    "diff {} plan --from first", "dump {} plan", "why {} plan 3", "label {} plan", "search {} budget -o json",
+    "search {} discarded -o json", "recovery ls {}", "recovery cat {} gone", "check {}",
+]
+
+
+def every_command_reads_every_source():
+    """a node, its directory and its backup give the same answers, with titles, before and after a checkpoint"""
+    def ask(place):
+        return {question: weft(*(word.format(place) for word in question.split()),
+                               check=not question.startswith("diff")).stdout for question in QUESTIONS}
+
+    def set_data(name, **data):
+        node.request("PATCH", f"/v1/docs/{name}/data", json.dumps(data), {"Content-Type": "application/json"})
+
+    with Cluster(1) as cluster:
+        node = cluster.start()[0]
+        for name, text in (("plan", b"# Trip\n\nAsk **Ada**"), ("old", b"discarded"), ("gone", b"deleted")):
+            weft("put", node.url, name, "--format", "markdown", "--author", "Ada", stdin=text)
+        weft("label", node.url, "plan", "first")
+        weft("put", node.url, "plan", "--author", "Ben", stdin=b"# Trip\n\nAsk **Ada** about the budget")
+        weft("rm", node.url, "gone")
+        set_data("old", title="Last year", trashed=True)
+        for title in ("Zürich", "Genève"):  # the second is in the journal while the snapshot has the first
+            set_data("plan", title=title)
+            wait_until(lambda word=title: b"plan" in weft("search", node.url, word, check=False).stdout, 20, title)
+            network = ask(node.url)
+            if title.encode() not in network["ls {}"] or b"trashed" not in network["ls {} -o json"]:
+                raise Failed(f"the list: {network['ls {} -o json']}")
+            backup = f"{cluster.folder}/{title}.gz"
+            weft("backup", node.url, backup)
+            compare(network, ask(backup), "a backup")
+            node.kill()
+            compare(network, ask(node.data), "before a checkpoint")
+            node.start()
+            node.stop()
+            compare(network, ask(node.data), "after a checkpoint")
+            node.start()
+
+
 def peers_see_the_same():
     """the directories of three nodes give the same digest for each document"""
     with Cluster(3) as cluster:
@@ -160,4 +202,4 @@ def directories_are_verified():
 
 
 run(damage_is_named, directories_are_verified, same_live_and_stopped, same_after_a_crash, backups,
-    peers_see_the_same)
+    every_command_reads_every_source, peers_see_the_same)

@@ -197,4 +197,31 @@ def two_forks_of_one_id():
         cluster.wait_equal("d", holds=lambda text: "<fresh>" in text)
 
 
-run(two_nodes_take_two_branches, one_node_refuses_the_second_branch, two_forks_of_one_id)
+def a_retry_reaches_another_release():
+    """if two releases make different operations of one request, its text is there once"""
+    old, new = "We meet on Monday at nine.", "We meet on Friday at ten."
+    # A PATCH with the id and the result of the PUT stands for a release with another diff.
+    requests = [("PUT", new, "text/plain"), ("PATCH", '[[11,14,"Friday at ten"]]', "application/json")]
+    with Cluster(2) as cluster:
+        two_lonely_nodes(cluster)
+        for node in cluster:
+            weft("put", node.url, "d", "--create", stdin=old.encode())
+        path = "/v1/docs/d?base=" + cluster[0].get("/v1/docs/d").getheader("X-Weft-Version")
+
+        def send(node, method, body, kind):
+            return node.request(method, path, body, {"Content-Type": kind, "X-Weft-Id": "00c0ffee5e550001.0"}).status
+
+        for node, (first, retry) in zip(cluster, (requests, requests[::-1])):
+            came = send(node, *first), send(node, *retry), node.text("d")
+            if came != (200, 409, new):
+                raise Failed(f"a retry at the node that has the first try: {came}")
+        tokens = ["<after one>", "<after the other>"]
+        for node, token in zip(cluster, tokens):
+            weft("put", node.url, "d", stdin=new.replace("ten", "ten " + token).encode())
+        join(cluster, cluster[1])
+        text = cluster.wait_equal("d", holds=lambda text: text in [new.replace("ten", "ten " + x) for x in tokens])
+        readable_somewhere(cluster, "d", *(token for token in tokens if token not in text))
+
+
+run(a_retry_reaches_another_release,
+    two_nodes_take_two_branches, one_node_refuses_the_second_branch, two_forks_of_one_id)

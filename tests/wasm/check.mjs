@@ -10,6 +10,7 @@ import { execFileSync } from "node:child_process";
 import fs from "node:fs";
 import path from "node:path";
 import { authorDelta } from "../../src/web/client/author.js";
+import { RichDocument } from "../../src/web/core/rich.js";
 import { Core, CoreError } from "./complete.mjs";
 
 const [smallWasm, fullWasm, history, golden] = process.argv.slice(2);
@@ -59,6 +60,7 @@ function follow(core, lines) {
     delete: (r, index, length, expected) =>
       assert.equal(status(() => replicas[r].doc.delete(Number(index), Number(length))), STATUS[expected]),
     replace: (r, text) => observed(replicas[r].doc, () => replicas[r].doc.replace(utf8(text))),
+    rich: (r, json) => observed(replicas[r].doc, () => new RichDocument(replicas[r].doc).replace(utf8(json))),
     merge(from, to) {
       const { doc } = replicas[to], delta = replicas[from].doc.deltaSince(doc.version());
       if (delta.length > 0) observed(doc, () => doc.apply(delta));

@@ -9,6 +9,7 @@
 //     insert R INDEX HEX S       S: the status that it has
 //     delete R INDEX LENGTH S
 //     replace R HEX              replace_text
+//     rich R HEX                 weft_rich_replace() with this JSON
 //     merge FROM TO              TO applies what its version lacks
 //     own FROM TO SEQ            TO applies what FROM's agent did from SEQ on, parking allowed
 //     note R NOW | undo R S | redo R S
@@ -33,6 +34,7 @@ static struct replica replicas[REPLICAS];
 static struct weft_buffer scratch;
 static uint64_t state;
 static uint64_t now;
+static uint32_t columns; // of the table that is being generated
 
 static uint32_t below(uint32_t limit) // xorshift64*
 {
@@ -199,6 +201,79 @@ static void replace(int number)
     must(weft_doc_replace_text(replica->doc, scratch.data, scratch.size));
 }
 
+static void add_json(const char *text)
+{
+    must(weft_buffer_append(&scratch, text, strlen(text)));
+}
+
+// Appends nodes of a type, separated by commas.
+static void add_nodes(const char *type, uint32_t count, void (*add_content)(void))
+{
+    for (uint32_t i = 0; i < count; i++) {
+        add_json(i > 0 ? ",{\"type\":\"" : "{\"type\":\"");
+        add_json(type);
+        add_json("\",\"content\":[");
+        add_content();
+        add_json("]}");
+    }
+}
+
+// Many lines are equal or empty, so that only their place tells them apart.
+static void add_words(void)
+{
+#define TEXT(text) "{\"type\":\"text\",\"text\":\"" text "\"}"
+#define MARKED(text, mark)                                                                         \
+    "{\"type\":\"text\",\"text\":\"" text "\",\"marks\":[{\"type\":\"" mark                        \
+    "\",\"attrs\":{\"id\":1}}]}"
+    static const char *const lines[] = {
+        TEXT("Monday"),
+        TEXT("Friday"),
+        TEXT("Pay on ") "," MARKED("Monday", "bold"),
+        MARKED("Monday", "deletion") "," MARKED("Friday", "insertion"),
+    };
+    if (below(3) > 0)
+        add_json(lines[below(sizeof(lines) / sizeof(*lines))]);
+}
+
+static void add_paragraph(void)
+{
+    add_nodes("paragraph", 1, add_words);
+}
+
+static void add_cells(void)
+{
+    add_nodes("tableCell", columns, add_paragraph);
+}
+
+static void add_rows(void)
+{
+    columns = 2 + below(2);
+    add_nodes("tableRow", 1 + below(3), add_cells);
+}
+
+static void add_blocks(void)
+{
+    add_nodes("paragraph", 1 + below(3), add_words);
+    add_json(",");
+    add_nodes("table", 1, add_rows);
+}
+
+static void replace_rich(int number)
+{
+    struct weft_doc *doc = replicas[number].doc;
+    struct weft_rich_tree *tree;
+    const char *reason;
+    scratch.size = 0;
+    add_nodes("doc", 1, add_blocks);
+    printf("rich %d", number);
+    put_hex(scratch.data, scratch.size);
+    putchar('\n');
+    must(weft_rich_tree_create(&tree, NULL));
+    must(weft_rich_tree_parse(&reason, tree, doc, scratch.data, scratch.size));
+    must(weft_rich_replace(doc, tree, NULL));
+    weft_rich_tree_destroy(tree);
+}
+
 static void undo(int number)
 {
     struct replica *replica = &replicas[number];
@@ -244,7 +319,10 @@ int main(int count, char **arguments)
         int number = (int)below(REPLICAS);
         int other = (number + 1 + (int)below(REPLICAS - 1)) % REPLICAS;
         uint32_t choice = below(100);
-        if (choice < 60)
+        bool is_rich = step / 400 % 3 == 2; // every third document
+        if (is_rich && choice < 40)
+            replace_rich(number);
+        else if (choice < 60)
             edit(number);
         else if (choice < 65)
             replace(number);
