@@ -16,6 +16,7 @@
 
 #include "base/endian.h"
 #include "base/varint.h"
+#include "codec/forks.h"
 #include "codec/notes.h"
 #include "node/requests/search_tags.h"
 #include "node/storage/summary.h"

@@ -6,6 +6,7 @@
 
 #include <weft/weft.h>
 
+#include "codec/forks.h"
 #include "tests/support/documents.h"
 #include "tests/support/rich.h"
 

@@ -6,6 +6,7 @@
 
 #include <weft/weft.h>
 
+#include "codec/forks.h"
 #include "node/rooms/room.h"
 #include "rig_access.h"
 

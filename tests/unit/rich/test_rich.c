@@ -8,6 +8,7 @@
 
 #include <weft/weft.h>
 
+#include "codec/forks.h"
 #include "tests/support/allocator.h"
 #include "tests/support/rich.h"
 
