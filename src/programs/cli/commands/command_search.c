@@ -23,7 +23,8 @@ static int search_row(void *context, json_t *row)
 static void add_name(void *context, const struct source_document *document)
 {
     if (!slot_is_shared(span_of_text(document->name)))
-        json_array_append_new(context, json_pack("[ss]", document->name, document->title));
+        json_array_append_new(context, json_pack("[sso*]", document->name, document->title,
+                                                 document->trashed ? json_true() : NULL));
 }
 
 /// Prints a row for a document that has all the words.
@@ -40,8 +41,9 @@ static int match_text(struct output *output, struct words *words, const struct w
     if (result == SQLITE_OK && lists[1].size == 0) {
         result = words_excerpt(&lists[2], words, text, wanted);
         output_row(output,
-                   json_pack("{s:O, s:s, s:o}", "document", json_array_get(document, 0), "title",
-                             title, "excerpt", output_text(span_of_buffer(&lists[2]))));
+                   json_pack("{s:O, s:s, s:O*, s:o}", "document", json_array_get(document, 0),
+                             "title", title, "trashed", json_array_get(document, 2), "excerpt",
+                             output_text(span_of_buffer(&lists[2]))));
     }
     for (size_t i = 0; i < 3; i++)
         weft_buffer_finish(&lists[i]);
