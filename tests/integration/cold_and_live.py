@@ -98,7 +98,7 @@ QUESTIONS = [
     "ls {}", "ls {} -o json", "ls {} --prefix p", "cat {} plan", "cat {} plan --format markdown",
     "cat {} plan --format json", "cat {} plan --format html", "cat {} plan --at first", "log {} plan", "blame {} plan",
     "diff {} plan --from first", "dump {} plan", "why {} plan 3", "label {} plan", "search {} budget -o json",
-    "search {} discarded -o json", "recovery ls {}", "recovery cat {} gone", "check {}",
+    "search {} discarded -o json", "recovery ls {}", "recovery cat {} gone",
 ]
 
 
@@ -128,6 +128,7 @@ def every_command_reads_every_source():
             backup = f"{cluster.folder}/{title}.gz"
             weft("backup", node.url, backup)
             compare(network, ask(backup), "a backup")
+            weft("check", backup)
             node.kill()
             compare(network, ask(node.data), "before a checkpoint")
             node.start()

@@ -171,7 +171,7 @@ static void edit(int number)
         for (uint32_t keys = below(3) == 0 ? 1 + below(20) : 1; keys > 0; keys--) { // typing
             printf("insert %d %u", number, index);
             put_hex(text, size);
-            printf(" %d\n", weft_doc_insert(replica->doc, WEFT_UTF16, index, text, size));
+            printf(" %d\n", weft_rich_insert(replica->doc, WEFT_UTF16, index, text, size));
             index += size == 1;
         }
     } else {
