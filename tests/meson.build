@@ -6,7 +6,7 @@
 # a test to `full` if it needs more than about 15 s of processor time or a minute in all. Browser tests start there.
 
 # For tests that take longer to compile than to run. The libraries that they test stay optimised.
-quick_build = {'override_options': ['optimization=0']}
+quick_build = {'override_options': ['optimization=0'], 'c_args': hardened ? ['-U_FORTIFY_SOURCE'] : []}
 
 subdir('support')
 subdir('unit')
