@@ -195,6 +195,24 @@ def folders_colleagues_and_concerns_follow_the_rights():
             becomes("/v1/colleagues", who, lambda page: sorted(row["name"] for row in page["colleagues"]), wanted)
         expect(b"Ben" in other.get("/v1/colleagues", headers=eve).body, False, "a viewer learns of authors")
 
+        def invite(name, pattern="*"):
+            return weft("link", node.data, pattern, "write", "--name", name).stdout.decode().strip().split("#k=")[1]
+
+        keys = {name: invite(name) for name in ("Dana Lee", "Fay@Example.org", "invite", "Gone")}
+        invite("Outsider", "team/a")
+        weft("access", "revoke", node.data, "Gone")
+        put(node, "dana", "she has written, too", {"Authorization": f"Bearer {keys['Dana Lee']}"})
+        everybody = ["Ada", "Ben", "Cem", "Dana Lee", "Fay@Example.org", "invite"]
+        for who, wanted in ((ada, everybody), (ben, ["Ada", "Ben"])):
+            becomes("/v1/colleagues", who, lambda page: sorted(row["name"] for row in page["colleagues"]), wanted)
+        rows, after = [], ""
+        while after is not None:
+            page = json.loads(other.get(f"/v1/colleagues?limit=1&after={after}", headers=ada).body)
+            rows, after = rows + page["colleagues"], page["next"]
+        expect(sorted(row["name"] for row in rows), everybody, "the colleagues, page by page")
+        fay = json.loads(node.request("POST", "/v1/pass", body=keys["Fay@Example.org"]).body)
+        expect({"person": fay["person"], "name": fay["name"]} in rows, True, "she is listed with her own id")
+
         for name in ("vault", "team/a"):  # Ben may now only view the first one
             thread = comment(name, bearer("Ben", "*=write"), **{"from": 0, "to": 3, "body": "Why?"})["id"]
             comment(name, ada, thread=thread, body="See\nabove")

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/hash.h"
 #include "base/spans.h"
+#include "node/basics/person_id.h"
 
 #define LOGOUT_EVENT "http://schemas.openid.net/event/backchannel-logout"
 #define TIME_MAX_S 253402300799.0 // the end of the year 9999
@@ -25,14 +25,7 @@ bool claims_right_of(enum right *right_out, const char *name)
 
 void claims_identify(struct claims *claims)
 {
-    static const char domain[] = "weft person";
-    struct hash hash;
-    hash_init(&hash, sizeof(claims->person));
-    hash_update(&hash, domain, sizeof(domain) - 1);
-    hash_update(&hash, claims->issuer.data, claims->issuer.size);
-    hash_update(&hash, "", 1);
-    hash_update(&hash, claims->subject.data, claims->subject.size);
-    hash_finish(&hash, claims->person, sizeof(claims->person));
+    person_id_of(claims->person, claims->issuer, claims->subject);
 }
 
 static struct span span_of_json(const json_t *text)

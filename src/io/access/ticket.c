@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "base/hex.h"
 #include "codec/pack.h"
+#include "node/basics/person_id.h"
 
 #define MAC_BYTES 16U
 #define BODY_BYTES_MAX (16U << 10) // before it is compressed
@@ -220,7 +221,7 @@ static void identify(struct ticket *ticket, struct span text)
         known.issuer = span_of_text("guest");
         known.subject = ticket->guest.size > 0 ? ticket->guest : text;
     } else if (known.link) {
-        known.issuer = span_of_text("link");
+        known.issuer = span_of_text(PERSON_ISSUER_LINK);
         ticket->claims.name = known.subject;
     }
     claims_identify(&known);

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 node_sources += files(
   'audit.c',
+  'colleagues.c',
   'list.c',
   'principal.c',
   'rules.c',

@@ -14,8 +14,7 @@
 #include "base/spans.h"
 #include "node/basics/basics.h"
 
-#define ADDRESS_BYTES_MAX 320U // of an email address; longer names are compared as they are
-#define DIGITS_MAX 21U         // of a number, with a leading zero
+#define DIGITS_MAX 21U // of a number, with a leading zero
 
 // ---------------------------------------------------------------------------------------- patterns
 
@@ -202,6 +201,18 @@ struct rule *rule_create(const struct weft_allocator *allocator, struct span lin
 void rule_destroy(const struct weft_allocator *allocator, struct rule *rule)
 {
     memory_free(allocator, rule, size_of(rule->line.size));
+}
+
+struct span rule_invited_name(uint8_t buffer[ADDRESS_BYTES_MAX], const struct rule *invitation)
+{
+    assert(invitation->key.kind == RULE_INVITE && invitation->key.whom == WHOM_PERSON);
+    if (invitation->key.who.size > ADDRESS_BYTES_MAX)
+        return invitation->key.who;
+    struct span line = invitation->line;
+    for (struct span word; !span_is(word = span_split(&line, ' '), "invite");)
+        if (span_is(word, "by"))
+            span_split(&line, ' ');
+    return (struct span){buffer, read_name(buffer, &line)};
 }
 
 bool rule_is_listed(const struct rule *rule)
@@ -554,6 +565,15 @@ struct rule_range rules_merge(struct rule **grants, size_t count)
         if (grants[i]->time_ms != RULE_FOREVER || by_effect(&grants[kept - 1], &grants[i]) != 0)
             grants[kept++] = grants[i];
     return (struct rule_range){grants, grants + kept};
+}
+
+struct rule_range rules_invitations(const struct rules *rules)
+{
+    struct rule first = {.key = {.whom = WHOM_PERSON, .kind = RULE_INVITE}};
+    struct rule beyond = {.key = {.whom = WHOM_PERSON, .kind = RULE_INVITE + 1}};
+    struct rule_range range = all_of(&rules->indexes[BY_KEY]);
+    return (struct rule_range){search(range, by_key_alone, &first, false),
+                               search(range, by_key_alone, &beyond, false)};
 }
 
 struct rule_range rules_with_stem(struct rule_range range, struct span stem)

@@ -18,6 +18,7 @@
 
 #define ACCESS_GROUP "group:"
 #define ACCESS_ANYONE "anyone"
+#define ADDRESS_BYTES_MAX 320U // of an email address; longer names are compared as they are
 #define RULE_FOREVER UINT64_MAX
 
 enum rule_kind {
@@ -124,6 +125,9 @@ struct rule *rule_create(const struct weft_allocator *allocator, struct span lin
 void rule_destroy(const struct weft_allocator *allocator, struct rule *rule);
 /// Returns whether a list of the rights shows a line. It leaves out invitations and the map.
 bool rule_is_listed(const struct rule *rule);
+/// Returns the name in a RULE_INVITE as it was spelled; its key has an address in small letters.
+/// @return Borrowed from the buffer or the rule.
+struct span rule_invited_name(uint8_t buffer[ADDRESS_BYTES_MAX], const struct rule *invitation);
 /// Returns whether a rule has its line break. Only the last one may lack it.
 bool rule_is_finished(const struct rule *rule);
 /// Reads a word that consists of decimal digits, and is below 2^64.
@@ -144,6 +148,8 @@ struct rule_range rules_find(const struct rules *rules, struct rule_key key);
 /// drops those that repeat a permanent grant.
 /// @param count At least 1.
 struct rule_range rules_merge(struct rule **grants, size_t count);
+/// Finds all invitations, also those that have ended.
+struct rule_range rules_invitations(const struct rules *rules);
 /// Narrows the rules of one key to those whose pattern has this stem.
 struct rule_range rules_with_stem(struct rule_range range, struct span stem);
 /// Narrows the rules of one key to those whose stem sorts after `name`.

@@ -138,7 +138,7 @@ export class Lister {
   }
 
   /**
-   * Resolves to the verified authors of all documents that the user may read.
+   * Resolves to the people that the user can mention: verified authors, and those invited to all documents.
    * @returns {Promise<{ colleagues: { person: string, name: string }[], incomplete: List["incomplete"] }>}
    */
   async colleagues() {

@@ -14,6 +14,7 @@
 #include "base/fold.h"
 #include "base/spans.h"
 #include "base/utf8.h"
+#include "node/access/colleagues.h"
 #include "node/access/principal.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
@@ -532,28 +533,75 @@ static bool lists_folders(const struct request_params *params)
     return strcmp(params->listed_tag, TAG_FOLDER) == 0;
 }
 
+/// A page of folders or colleagues.
+struct tag_page {
+    struct json json;
+    const char *key;  // under which a row has its tag's value
+    uint32_t left;    // rows that still fit
+    struct span last; // the value in the last row
+    bool more;
+    const struct colleague *invited; // those that are not listed yet
+    size_t invited_count;
+};
+
+static void put_tag(struct tag_page *page, struct span value, struct span name)
+{
+    if (span_equal(value, page->last) || !utf8_is_valid(value) || !utf8_is_valid(name))
+        return; // listed already, or the index is damaged
+    if (page->left == 0) {
+        page->more = true;
+        return;
+    }
+    json_raw(&page->json, page->last.size > 0 ? ",\n{" : "\n{");
+    json_add_string(&page->json, page->key, value);
+    json_add_optional(&page->json, "name", name);
+    json_raw(&page->json, "}");
+    page->last = value;
+    page->left--;
+}
+
+/// Lists the invited colleagues whose ids come before `end`, or all if that is empty.
+static void put_invited(struct tag_page *page, struct span end)
+{
+    for (; page->invited_count > 0 && !page->more; page->invited++, page->invited_count--) {
+        uint8_t name[ADDRESS_BYTES_MAX];
+        struct span person = span_of_text(page->invited->person);
+        if (end.size > 0 && span_compare(person, end) >= 0)
+            return;
+        put_tag(page, person, rule_invited_name(name, page->invited->invitation));
+    }
+}
+
 /// @param tags As in the index's answer.
 static void respond_tags(struct node *node, struct request_id id,
                          const struct request_params *params, struct span tags, bool more,
                          const char *gap)
 {
     struct weft_buffer body;
-    struct span last = {0};
+    struct weft_buffer invited;
     weft_buffer_init(&body, &node->allocator);
-    struct json json = {&body, false};
-    json_raw(&json, lists_folders(params) ? "{\"folders\":[" : "{\"colleagues\":[");
+    weft_buffer_init(&invited, &node->allocator);
+    bool folders = lists_folders(params);
+    bool failed = !folders && colleagues_find(&invited, node, params->principal, params->after);
+    struct tag_page page = {.json = {&body, failed},
+                            .key = folders ? "name" : "person",
+                            .left = request_list_limit(params),
+                            .invited = (const void *)invited.data,
+                            .invited_count = invited.size / sizeof(struct colleague)};
+    json_raw(&page.json, folders ? "{\"folders\":[" : "{\"colleagues\":[");
     while (tags.size > 0) {
         struct span tag = span_take(&tags);
         struct span detail = span_take(&tags);
-        if (tag.size < 2 || !utf8_is_valid(tag) || !utf8_is_valid(detail))
+        if (tag.size < 2)
             continue; // the index is damaged
-        json_raw(&json, last.size > 0 ? ",\n{" : "\n{");
-        last = (struct span){tag.data + 1, tag.size - 1};
-        json_add_string(&json, lists_folders(params) ? "name" : "person", last);
-        json_add_optional(&json, "name", detail);
-        json_raw(&json, "}");
+        struct span value = {tag.data + 1, tag.size - 1};
+        put_invited(&page, value);
+        put_tag(&page, value, detail);
     }
-    respond(node, id, &json, more ? last : (struct span){0}, gap);
+    if (!more)
+        put_invited(&page, (struct span){0});
+    respond(node, id, &page.json, more || page.more ? page.last : (struct span){0}, gap);
+    weft_buffer_finish(&invited);
 }
 
 void request_list_found(struct node *node, const struct node_event *event)
