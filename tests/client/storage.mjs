@@ -152,6 +152,58 @@ async function aSavedCopyWithCollectedTextIsSkippedWithAWarning() {
   assert.deepEqual(errors, ["copy_skipped", "copy_skipped"], "the row is kept for a version that can read it");
 }
 
+// Saves a document as two rows: the node's text, and an edit that was not sent. Then it changes what is saved.
+async function damagedDevice(name, damage) {
+  await first.put(name, "Friday");
+  const at = device(), online = await at.open(name);
+  await synced(online);
+  await at.close(online);
+  const offline = await at.open(name, { connect: false });
+  offline.text.insert(6, " noon");
+  await offline.destroy();
+  await offline.storage.replace(name, (saved) => (damage(saved), saved));
+  return at;
+}
+
+const truncate = (row) => (row.delta = row.delta.slice(0, -3));
+
+async function damagedRowsAreFetchedAgainAndLaterEditsSurvive() {
+  const damages = {
+    truncated: ({ rows }) => truncate(rows[0]),
+    emptied: ({ rows }) => (rows[0].delta = new Uint8Array()),
+    zeros: ({ rows }) => rows[0].delta.fill(0),
+    "no delta": ({ rows }) => delete rows[0].delta,
+    "no fields": ({ rows }) => (rows[0] = {}),
+    "short epoch": ({ rows }) => (rows[0].epoch = Uint8Array.of(9)),
+    meta: ({ meta }) => (meta.version = meta.version.slice(0, -3)),
+  };
+  await Promise.all(Object.entries(damages).map(async ([name, damage]) => {
+    const at = await damagedDevice(name, damage), offline = await at.open(name, { connect: false });
+    offline.text.insert(0, "!"); // this rewrites the rows
+    await at.close(offline);
+    const online = await at.open(name);
+    await synced(online);
+    const text = await first.text(name);
+    assert.deepEqual([text.replace("!", ""), text.length], ["Friday noon", 12], name);
+    await at.close(online);
+    assert(at.errors.splice(0).every(({ reason }) => reason === "copy_skipped"), name);
+    const again = await at.open(name, { connect: false });
+    assert.deepEqual([again.text.toString(), at.errors, await again.storage.unsentNames()], [text, [], []], name);
+  }));
+}
+
+async function damagedUnsentEditsAreReportedOnceAndKept() {
+  const at = await damagedDevice("lost", ({ rows }) => truncate(rows.at(-1)));
+  for (const reasons of [["copy_skipped", "edits_lost"], []]) {
+    const doc = await at.open("lost");
+    await synced(doc);
+    assert.equal(doc.text.toString(), "Friday");
+    await doc.destroy();
+    assert.deepEqual(at.errors.splice(0).map(({ reason }) => reason), reasons);
+    assert.equal((await doc.storage.load("lost")).rows.filter(({ damaged }) => damaged).length, 1);
+  }
+}
+
 async function erasingDeletesTheSavedTextAndAllCopies() {
   const request = (method, path) => fetch(`${first.origin}/v1/docs/erased${path}`, { method });
   await first.put("erased", "deleted secret");
@@ -181,6 +233,8 @@ async function erasingDeletesTheSavedTextAndAllCopies() {
 await run([
   erasingDeletesTheSavedTextAndAllCopies,
   aSavedCopyWithCollectedTextIsSkippedWithAWarning,
+  damagedRowsAreFetchedAgainAndLaterEditsSurvive,
+  damagedUnsentEditsAreReportedOnceAndKept,
   deliveredEditsAreNotPendingAfterAPageCloses,
   aDocumentStaysEditableWhenStorageFails,
   aDocumentStaysEditableWhenStorageNeverAnswers,

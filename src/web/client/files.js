@@ -25,7 +25,7 @@ const hex = (bytes) => [...bytes].map((byte) => byte.toString(16).padStart(2, "0
 
 /** What the storage holds for these rows. */
 export const filesRecord = (rows) => ({
-  meta: { used: Date.now(), unsent: rows.some(({ own }) => own.length > 0) },
+  meta: { used: Date.now(), unsent: rows.some(({ own, blob }) => blob && own?.length > 0) },
   rows,
 });
 
@@ -92,7 +92,7 @@ export class Files {
     const local =
       this.#rows.get(hash) ?? // another tab may have added it
       (await this.#host.inTime(this.#host.store.load(this.#key)).catch(() => ({ rows: [] }))).rows.find(
-        (row) => row.hash === hash,
+        (row) => row.hash === hash && row.blob,
       );
     if (local?.refused) this.#document.emit("error", Object.assign(this.#host.error(local.refused), { file: hash }));
     if (local) return local.blob;

@@ -11,7 +11,7 @@
 // no other replica uses (docs/decisions/0012-each-page-is-an-agent.md).
 import { authorDelta } from "./author.js";
 import { Ledger } from "./storage/ledger.js";
-import { unlessUnsupported } from "./storage/recovery.js";
+import { faultOf } from "./storage/damage.js";
 
 /** @import { Core, Document, Patch, Steps, Undo } from "../core/core.js" */
 /** @import { Edits } from "./storage/ledger.js" */
@@ -34,6 +34,8 @@ export class Replica {
   signed = null; // the name that the agent gave as its author
   /** @type {Edits[]} */
   tabEdits = []; // edits from other tabs that a node may lack
+  /** @type {"waiting" | "due" | null} */
+  repair = null; // saved rows are damaged: they wait until a node has sent what it has, and are then due to be replaced
   #options;
   #takenSeq = 0n; // the storage, the tabs and the room have the agent's atoms below this seq
   #edits = 0; // the number of edits that they do not have yet
@@ -70,8 +72,8 @@ export class Replica {
   }
 
   /**
-   * Applies saved rows. Returns the version after the first row, or null if there are none, and whether any row could
-   * not be read.
+   * Applies saved rows. Returns the version after the first row, or null if there are none, and why some rows could not
+   * be read.
    *
    * @param {Row[]} rows
    */
@@ -79,20 +81,27 @@ export class Replica {
     const seen = new Map(); // where each agent's edits end: two tabs may have saved the same ones
     /** @type {Uint8Array | null} */
     let first = null;
-    let skipped = false;
-    for (const { delta } of rows) {
-      if (!unlessUnsupported(() => this.doc.apply(delta, { patches: false }))) {
-        skipped = true;
-        continue;
-      }
-      first ??= this.doc.version();
+    const faults = new Set();
+    for (const { delta, damaged } of rows) {
+      const fault = !damaged && faultOf(() => this.doc.apply(delta, { patches: false }));
+      if (fault) faults.add(fault);
+      else first ??= this.doc.version();
     }
+    if (faults.has("damaged")) this.repair = "waiting";
     for (const edits of rows.flatMap(({ own }) => own)) {
       if ((seen.get(edits.agent) ?? 0n) >= edits.end || !this.#holds(edits)) continue;
       this.ledger.add(edits);
       seen.set(edits.agent, edits.end);
     }
-    return { first, skipped };
+    return { first, faults };
+  }
+
+  /**
+   * Whether a saved row has edits of this device that are missing here.
+   * @param {Row} row
+   */
+  lacks({ own }) {
+    return !own.every((edits) => this.#holds(edits));
   }
 
   // Another tab's edits may refer to ones that never arrived. Then they can't be sent, so nobody waits for them.

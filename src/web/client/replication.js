@@ -27,7 +27,8 @@ import {
 import { inTime, Persistence } from "./storage/persistence.js";
 import { Replica } from "./replica.js";
 import { Merged } from "./merged.js";
-import { copyOfReplica, copyOfRows, LOST, REFUSED, unsentAtRenewal, unlessUnsupported } from "./storage/recovery.js";
+import { copyOfReplica, copyOfRows, LOST, REFUSED, unsentAtRenewal } from "./storage/recovery.js";
+import { checkedSaved, faultOf } from "./storage/damage.js";
 import { applyBeginning, changesUpon, makeChanges } from "./renewal.js";
 import { Room } from "./connection/room.js";
 import { wholeMeta } from "./storage/confirmed.js";
@@ -169,12 +170,14 @@ export class Replication {
     const { name } = this.#document;
     try {
       const [saved, files] = [name, `${name}\x01`].map((key) =>
-        inTime(store.load(key), LOADING_MS).catch((error) => ({ meta: null, rows: [], error })),
+        inTime(store.load(key), LOADING_MS)
+          .then(checkedSaved)
+          .catch((error) => ({ meta: null, rows: [], error })),
       );
       this.#core = await core;
       const { rows } = await files;
       await this.#loadSaved(saved);
-      return rows;
+      return rows.filter(({ blob }) => blob); // a damaged one is fetched again
     } catch (error) {
       this.#on.failed({ reason: "not_loaded", detail: String(error), permanent: true });
       throw error;
@@ -199,7 +202,8 @@ export class Replication {
     this.#begin(this.#create(epoch, clusters));
     const { ledger } = this.replica;
     const { name } = this.#document;
-    const { first, skipped } = this.replica.load(now);
+    const { first, faults } = this.replica.load(now);
+    const skipped = faults.size > 0;
     const meta = !skipped && (all.length === 0 || last?.cluster === clusters[0]) ? wholeMeta(last, now) : null;
     this.#seen = meta?.seen ?? null;
     this.#person = meta?.person ?? null;
@@ -217,7 +221,7 @@ export class Replication {
       if (this.right !== UNKNOWN) this.#document.emit("access", this.#document.access);
       this.#checkFormat();
       if (error) this.persistence.refused(error);
-      if (skipped) this.#on.failed({ reason: "copy_skipped", detail: "another version of weft saved this copy" });
+      for (const fault of faults) this.#on.failed({ reason: "copy_skipped", detail: `a saved row is ${fault}` });
       if (!this.#document.destroyed) this.#startSyncing();
     });
   }
@@ -452,7 +456,7 @@ export class Replication {
       disks: ledger.summary().replicated,
       right,
       person: this.#person,
-      unsent: this.waiting([]).length > 0,
+      unsent: this.waiting([]).length > 0 || this.replica.repair !== null,
     };
   }
 
@@ -464,15 +468,22 @@ export class Replication {
   }
 
   take(rows) {
-    const unread = [];
-    const isNew = (row) =>
-      row.by !== this.replica.agent &&
-      unlessUnsupported(
-        () => this.#apply(row.delta),
-        () => unread.push(row),
-      );
-    if (this.#gather(() => rows.filter(isNew)).length > 0) this.room.widened();
-    return unread;
+    const { replica } = this;
+    const others = rows.filter(({ by, damaged }) => by !== replica.agent && !damaged);
+    let isNew = false;
+    const faults = this.#gather(() => others.map(({ delta }) => faultOf(() => (isNew = this.#apply(delta) || isNew))));
+    const reported = rows.filter(({ damaged }) => damaged);
+    if (isNew) this.room.widened();
+    if (replica.repair === null && !faults.some(Boolean)) return reported;
+    // Edits that depend on an unreadable row are not in the replica either.
+    const unread = others.filter((row, index) => faults[index] || replica.lacks(row));
+    if (replica.repair !== "due") return [...reported, ...unread];
+    replica.repair = null;
+    replica.tabEdits.push(...others.flatMap(({ own }) => own)); // they count as unsent until a node has them
+    if (faults.includes("newer")) return [...reported, ...unread];
+    const lost = unread.filter((row) => replica.lacks(row));
+    if (lost.length > 0) this.#on.failed({ reason: "edits_lost", detail: "unsent edits were damaged on this device" });
+    return [...reported, ...lost.map((row) => ({ ...row, own: [], damaged: true }))];
   }
 
   copy(rows, lost, copies) {
@@ -677,6 +688,10 @@ export class Replication {
     }
     this.#filling = false;
     this.#seen = Date.now();
+    if (equal && this.replica.repair === "waiting") {
+      this.replica.repair = "due";
+      this.persistence.invalidate(true);
+    }
     this.#setSynced(equal);
     const merged = equal ? this.#merged?.summary() : null;
     if (equal) this.#merged = null;

@@ -179,6 +179,7 @@
  * @property {bigint} by The agent of the replica that saved the row.
  * @property {string} [cluster] The id of the document's cluster; absent until a node has reported it.
  * @property {string} [at] The first URL of the page that wrote it.
+ * @property {boolean} [damaged] Its edits were reported as lost. It is kept, but no longer read.
  * @property {Blob} [blob] In the record of a document's files, a row has this and `hash` instead of `delta` and `by`.
  * @property {string} [hash]
  */

@@ -10,10 +10,14 @@ import { LATER, runsOf, UNDELETE } from "./phrases.js";
 import { readVersion, writeVersion } from "../versions.js";
 import { whoWrote } from "./who.js";
 import { hex } from "../connection/wire.js";
+import { inTime } from "../storage/persistence.js";
 
 /** @import { Core, Document } from "../../core/core.js" */
 /** @import { Label, Times } from "./history.js" */
 /** @import { At, WeftDocument } from "../types.js" */
+
+const RESPONSE_MS = 15000; // on a silent network, versions are listed without times and names after this long
+const OFFLINE_MS = 2000; // or after this, if the connection is known to be lost
 
 // Parses a node's version string. Returns null if it is not one, in which case it may be a label.
 function parseVersion(text) {
@@ -122,12 +126,13 @@ export class Past {
 
   /**  */
   async moments({ pauseMs = 0 } = {}) {
+    const waitMs = this.#document.status === "connected" ? RESPONSE_MS : OFFLINE_MS;
     const [times, labels] = await Promise.all([
-      this.times().then(
+      inTime(this.times(), waitMs).then(
         (response) => response.times,
         () => null,
       ),
-      this.#labels(),
+      inTime(this.#labels(), waitMs).catch(() => []),
       this.open(),
     ]);
     this.#follow();

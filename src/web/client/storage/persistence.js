@@ -12,7 +12,7 @@
 //     epoch(rows)          the epoch of the replica; if it has none, it takes the one of these rows
 //     row(since)           a row with everything here that a version lacks
 //     version()            the current version
-//     take(rows)           applies rows that another tab may have saved; returns those in an unknown format
+//     take(rows)           applies rows that another tab may have saved; returns those that must stay as they are
 //     waiting(rows)        own edits, also those in rows, that no node is known to have: [{ agent, end, at, edits }]
 //     meta()               the document's Meta
 //     copy(rows, lost, copies)  a recovery copy of one epoch's rows and the lost text; copies: the existing ones
@@ -24,6 +24,7 @@
 import { hold } from "../emitter.js";
 import { rowsIn, sameEpoch } from "../epochs.js";
 import { Confirmed } from "./confirmed.js";
+import { checkedSaved } from "./damage.js";
 
 /** @import { Replication } from "../replication.js" */
 /** @import { Row, Storage } from "../types.js" */
@@ -323,8 +324,9 @@ export class Persistence {
     /** @type {Row[]} */
     let made = [];
     await inTime(
-      this.#store.replace(this.#name, ({ meta, rows }) =>
+      this.#store.replace(this.#name, (saved) =>
         hold(() => {
+          const { meta, rows } = checkedSaved(saved);
           if (this.#lost.length > 0) return { meta, rows }; // a replica has ended meanwhile, so its copy comes first
           const ours = this.#document.ours(rows);
           const epoch = this.#document.epoch(ours);
@@ -365,7 +367,8 @@ export class Persistence {
     const { epoch, copy, saved } = lost;
     const copies = await inTime(this.#store.copies(this.#name));
     await inTime(
-      this.#store.replace(this.#name, ({ meta, rows }) => {
+      this.#store.replace(this.#name, (stored) => {
+        const { meta, rows } = checkedSaved(stored);
         const over = this.#document.ours(rows, lost).filter((row) => sameEpoch(row.epoch, epoch));
         const known = over.length === 0 && saved; // another tab made the copy
         const none = known || (over.length === 0 && copy.delta === undefined); // nothing in memory either

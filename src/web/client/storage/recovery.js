@@ -3,20 +3,10 @@
 import { FIRST_EPOCH, sameEpoch } from "../epochs.js";
 import { Merged } from "../merged.js";
 import { writeVersion } from "../versions.js";
+import { faultOf } from "./damage.js";
 
 export const LOST = "lost"; // a replica starts over without a copy: it has only shown edits that no node has
 export const REFUSED = "refused"; // the reason of a copy with edits that the user may not make
-
-/** Runs a call that applies a saved delta. Returns false if it has a format that this version cannot read. */
-export function unlessUnsupported(call, onUnsupported) {
-  try {
-    return call();
-  } catch (error) {
-    if (error.status !== "UNSUPPORTED") throw error;
-    onUnsupported?.();
-    return false;
-  }
-}
 
 /**
  * Returns a recovery copy of a replica that ends, or null if it has nothing to keep. After a refusal, the copy has only
@@ -60,7 +50,11 @@ export function unsentAtRenewal(replica, { version, left }, delta, scratch) {
  * text, another tab has moved that text to an earlier copy. doc: an empty one.
  */
 export function copyOfRows(doc, rows, { epoch, delta = null, at = Date.now(), reason, unsent }, copies) {
-  const isMissing = (each) => unlessUnsupported(() => doc.apply(each.delta, { patches: false }).parked > 0);
+  const isMissing = (each) => {
+    let parked = 0;
+    faultOf(() => ({ parked } = doc.apply(each.delta, { patches: false })));
+    return parked > 0;
+  };
   if ((delta === null ? rows : [{ delta }, ...rows]).filter(isMissing).length > 0)
     copies.filter((each) => sameEpoch(each.epoch, epoch)).forEach(isMissing);
   return {

@@ -11,6 +11,7 @@
 import { Unwrapped } from "../emitter.js";
 import { readVersion } from "../versions.js";
 import { wholeMeta } from "./confirmed.js";
+import { checkedSaved } from "./damage.js";
 
 /** @import { Copy, Meta, Row, Saved } from "../types.js" */
 
@@ -69,7 +70,8 @@ const rowOf = ({ name: _, ...row }) => row;
  * Counts the edits in a saved document that no node is known to have.
  * @param {Saved} saved
  */
-export function countUnsent({ meta, rows }) {
+export function countUnsent(saved) {
+  const { meta, rows } = checkedSaved(saved);
   const there = new Map(
     [wholeMeta(meta, rows)?.version, meta?.acked].flatMap((version) => [...readVersion(version ?? NOTHING)]),
   );
@@ -228,7 +230,7 @@ export class IndexedDBStore extends Unwrapped {
 
   /** @returns {Promise<string[]>} */
   async unsentNames() {
-    return (await this.#metas()).filter(([, meta]) => meta.unsent !== false).map(([name]) => name);
+    return (await this.#metas()).filter(([, meta]) => meta?.unsent !== false).map(([name]) => name);
   }
 
   async #metas() {
