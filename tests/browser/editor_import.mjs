@@ -193,6 +193,28 @@ async function aWikiKeepsItsLinksAndImages() {
   await leave(page);
 }
 
+async function aLeadingHeadingBecomesTheTitle() {
+  const source = "---\na: b\n---\n\n# Our tour\n\ntext\n";
+  const [page] = await importFiles(zip("titles.zip", {
+    "titles/tour.md": source,
+    "titles/index.md": "<!-- a -->\n\n# The `map` [![ok](https://a.example/b)](https://a.example/)\n\n[[tour|Go]]\n",
+    "titles/page.html": "<title>Site</title><h1>Prices</h1><h2>Prices</h2>",
+    "titles/late.md": "[Top](page.html#prices) [below](page.html#prices-1)\n\n# Not first\n",
+  }));
+  await page.click("#folders li a:has-text('titles')");
+  await becomes(async () => (await page.locator("#documents .name").allTextContents()).sort(),
+    ["Our tour", "Prices", "The map", "late"]);
+  const [tour, prices, map, late] = await Promise.all(["Our tour", "Prices", "The map", "late"].map((title) =>
+    page.getAttribute(`#documents li:has(.name:text-is('${title}'))`, "data-name")));
+  await becomes(() => get(map),
+    `<!-- a -->\n\n[![ok](https://a.example/b)](https://a.example/)\n\n[Go](?doc=${tour})\n`);
+  await becomes(() => get(late), `[Top](?doc=${prices}) [below](?doc=${prices}#prices)\n\n# Not first\n`);
+  await page.click(`[data-name="${tour}"] a`);
+  await page.waitForSelector(`${TEXT} >> text=text`);
+  assert.equal(await download(page, "Markdown"), source);
+  await leave(page);
+}
+
 const part = (root, xml) =>
   `<w:${root} xmlns:w="http://schemas.openxmlformats.org/wordprocessingml/2006/main">${xml}</w:${root}>`;
 const run = (text, style = "") => `<w:r><w:rPr>${style}</w:rPr><w:t xml:space="preserve">${text}</w:t></w:r>`;
@@ -286,6 +308,7 @@ await runWithTeam([
   equationsAndRaisedTextKeepTheirMeaning,
   filesArriveInTheOpenFolderAtOnce,
   aWikiKeepsItsLinksAndImages,
+  aLeadingHeadingBecomesTheTitle,
   wordFilesAreImported,
   wordFilesKeepTheirFieldsAndNumbers,
   wordFilesKeepTheLinksOfTheirFields,

@@ -7,11 +7,12 @@ import { findPrefix, saveContent, withDocument } from "../list/new_document.js";
 import { decodeAddress, go, nameOf } from "../shell/address.js";
 import { showOnce } from "../shell/dialogs.js";
 import { element } from "../shell/dom.js";
-import { fileNameOf } from "../shell/download.js";
 import { notice } from "../shell/notices.js";
 import { randomName } from "../shell/titles.js";
 import { plural } from "../shell/words.js";
 import { convertHtml } from "./import_html.js";
+import { takeTitle, TITLE_LENGTH_MAX } from "./import_title.js";
+import { createIds } from "./headings.js";
 import { parseMarkdown } from "./markdown.js";
 import { currentView, folderFrom } from "../list/view.js";
 
@@ -23,7 +24,8 @@ import { currentView, folderFrom } from "../list/view.js";
  * @property {string} path
  * @property {Blob} blob
  * @property {boolean} [isUsed] it is an image of a document
- * @property {{ name: string, json: RichNode, anchors?: Map<string, string> }} [document] what it becomes
+ * @property {{ name: string, json: RichNode, anchors?: Map<string, string>, renamed?: Map<string, string> }} [document]
+ *   what it becomes
  */
 
 /** @typedef {(from: Source, address: string, endings?: string[]) => Source | undefined} Finder */
@@ -145,25 +147,13 @@ async function convert({ path, blob }, converter) {
   return /\.html?$/i.test(path) ? convertHtml(text) : { json: await parseMarkdown(converter, text) };
 }
 
-// Gives a text its title and folder. A first heading that only repeats the title is left out; downloads put it back.
-// If there is no such heading, `fileTitle` tells them not to add one.
+// Gives a text its title and folder. Downloads write the title as a heading, unless `fileTitle` says that there was none.
 function setTitle(json, path, named) {
   const folders = path.split("/");
-  const fileTitle = folders.pop().replace(/\.\w+$/, "");
-  const title = (named || fileTitle).slice(0, 200);
-  const content = json.content ?? [];
-  const index = content[0]?.attrs?.hidden ? 1 : 0; // after front matter
-  const { type, attrs, content: [words, more] = [] } = content[index] ?? {};
-  const isTitle = type === "heading" && attrs.level === 1 && words?.text && !words.marks && !more;
-  const unnumbered = title.replace(/ ?\(\d\d?\)$/, ""); // browsers number repeated downloads
-  if (isTitle && [title, unnumbered].map(fileNameOf).includes(fileNameOf(words.text))) {
-    content.splice(index, 1);
-    json.attrs = { title: words.text };
-  } else {
-    json.attrs = named ? { title } : { title, fileTitle: title };
-  }
-  if (folders.length > 0) json.attrs.folder = folderFrom(folders.join("/"));
-  json.content = content.length > 0 ? content : [paragraphOf("")];
+  const title = (named || folders.at(-1).replace(/\.\w+$/, "")).slice(0, TITLE_LENGTH_MAX);
+  json.attrs = named ? { title } : { title, fileTitle: title };
+  if (folders.length > 1) json.attrs.folder = folderFrom(folders.slice(0, -1).join("/"));
+  if (!json.content?.length) json.content = [paragraphOf("")];
 }
 
 // ------------------------------------------------------------------------------------------------------------- writing
@@ -194,8 +184,9 @@ function rewriteLinks(json, source, findFile) {
       dead.add(address);
       continue;
     }
-    const { name, anchors } = target.document;
-    const heading = anchors?.get(decodeAddress(id)) ?? id;
+    const { name, anchors, renamed } = target.document;
+    const original = anchors?.get(decodeAddress(id)) ?? id;
+    const heading = renamed?.get(decodeAddress(original)) ?? original;
     const hash = heading && `#${heading}`;
     link.href = target === source ? hash || "#" : `?doc=${encodeURIComponent(name)}${hash}`;
   }
@@ -203,20 +194,31 @@ function rewriteLinks(json, source, findFile) {
 }
 
 /**
- * Turns a wiki's ![[image.png]] and ![[image.png|width]] into an image, if that file was chosen too.
+ * Turns a wiki's ![[image.png]] and ![[image.png|width]] into an image, if that file was chosen too. [[File]] becomes an
+ * ordinary link if that document has another title, because the page looks wiki links up by their titles.
  * @param {RichNode} json
- * @param {(address: string) => unknown} isChosen
+ * @param {(address: string, endings?: string[]) => Source | undefined} find
  * @returns {RichNode[]}
  */
-function withWikiImages(json, isChosen) {
+function resolveWiki(json, find) {
   const { text, marks = [], content } = json;
-  if (content) return [{ ...json, content: content.flatMap((child) => withWikiImages(child, isChosen)) }];
-  if (!text || !marks.some(({ type }) => type === "verbatim")) return [json];
-  return text.split(/(?=!\[\[)|(?<=\]\])/).map((part) => {
-    const [, name = "", width, alt] = /^!\[\[([^|]+)(?:\|(?:(\d+)(?:x\d+)?|(.*)))?\]\]$/.exec(part) ?? [];
-    const path = name.split("/").map(encodeURIComponent).join("/");
-    const src = IMAGE.test(name) && [path, `/${path}`].find(isChosen);
-    return src ? { type: "image", attrs: { src, alt, width: Number(width) || undefined } } : { ...json, text: part };
+  if (content) return [{ ...json, content: content.flatMap((child) => resolveWiki(child, find)) }];
+  const others = marks.filter(({ type }) => type !== "verbatim");
+  if (!text || others.length === marks.length) return [json];
+  const addressOf = (name, endings) => {
+    const path = name.split("/").filter(Boolean).map(encodeURIComponent).join("/");
+    return path && [path, `/${path}`].find((each) => find(each, endings));
+  };
+  return text.split(/(?=!\[\[)|(?<!!)(?=\[\[)|(?<=\]\])/).map((part) => {
+    const [, image = "", width, alt] = /^!\[\[([^|]+)(?:\|(?:(\d+)(?:x\d+)?|(.*)))?\]\]$/.exec(part) ?? [];
+    const src = IMAGE.test(image) && addressOf(image);
+    if (src) return { type: "image", attrs: { src, alt, width: Number(width) || undefined } };
+    const [, name = "", heading, label] = /^\[\[([^|#]+)(?:#([^|]*))?(?:\|(.*))?\]\]$/.exec(part) ?? [];
+    const address = addressOf(name, LINK_ENDINGS);
+    const title = address && find(address, LINK_ENDINGS)?.document?.json.attrs?.title;
+    if (!title || String(title).toLowerCase() === keyOf(name)) return { ...json, text: part };
+    const href = heading ? `${address}#${createIds()(heading)}` : address;
+    return { type: "text", text: label || name, marks: [{ type: "link", attrs: { href } }, ...others] };
   });
 }
 
@@ -228,7 +230,7 @@ function withWikiImages(json, isChosen) {
 async function create(source, findFile, problems) {
   if (!source.document) return;
   const { name } = source.document;
-  const [json] = withWikiImages(source.document.json, (address) => findFile(source, address));
+  const [json] = resolveWiki(source.document.json, (address, endings) => findFile(source, address, endings));
   const find = (src) => {
     const image = findFile(source, src);
     if (!image) return null;
@@ -301,8 +303,9 @@ export async function importFiles(chosen) {
   await withDocument(randomName(prefix), (converter) =>
     forEachText("Reading", async (source) => {
       const { json, title, anchors, dropped = [] } = await convert(source, converter);
-      setTitle(json, folder ? `${folder}/${source.path}` : source.path, title);
-      source.document = { name: randomName(prefix), json, anchors };
+      const heading = takeTitle(json);
+      setTitle(json, folder ? `${folder}/${source.path}` : source.path, heading?.title ?? title);
+      source.document = { name: randomName(prefix), json, anchors, renamed: heading?.renamed };
       if (dropped.length > 0)
         problems.push(`${quoted(source.path)} lost its ${new Intl.ListFormat("en-GB").format(dropped)}.`);
     }),
