@@ -89,7 +89,7 @@ async function aRowIsRenamedCopiedAndMovedToTheTrashEvenOffline() {
   let release;
   const restored = new Promise((done) => (release = done));
   await page.route("**/v1/docs?*", async (route) => { // a list that overtakes an edit, and is answered late
-    const isUnsent = await page.evaluate(() => localStorage.getItem("weft.unsent") !== "[]").catch(() => false);
+    const isUnsent = await page.evaluate(() => document.cookie.includes("weft_unsent")).catch(() => false);
     const json = { documents: [{ name: copy, title: "Copy of Büro", trashed: true }], next: null };
     await restored;
     await (isUnsent ? route.fulfill({ json }) : route.continue()).catch(() => {}); // the page may have given up
@@ -98,7 +98,7 @@ async function aRowIsRenamedCopiedAndMovedToTheTrashEvenOffline() {
   await becomes(isTrashed, true);
   await choose(page, "Copy of Büro", "Restore");
   await becomes(isTrashed, false);
-  await page.waitForFunction(() => localStorage.getItem("weft.unsent") === "[]");
+  await page.waitForFunction(() => !document.cookie.includes("weft_unsent"));
   release();
   await becomes(() => titles(page), []);
   await leave(page);

@@ -11,6 +11,8 @@ import { expect } from "./support/tap.mjs";
 
 const PHONE = { viewport: { width: 390, height: 640 }, isMobile: true, hasTouch: true };
 
+const nothingIsUnsent = (page) => page.waitForFunction(() => !document.cookie.includes(`weft_unsent${location.port}`));
+
 async function reopeningOfflineLosesNothingAndShowsWhatWasMerged() {
   const [ada, ben] = await meet("away");
   await ada.keyboard.type("Before.\n");
@@ -126,12 +128,12 @@ async function offlineEditsSyncEvenAfterLeavingTheDocument() {
       await page.close();
       page = await newPage(context);
       await page.goto(`${cluster.nodes[0].origin}/?doc=another`);
-      await page.waitForSelector(CONTENT);
+      await page.waitForSelector("#absent");
       await offline(page, false);
     }
     await until(`${name} is sent`, async () => await cluster.nodes[0].text(name) === "Written on a train");
   }
-  await until("nothing is left", () => page.evaluate(() => localStorage.getItem("weft.unsent") === "[]"));
+  await nothingIsUnsent(page);
   await leave(page);
 }
 
@@ -141,12 +143,10 @@ async function aDocumentNewToThisDeviceIsNotShownAsEmptyOrMerged() {
   await open(page, node, "another");
   await offline(page, true);
   await page.evaluate(follow, "/?doc=unseen");
-  await page.waitForSelector(".notice >> text=/isn't on this device yet/");
-  await page.click(CONTENT);
-  await page.keyboard.type("Mine. ");
-  await offline(page, false);
-  await saying(page, /on 2 of 2 servers/);
-  expect((await textOf(page)).includes("What others wrote. "), "it did not come");
+  await page.waitForSelector("#absent");
+  expect(await page.locator(CONTENT).count() === 0, "there is an empty editor");
+  await page.click("#absent_connect");
+  await showing(page, "What others wrote. ");
   expect(await page.locator(".notice").count() === 0, await page.textContent("#notices"));
   await leave(page);
 }
@@ -293,7 +293,8 @@ async function aSecondVisitDownloadsNeitherTheEditorNorTheCore() {
   await cluster.nodes[0].put("again", "Seen before.");
   for (let visit = 0; visit < 2; visit++) await open(page, cluster.nodes[0], "again");
   const sizes = await page.evaluate(() => performance.getEntriesByType("resource")
-    .filter(({ name }) => /\/editor\/|\.wasm/.test(name)).map(({ transferSize }) => transferSize));
+    .filter(({ name, initiatorType }) => /\.wasm/.test(name) || (/\/editor\//.test(name) && initiatorType !== "fetch"))
+    .map(({ transferSize }) => transferSize));
   expect(sizes.length >= 2 && sizes.every((size) => size === 0), `${sizes} bytes`);
   await leave(page);
 }
@@ -327,7 +328,7 @@ async function theInitialPreviewIncludesUnsentEdits() {
   await showing(again, "Of the node. Of this device.");
   await offline(again, false);
   await saying(again, /on 2 of 2 servers/);
-  expect(await again.evaluate(() => localStorage.getItem("weft.unsent")) === "[]", "it is thought to wait still");
+  await nothingIsUnsent(again);
   await leave(again);
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // What a team needs from the page every day: mentions, folders, stars, links, and a page that remembers.
-import { withInputMethod } from "./support/browser.mjs";
+import { BROWSER, withInputMethod } from "./support/browser.mjs";
 import { expect } from "./support/tap.mjs";
 import {
   becomes, colleague, create, inspect, inspectBoth, IS_PHONE, leave, node, openFromBar, otherNode, PHONE, ready,
@@ -27,12 +27,7 @@ async function suggest(page) {
 
 async function aMentionAndItsReplyAppearUnderForMe() {
   await create("Roof", "The roof leaks above the hall.\n");
-  const ben = await open("Ben Okafor", "Roof", { at: otherNode });
-  await select(ben, "hall.", true);
-  await ben.keyboard.type(" Since May.");
-  await ben.waitForSelector("#state:text-is('Saved')");
-  await ben.click(".bar > a");
-  await becomes(() => isColleague("Ben Okafor"), true);
+  const ben = await colleague("Ben Okafor", "write", "", { at: otherNode }); // he has written nothing yet
   const ada = await open("Ada", "Roof");
   await select(ada, "leaks");
   await ada.keyboard.press("Control+Alt+m");
@@ -343,9 +338,28 @@ async function linksToDocumentsOpenInTheSameTabAndShareOffersTheAddress() {
   await leave(page, viewer);
 }
 
+async function theCaretBeginsAtTheTopAndEnterRestylesOnlyItsSurroundings() {
+  await create("Rules", `***\n\n${"A rule.\n\n".repeat(300)}`);
+  const page = await open("Ada", "Rules");
+  await page.$eval(TEXT, ({ editor }) => editor.view.focus());
+  await page.keyboard.type("x");
+  await page.waitForSelector(`${TEXT} > hr + p:text-is('xA rule.')`);
+  if (BROWSER === "chromium") {
+    const browser = page.context().browser();
+    await browser.startTracing(page, { categories: ["devtools.timeline"] });
+    await page.keyboard.press("Enter");
+    await page.evaluate(() => document.body.offsetHeight);
+    const { traceEvents } = JSON.parse(await browser.stopTracing());
+    const counts = traceEvents.flatMap(({ args }) => args?.elementCount ?? []);
+    expect(counts.length > 0 && Math.max(...counts) < 150, `elements that were restyled: ${counts}`);
+  }
+  await leave(page);
+}
+
 await runWithTeam([aMentionAndItsReplyAppearUnderForMe, editingACommentChangesWhomItMentions,
   aMentionRevealsNothing, documentsMoveToFoldersAndGetStars,
   aReloadKeepsTheModeTheDraftsAndThePlace, anInputMethodReplacesASelectionWhileSuggesting,
   slashKnowsCommonNamesAndOnlyCodeLoadsGrammars, tablesFitTheirContentAlsoInPrint,
-  findHasOptionsAndDrawsOnlyWhatIsNearTheScreen, linksToDocumentsOpenInTheSameTabAndShareOffersTheAddress],
+  findHasOptionsAndDrawsOnlyWhatIsNearTheScreen, linksToDocumentsOpenInTheSameTabAndShareOffersTheAddress,
+  theCaretBeginsAtTheTopAndEnterRestylesOnlyItsSurroundings],
 { nodes: 2 });

@@ -8,7 +8,7 @@ declare module "*.svg" {
 
 /** bundle.mjs fills these in. MODULES: the URLs of what the page and each kind of editor import. */
 declare const CORE_URL: string;
-declare const MODULES: { main: string[]; list: string[]; rich: string[]; plain: string[] };
+declare const MODULES: { main: string[]; list: string[]; rich: string[]; plain: string[]; others: string[] };
 
 /** The elements that are more than an HTMLElement, by their ids. */
 type ElementsById = Record<"deletion_do" | "gone_back" | "gone_start" | "history" | "menu_history", HTMLButtonElement> &

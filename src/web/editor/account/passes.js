@@ -72,23 +72,36 @@ const rightIn = ({ can = {} }, name) =>
     ),
   );
 
+/** The id of the person who is signed in, or "". Guests use what was saved before anyone signed in. */
+export function currentUser() {
+  const first = signedIn() ?? known().at(0);
+  return (signedIn() || first?.name ? first?.person : null) ?? "";
+}
+
+async function tokensFor(name) {
+  const best = (a, b) => rightIn(a, name) - rightIn(b, name);
+  const id = await idToken();
+  const all = known();
+  const sorted = [...all.slice(0, 1), ...all.slice(1).sort(best).slice(-SENT), ...all.sort(best).slice(-1)];
+  const short = id && !fitsHeader(id) && signedIn()?.pass; // with many groups
+  return [id, short, ...sorted.map(({ pass }) => pass)].flatMap((each) => each || []);
+}
+
 /**
  * The options for connect() that identify the user. Call this when `entered` has settled.
  * @param {string} name of the document
  */
 export function credentialsFor(name) {
-  const first = signedIn() ?? known().at(0);
-  const best = (a, b) => rightIn(a, name) - rightIn(b, name);
+  const user = currentUser();
   return {
     database: storageName(),
-    user: (signedIn() || first?.name ? first?.person : null) ?? "", // guests use what was saved before anyone signed in
-    sendClosed: false, // unsent.js does that, with the right link for each document
+    user,
+    sendClosed: false, // background.js does that, with the right link for each document
     token: async () => {
-      const id = await idToken();
-      const all = known();
-      const sorted = [...all.slice(0, 1), ...all.slice(1).sort(best).slice(-SENT), ...all.sort(best).slice(-1)];
-      const short = id && !fitsHeader(id) && signedIn()?.pass; // with many groups
-      return [id, short, ...sorted.map(({ pass }) => pass)].flatMap((each) => each || []);
+      const tokens = await tokensFor(name);
+      // The edits wait for their author. A node would refuse them from a guest, or record them for somebody else.
+      if (user !== "" && user !== currentUser()) throw new Error("the sign-in has ended");
+      return tokens;
     },
   };
 }
@@ -100,7 +113,7 @@ export function credentialsFor(name) {
  */
 export async function authorization(best = false) {
   await entered;
-  const all = (await credentialsFor("*").token()).filter(fitsHeader);
+  const all = (await tokensFor("*")).filter(fitsHeader);
   const pass = best && !signedIn() ? all.at(-1) : all[0];
   return pass ? { Authorization: `Bearer ${pass}` } : {};
 }
@@ -131,8 +144,8 @@ export const hasPasses = () => known().length > 0;
 /** The signed-in user's name; null for guests. */
 export const myName = () => [signedIn(), ...known()].find((each) => each?.name)?.name ?? null;
 
-/** The name of the database in which this browser saves documents. */
-export function database() {
-  const { user } = credentialsFor("");
-  return user ? `${storageName()} ${user}` : storageName();
-}
+/**
+ * The name of the database in which this browser saves a user's documents.
+ * @param {string} user
+ */
+export const databaseOf = (user) => (user ? `${storageName()} ${user}` : storageName());

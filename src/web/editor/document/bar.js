@@ -7,7 +7,8 @@ import { $, closest, query } from "../shell/dom.js";
 import { named, showKeys } from "../shell/keys_help.js";
 import { loadPart, notice } from "../shell/notices.js";
 import { newName, saveContent, withDocument } from "../list/new_document.js";
-import { memoryOf, updateMemory } from "./memory.js";
+import { toggleStar } from "../shell/background.js";
+import { memoryOf } from "./memory.js";
 
 /** @import { Sheet } from "./sheet.js" */
 
@@ -30,7 +31,7 @@ function initMenu(current) {
   const rows = {
     menu_outline: { act: ({ editor }) => editor?.kind === "rich" && editor.outline.openMenu() },
     menu_share: { act: () => $("share").click() },
-    star: { act: ({ name }) => updateMemory(name, { starred: !memoryOf(name).starred }) },
+    star: { act: ({ name }) => toggleStar(name) },
     move: { act: ({ doc }) => loadPart(import("../list/move.js"), ({ moveToFolder }) => moveToFolder(doc)) },
     format_copy: { act: copyFormatted, elsewhere: true },
     menu_history: { act: (sheet) => sheet.switchPast() },
@@ -92,7 +93,7 @@ export function initBar(sheet) {
   addEventListener("keydown", (event) => onKey(event, sheet()));
   $("history").addEventListener("click", () => sheet()?.switchPast());
   $("saved_download").addEventListener("click", () => sheet()?.download());
-  $("saved_connect").addEventListener("click", () => $("offline").click());
+  for (const id of ["saved_connect", "absent_connect"]) $(id).addEventListener("click", () => $("offline").click());
   initMenu(sheet);
   for (const key of document.querySelectorAll("#menu_card kbd")) key.textContent = named(key.textContent);
 }

@@ -9,6 +9,7 @@ import { takeStarted } from "../list/new_document.js";
 import { removeNotice } from "../shell/notices.js";
 import { isRandomName, titleOf, UNTITLED } from "../shell/titles.js";
 import { announceTrashed, setTrashed } from "../shell/trash.js";
+import { isUnwritten } from "./kinds.js";
 import { findEarly } from "../shell/early_text.js";
 
 /** @import { WeftDocument } from "../../client/index.js" */
@@ -112,7 +113,7 @@ export class Heading {
   #read() {
     if (this.#timer !== 0) return;
     this.#setData(this.doc.data.toJSON());
-    rememberHeading(this.doc);
+    if (this.doc.synced || !isUnwritten(this.doc)) rememberHeading(this.doc); // or the list would forget the title
   }
 
   async #poll() {

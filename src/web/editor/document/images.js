@@ -159,14 +159,20 @@ export function removeRefused(doc, hash) {
 }
 
 /**
+ * The hashes of the files that a document shows.
+ * @param {WeftDocument} doc
+ */
+export const filesIn = ({ rich }) =>
+  new Set(rich.isRich ? imagesIn(rich.toJSON()).flatMap((image) => NODE_FILE.exec(sourceOf(image))?.[2] ?? []) : []);
+
+/**
  * Adds the files that a document shows to its copy. Resolves to the number of those that could not be read.
  * @param {WeftDocument} from
  * @param {WeftDocument} to
  */
 export async function copyFiles(from, to) {
-  const hashes = imagesIn(from.rich.toJSON()).flatMap((image) => NODE_FILE.exec(sourceOf(image))?.[2] ?? []);
   let lost = 0;
-  for (const hash of new Set(hashes))
+  for (const hash of filesIn(from))
     await from.files
       .get(hash)
       .then((blob) => to.files.add(blob))

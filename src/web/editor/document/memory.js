@@ -13,6 +13,8 @@ import { remember, remembered, storageKey } from "../shell/dom.js";
  * @property {Draft[]} [drafts]
  * @property {import("./conflicts.js").SavedConflict[]} [conflicts] that the user has not dismissed yet
  * @property {boolean} [starred]
+ * @property {{ stamp: string, atMs: number }} [kept] which state of a starred document was last fetched, and when
+ * @property {boolean} [isNew] it was started on this device, and nobody has written in it yet
  * @property {number} [leftMs] when the user last had the document on screen, by the clock of the nodes
  */
 

@@ -130,7 +130,7 @@ class Text {
     const { view } = this;
     const { doc } = view.state;
     const { from } = doc.line(Math.min(line + 1, doc.lines));
-    if (caret !== undefined) view.dispatch({ selection: { anchor: Math.min(caret, doc.length) } });
+    view.dispatch({ selection: { anchor: Math.min(caret ?? from, doc.length) } });
     view.dispatch({ effects: EditorView.scrollIntoView(from, { y: "start" }) });
     view.coordsAtPos(from); // makes the view measure the lines that it scrolled to
     const now = view.lineBlockAt(from).top + view.documentTop - view.scrollDOM.getBoundingClientRect().top;

@@ -2,7 +2,6 @@
 // Shows whether the open document's edits are saved: a word in the bar, which opens a card that explains it.
 import { isCutOff, Patience, STEADY_MS } from "../../client/saved.js";
 import { $, speak } from "../shell/dom.js";
-import { noteUnsent } from "../shell/unsent.js";
 import { describeSaving } from "../shell/words.js";
 import { isUnwritten } from "./kinds.js";
 
@@ -22,8 +21,6 @@ export class Saving {
   announced = "good"; // what screen readers were told last
   timer = 0;
   refreshTimer = 0;
-  /** @type {boolean | null} whether the document is listed as having unsent edits; null if that is not known */
-  waits = null;
   changedMs = 0;
   loaded = false;
   blocked = false;
@@ -91,8 +88,6 @@ export class Saving {
     if (pending.count > 0 && left > 0) this.timer = setTimeout(() => this.refresh(), left);
     clearTimeout(this.refreshTimer);
     this.refreshTimer = 0;
-    const waits = pending.count > 0 && (alarming(now) || this.waits === true);
-    if (persisted !== null && waits !== this.waits) noteUnsent(doc.name, (this.waits = waits));
     if (["text", "detail", "isHidden"].every((part) => now[part] === shown[part])) return;
     // While a document is opening, there is usually nothing to report.
     const waitsFor = now.tone === "good" ? shown.tone === "busy" : now.tone === "busy" && shown.tone === undefined;
@@ -134,10 +129,5 @@ export class Saving {
   refused({ detail = "" }) {
     this.full = /quota/i.test(detail);
     this.refresh();
-  }
-
-  /** Records whether there are unsent edits, since the page may be about to close. */
-  noteUnsent() {
-    noteUnsent(this.doc.name, (this.waits = this.doc.pending.count > 0));
   }
 }

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: MIT
 // The document that is open in the page: its text, who is here, and everything else that lives as long as it is open.
 import { LineEnds, shown } from "../../bindings/kit.js";
-import { connect } from "../../client/index.js";
 import { mayWrite, showAccess } from "../account/access.js";
 import { takeMatch } from "../shell/address.js";
 import { watchSockets } from "../shell/blocked.js";
 import { $, element } from "../shell/dom.js";
 import { download } from "../shell/download.js";
 import { caughtUp, findEarly, removeEarly } from "../shell/early_text.js";
-import { recordConflicts, showConflicts } from "./conflicts.js";
+import { Arrival } from "./arrival.js";
+import { showConflicts } from "./conflicts.js";
 import { Heading } from "./heading.js";
 import { isUnwritten, kindOf, loaded, loadKind } from "./kinds.js";
 import { promptForName, me, postponeQuestion, pickFreeColor } from "../account/me.js";
 import { showMerged } from "./merged.js";
 import { clearNotices, notice, removeNotice } from "../shell/notices.js";
-import { credentialsFor, dropInvalidPasses, onlyViews } from "../account/passes.js";
+import { currentUser, dropInvalidPasses, onlyViews } from "../account/passes.js";
 import { personOf, showPeople } from "./people.js";
 import { restoreCopy } from "./restore_copy.js";
 import { Recovery } from "./recovery.js";
@@ -22,10 +22,10 @@ import { Restored } from "../history/restored.js";
 import { Saving } from "./saving.js";
 import { isRandomName } from "../shell/titles.js";
 import { setTrashed } from "../shell/trash.js";
-import { isUnsafe, closeWhenSent } from "../shell/unsent.js";
+import { closeWhenSent, isUnsafe, openDocument } from "../shell/unsent.js";
 import { Viewer } from "./viewer.js";
 import { adviceOn, BLOCKED, isDangerous, remedyFor } from "../shell/words.js";
-import { savedPlace, savePlace, updateMemory, watchMemory } from "./memory.js";
+import { memoryOf, savedPlace, savePlace, updateMemory, watchMemory } from "./memory.js";
 import { nodeTime } from "../shell/nodes.js";
 
 /** @import { Copy, Other, WeftError } from "../../client/index.js" */
@@ -50,7 +50,9 @@ export class Sheet {
   past = null;
   who = ""; // the people that are shown, as JSON
   arrived = Infinity; // when the document was first synced on this connection
-  hasCheckedText = false; // it is known whether this device has the text
+  /** @type {Arrival | null} while this device has nothing of the document */
+  arrival = null;
+  user = currentUser();
   stranger = false; // the node has refused the user's credentials
   shut = false; // the user cannot open the document
   /** @type {Viewer | null} while it is shut */
@@ -72,8 +74,7 @@ export class Sheet {
    * @param {boolean} options.offline start without connecting
    */
   constructor(name, { urls, count, offline }) {
-    const doc = connect(urls, name, { replicas: count, author: me.author, connect: !offline, ...credentialsFor(name) });
-    recordConflicts(doc);
+    const doc = openDocument(urls, name, { replicas: count, author: me.author, connect: !offline });
     this.name = name;
     this.doc = doc;
     if (findEarly() === null) $("sheet").dataset.kind = isRandomName(name) ? "rich" : ""; // a guess, for now
@@ -109,6 +110,12 @@ export class Sheet {
         this.expectsView = false; // the node lets this user do more than their links say
         this.updateAccess();
       }),
+      doc.on("synced", (synced) => {
+        if (!synced || !this.stranger) return;
+        this.stranger = false; // they have signed in again in another tab
+        removeNotice("unauthorized");
+        this.updateAccess();
+      }),
       watchSockets(doc, (blocked) => this.onBlocked(blocked)),
       doc.on("presence", (others) => this.onPresence(others)),
       doc.on("error", (error) => this.onError(error)),
@@ -129,6 +136,13 @@ export class Sheet {
     this.updatePeople();
     this.updateAccess();
     await doc.ready;
+    if (isUnwritten(doc) && !memoryOf(this.name).isNew && !this.shut && !this.isClosed) {
+      if (isRandomName(this.name)) loadKind("rich").catch(() => {}); // meanwhile
+      this.arrival = new Arrival(doc);
+      await this.arrival.ended;
+      this.arrival = null;
+    }
+    if (this.isClosed) return;
     await caughtUp(doc);
     await this.recovery.offerLastCopy();
     if (doc.destroyed) return;
@@ -208,6 +222,7 @@ export class Sheet {
     await null; // the rich editor fills itself in a microtask
     this.updateConflicts();
     if (place !== null) editor.scrollTo(place);
+    if (place?.caret === undefined && editor.kind === "rich") editor.selectFirstVisible();
     if (writes || hadFocus || (matchMedia("(pointer: fine)").matches && !this.heading.hasFocus)) editor.focus();
   }
 
@@ -221,23 +236,21 @@ export class Sheet {
   }
 
   /** Records what must outlast the page, since it may be about to close. */
-  noteState() {
-    this.saving.noteUnsent();
-    this.#notePlace();
-  }
-
-  #notePlace() {
+  notePlace() {
+    if (memoryOf(this.name).isNew && this.editor !== null && !this.doc.destroyed && !isUnwritten(this.doc))
+      updateMemory(this.name, { isNew: undefined });
     if (this.doc.status === "connected" && this.visible !== null) updateMemory(this.name, { leftMs: nodeTime() });
     if (this.editor !== null && this.editor === this.visible) savePlace(this.name, this.editor.place);
   }
 
   async close() {
-    this.#notePlace();
+    this.notePlace();
     for (const part of [this.saving, this.heading, this.restored, this.recovery]) part.close();
     for (const stop of this.listening) stop();
     this.isClosed = true;
     this.turn++;
     removeEarly();
+    this.arrival?.end();
     this.viewer?.close();
     const { past } = this;
     this.past = null; // the user did not close it, so keep its browser history entry
@@ -293,7 +306,7 @@ export class Sheet {
     if (shut !== this.shut) this.setViewing(shut);
     this.shut = shut;
     if (shut) {
-      removeNotice("unseen");
+      this.arrival?.end();
       postponeQuestion();
       this.showPast(false);
     }
@@ -319,16 +332,8 @@ export class Sheet {
 
   // Without a node, a text that is empty here may have content that others wrote.
   updateKnown() {
-    const { doc, editor } = this;
-    const { status } = doc;
-    $("paper").classList.toggle("known", status !== "connecting" && !doc.loading); // an empty text is really empty
-    if (status === "connected") removeNotice("unseen");
-    if (doc.loading) this.hasCheckedText = true; // being connected is not enough: the node may redirect the document
-    if (status === "connecting" || status === "connected" || this.hasCheckedText || editor === null || this.shut)
-      return;
-    this.hasCheckedText = true;
-    if (isUnwritten(doc))
-      notice("unseen", "This document's text isn't on this device yet. You'll see it once you're online.");
+    const { status, loading } = this.doc;
+    $("paper").classList.toggle("known", status !== "connecting" && !loading); // an empty text is really empty
   }
 
   /** @param {Other[]} others */
@@ -340,7 +345,6 @@ export class Sheet {
   // Without WebSockets, the text is read over HTTP. Somebody with unsent edits keeps their own text instead.
   onBlocked(blocked) {
     this.blocked = this.saving.blocked = blocked;
-    removeNotice("unseen");
     if (blocked) notice("blocked", BLOCKED, { tone: "bad" });
     else removeNotice("blocked");
     this.updateAccess();
@@ -362,6 +366,8 @@ export class Sheet {
     if (file && reason !== "epoch_mismatch")
       import("./images.js").then(({ removeRefused }) => removeRefused(this.doc, file));
     if (file) return;
+    if (reason === "no_token" && this.user !== currentUser() && !this.stranger)
+      return this.onError({ ...error, reason: "unauthorized" }); // the sign-in has ended
     if (reason === "not_saved") this.saving.refused(error);
     if (reason === "unauthorized") {
       dropInvalidPasses();
@@ -437,12 +443,6 @@ export class Sheet {
     const content = visible?.kind === "plain" ? shown(this.text).split("\n").map(lineOf) : visible?.printed;
     document.getElementById("printed")?.remove();
     if (content) $("paper").append(element("div", { id: "printed" }, ...[content].flat()));
-  }
-
-  /** @param {boolean} offline */
-  setOffline(offline) {
-    if (offline) this.doc.goOffline();
-    else this.doc.goOnline();
   }
 
   async #loadPast() {

@@ -18,26 +18,18 @@ import { openMenu } from "../rich/popup.js";
 import { titleOf } from "../shell/titles.js";
 import { announceTrashed, setTrashed } from "../shell/trash.js";
 import { plural } from "../shell/words.js";
-import { memoryOf, updateMemory } from "../document/memory.js";
+import { toggleStar } from "../shell/background.js";
+import { whenSynced } from "../shell/unsent.js";
+import { isUnwritten } from "../document/kinds.js";
+import { memoryOf } from "../document/memory.js";
 import { moveToFolder } from "./move.js";
 
 /** @import { WeftDocument } from "../../client/index.js" */
 /** @import { Row } from "./documents.js" */
 
-const OPEN_MS = 20000;
 const SEND_MS = 2000; // after this, the list shows the edit as not sent yet
 
 const wait = (ms) => new Promise((done) => setTimeout(done, ms));
-
-// Resolves to whether the replica has what its node has.
-const isSynced = (doc) =>
-  new Promise((done) => {
-    const check = () => (doc.synced || doc.access === "none") && done(doc.synced);
-    doc.on("synced", check);
-    doc.on("access", check);
-    setTimeout(done, OPEN_MS, false);
-    check();
-  });
 
 /**
  * Calls work(doc) with a replica that is up to date, or with what this device has if the list is offline.
@@ -47,7 +39,7 @@ const isSynced = (doc) =>
  */
 const withSynced = (name, isOffline, work) =>
   withDocument(name, async (doc) => {
-    if (!isOffline && !(await isSynced(doc)))
+    if (!isOffline && !(await whenSynced(doc)))
       return notice("row", doc.access === "none" ? "You can only view this document." : "Couldn't open the document.");
     await work(doc);
     await (isOffline ? doc.flush({ level: "kept" }) : Promise.race([doc.flush(), wait(SEND_MS)])).catch(() => {});
@@ -101,7 +93,10 @@ async function copy(from, isOffline) {
  * @param {() => void} changed
  */
 export function openRowMenu(button, { name, title, trashed }, isOffline, changed) {
-  const use = (work) => () => withSynced(name, isOffline, work).then(changed);
+  const use = (work) => () =>
+    withSynced(name, isOffline, (doc) =>
+      isOffline && isUnwritten(doc) ? notice("row", "This document isn't on this device.") : work(doc),
+    ).then(changed);
   const edit = (work) =>
     use((doc) => (mayWrite(doc.access) ? work(doc) : notice("row", "You can't edit this document.")));
   const restore = edit((doc) => setTrashed(doc, false));
@@ -111,7 +106,7 @@ export function openRowMenu(button, { name, title, trashed }, isOffline, changed
   });
   const { starred } = memoryOf(name);
   const star = () => {
-    updateMemory(name, { starred: !starred });
+    toggleStar(name);
     changed();
   };
   openMenu(

@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: MIT
 // Starts a document. It gets a random name, and nothing is stored until the user types something.
-import { connect } from "../../client/index.js";
 import { go } from "../shell/address.js";
 import { remember, remembered } from "../shell/dom.js";
 import { me } from "../account/me.js";
 import { isRefusal, nodes, requestAccess } from "../shell/nodes.js";
 import { notice } from "../shell/notices.js";
-import { credentialsFor, writablePattern } from "../account/passes.js";
+import { writablePattern } from "../account/passes.js";
 import { randomName } from "../shell/titles.js";
-import { closeWhenSent } from "../shell/unsent.js";
+import { closeWhenSent, openDocument } from "../shell/unsent.js";
+import { updateMemory } from "../document/memory.js";
 
 /** @import { RichNode, WeftDocument } from "../../client/index.js" */
+
+const PATIENCE_MS = 1000; // on a silent network, the node's last answer counts after this
 
 /** @type {{ name: string, folder: string } | null} the document that the user has just started */
 let started = null;
@@ -35,7 +37,9 @@ export const mayCreate = async () => (await findPattern()) !== null;
 
 /** Resolves to what the names of the user's new documents begin with. If they may create none, it says so: null. */
 export async function findPrefix() {
-  const pattern = await findPattern();
+  const last = remembered("writable", null);
+  const late = new Promise((done) => last !== null && setTimeout(done, PATIENCE_MS, last));
+  const pattern = await Promise.race([findPattern(), late]);
   if (pattern === null) notice("create", "You can't create documents here. Ask the person who invited you.");
   return pattern?.slice(0, -1) ?? null;
 }
@@ -54,6 +58,7 @@ export async function newDocument(folder) {
   const name = await newName();
   if (name === null) return;
   started = { name, folder };
+  updateMemory(name, { isNew: true });
   go(name);
 }
 
@@ -63,11 +68,7 @@ export async function newDocument(folder) {
  * @param {(doc: WeftDocument) => Promise<unknown>} use
  */
 export async function withDocument(name, use) {
-  const doc = connect((await nodes()).urls, name, {
-    author: me.author,
-    connect: !remembered("offline", false),
-    ...credentialsFor(name),
-  });
+  const doc = openDocument((await nodes()).urls, name, { author: me.author });
   try {
     await doc.ready;
     await use(doc);

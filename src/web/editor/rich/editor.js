@@ -227,6 +227,19 @@ export class Editor extends Text {
     return doc.textBetween(from, to, "\n");
   }
 
+  /** Puts the caret before the first line of text on screen. Filling the editor has pushed it to the end. */
+  selectFirstVisible() {
+    const { state, view } = this.editor;
+    const edge = $("paper").scrollTop > 0 ? $("paper").getBoundingClientRect().top : null;
+    let found = 0;
+    state.doc.descendants((node, pos) => {
+      if (found > 0 || !node.isTextblock) return found === 0;
+      if (edge === null || elementAt(view, pos).getBoundingClientRect().top >= edge) found = pos + 1;
+      return false;
+    });
+    if (found > 0) this.editor.commands.setTextSelection(found);
+  }
+
   /** @param {number} index */
   goTo(index) {
     this.#select(positions(this.editor.state)(index) ?? 0);

@@ -76,7 +76,9 @@ async function begin() {
   const editor = isRich ? MODULES.rich : plain;
   for (const href of [...MODULES.main, ...(name === "" ? MODULES.list : editor)])
     document.head.append(element("link", { rel: "modulepreload", href }));
-  import(MODULES.main[0]);
+  import(MODULES.main[0]).then(({ setOfflineFiles }) =>
+    setOfflineFiles([...new Set([CORE_URL, ...Object.values(MODULES).flat()])]),
+  );
   for (const href of name === "" ? [] : FOLLOWS)
     document.head.append(element("link", { rel: "preload", as: "fetch", crossOrigin: "anonymous", href }));
 }

@@ -18,10 +18,13 @@ import { entered } from "../account/passes.js";
 import { fitAboveKeyboard } from "./screen_keyboard.js";
 import { initShare } from "../account/share.js";
 import { PAST, Sheet } from "../document/sheet.js";
-import { isBackgroundUnsafe, noteOffline, sendUnsent, setBackgroundOffline, updateCookie } from "./unsent.js";
+import { initBackground, syncInBackground } from "./background.js";
+import { cacheOfflineFiles } from "./offline_files.js";
+import { isAnyUnsafe, noteOffline, setAllOffline, updateCookie } from "./unsent.js";
 import { validateName } from "./words.js";
 
-const UNSENT_MS = 2000; // wait until the page has loaded its own content
+export { setOfflineFiles } from "./offline_files.js"; // for early.js
+
 const WORKER_MS = 1000; // after the list or the editor is ready; caching for the next visit must not slow down this one
 
 /** @type {Sheet | null} */
@@ -54,7 +57,7 @@ async function route() {
     const { showList } = list ?? (await loadList());
     if (mine !== turn) return;
     showList(wrong);
-    workerTimer = setTimeout(registerWorker, WORKER_MS);
+    workerTimer = setTimeout(cacheOfflineFiles, WORKER_MS);
     return;
   }
   list?.hideList();
@@ -65,7 +68,7 @@ async function route() {
   sheet = new Sheet(name, { ...known, offline });
   await sheet.opened;
   loadList().catch(() => {}); // so that the way back works without this node
-  if (mine === turn) workerTimer = setTimeout(registerWorker, WORKER_MS);
+  if (mine === turn) workerTimer = setTimeout(cacheOfflineFiles, WORKER_MS);
 }
 
 // From the history view, Back returns to the document first, and only then leaves it.
@@ -76,8 +79,7 @@ function onNavigate() {
 
 function setOffline(wanted) {
   offline = $("offline").checked = wanted;
-  sheet?.setOffline(offline);
-  setBackgroundOffline(offline);
+  setAllOffline(offline);
 }
 
 // All tabs follow the switch, or another tab would send the edits that this one holds back.
@@ -88,29 +90,23 @@ function initTools() {
   $("offline").addEventListener("change", () => {
     noteOffline($("offline").checked);
     setOffline($("offline").checked);
+    syncInBackground();
   });
   addEventListener("beforeprint", () => sheet?.layOut());
   addEventListener("afterprint", () => document.getElementById("printed")?.remove());
-}
-
-// The service worker lets the page open without a node. It never serves older files than a reachable node has. It is
-// unavailable over plain http except on localhost, and some browsers throw on the check itself.
-async function registerWorker() {
-  try {
-    await navigator.serviceWorker?.register("sw.js");
-  } catch {
-    // then the page needs its node
-  }
 }
 
 addEventListener("popstate", onNavigate);
 addEventListener("hashchange", () => (takeKey() ? location.reload() : sheet?.showHeading())); // a link to this document
 addEventListener("storage", syncOfflineSwitch);
 addEventListener("pageshow", syncOfflineSwitch); // it may have been frozen
-addEventListener("beforeunload", (event) => (sheet?.unsafe || isBackgroundUnsafe()) && event.preventDefault());
+addEventListener("beforeunload", (event) => isAnyUnsafe() && event.preventDefault());
 for (const leaving of ["visibilitychange", "beforeunload"])
   // the second fires before the next page is requested
-  addEventListener(leaving, () => sheet?.noteState());
+  addEventListener(leaving, () => {
+    updateCookie();
+    sheet?.notePlace();
+  });
 addEventListener("unhandledrejection", ({ reason }) => {
   const isSaved = !sheet?.unsafe;
   const detail = reason?.message ?? reason;
@@ -133,5 +129,4 @@ initTools();
 initKeys();
 fitAboveKeyboard($("sheet"));
 returned.then(route);
-entered.then(updateCookie);
-setTimeout(async () => sendUnsent((await nodes()).urls, sheet?.name), UNSENT_MS);
+initBackground();

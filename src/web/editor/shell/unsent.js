@@ -1,21 +1,69 @@
 // SPDX-License-Identifier: MIT
-// If the user leaves a document before a node has all of its edits, it keeps syncing in the background, even if the
-// page was closed in between. Otherwise, text written on a trip would stay on this device until someone opened that
-// very document here again.
-import { connect } from "../../client/index.js";
-import { rememberHeading } from "../list/documents.js";
+// The documents that this tab has open, on screen or in the background, and which documents have edits that no node
+// has. An open document knows that itself, and the storage knows it of all others. background.js sends those.
+import { connect, IndexedDBStore } from "../../client/index.js";
+import { rememberedTitle, rememberHeading } from "../list/documents.js";
+import { recordConflicts } from "../document/conflicts.js";
+import { go, nameOf } from "./address.js";
 import { remember, remembered } from "./dom.js";
-import { credentialsFor, onlyViews } from "../account/passes.js";
+import { notice } from "./notices.js";
+import { credentialsFor, currentUser, databaseOf, entered, onlyViews } from "../account/passes.js";
 
-/** @import { WeftDocument } from "../../client/index.js" */
+/** @import { Options, WeftDocument } from "../../client/index.js" */
 
 const COOKIE_S = 400 * 24 * 3600; // the longest that browsers keep a cookie
+const STORAGE_MS = 4000; // in a damaged browser profile, the storage may never answer
+const SYNC_MS = 20000; // how long to wait for a node that sends nothing
 
 /** @type {Set<WeftDocument>} */
-const background = new Set();
+const opened = new Set();
+/** @type {{ name: string, user: string }[]} the last result of readUnsent() */
+let stored = [];
 
-/** @returns {string[]} the names of the documents with edits that no node has */
-export const unsentNames = () => remembered("unsent", []);
+// --------------------------------------------------------------------------------------------------------- the storage
+
+/**
+ * Resolves to names from a user's storage, or to none if it fails.
+ * @param {string} user
+ * @param {"names" | "unsentNames"} method
+ * @returns {Promise<string[]>}
+ */
+function readNames(user, method) {
+  const database = databaseOf(user);
+  const read = async () => {
+    // Opening a database would create it again, after signing out has deleted it.
+    if ((await indexedDB.databases?.())?.every(({ name }) => name !== database)) return [];
+    const store = new IndexedDBStore({ database });
+    return store[method]().finally(() => store.close());
+  };
+  return Promise.race([read().catch(() => []), new Promise((done) => setTimeout(done, STORAGE_MS, []))]);
+}
+
+/** Resolves to the names of the documents that this device has saved. Records that end with U+0001 hold files. */
+export const savedNames = async () => (await readNames(currentUser(), "names")).filter((key) => !key.endsWith("\x01"));
+
+/**
+ * Resolves to the saved documents that have unsent edits or files, each with the user whose storage has it. They include
+ * what was written while nobody was signed in. It also brings unsentNames() and the cookie up to date.
+ */
+export async function readUnsent() {
+  await entered;
+  const found = [...new Set([currentUser(), ""])].map(async (user) => {
+    const names = (await readNames(user, "unsentNames")).map((key) => key.split("\x01")[0]);
+    return [...new Set(names)].map((name) => ({ name, user }));
+  });
+  stored = (await Promise.all(found)).flat();
+  updateCookie();
+  return stored;
+}
+
+/** The names of the documents with edits that no node has. */
+export function unsentNames() {
+  const names = new Set(stored.map(({ name }) => name));
+  for (const { name, persisted } of opened) if (persisted) names.delete(name); // the storage lags behind them
+  for (const { name, pending } of opened) if (pending.count > 0) names.add(name);
+  return [...names];
+}
 
 /**
  * Sets a cookie that tells the nodes to put no text into the page, if this browser's text differs from theirs. Viewers
@@ -30,16 +78,75 @@ export function updateCookie() {
   }
 }
 
+// ------------------------------------------------------------------------------------------------------ open documents
+
 /**
- * Remembers whether a document has edits that no node has.
+ * Opens a document with the user's credentials. Close it with closeWhenSent().
+ * @param {string[]} urls
  * @param {string} name
- * @param {boolean} waits
+ * @param {Options} [options]
  */
-export function noteUnsent(name, waits) {
-  const before = unsentNames();
-  if (before.includes(name) === waits) return;
-  remember("unsent", waits ? [...before, name] : before.filter((each) => each !== name));
-  updateCookie();
+export function openDocument(urls, name, options) {
+  const doc = connect(urls, name, { connect: !remembered("offline", false), ...credentialsFor(name), ...options });
+  opened.add(doc);
+  recordConflicts(doc);
+  return doc;
+}
+
+/** The names of the documents that this tab has open. */
+export const openNames = () => [...opened].map(({ name }) => name);
+
+/**
+ * Resolves to true when a document has what its node has; to false if the user may not read it, or no node answers.
+ * @param {WeftDocument} doc
+ * @returns {Promise<boolean>}
+ */
+export const whenSynced = (doc) =>
+  new Promise((done) => {
+    const wait = () => setTimeout(() => (doc.loading ? wait() : done(false)), SYNC_MS);
+    if (doc.synced) return done(true);
+    doc.on("synced", (synced) => synced && done(true));
+    doc.on("error", ({ permanent, reason }) => permanent && reason !== "presence_refused" && done(false));
+    wait();
+  });
+
+// Nobody is looking at the document, so its own notices are not shown.
+function reportFailures(/** @type {WeftDocument} */ doc) {
+  const { name, pending } = doc;
+  const report = (what) =>
+    nameOf(location) !== name &&
+    notice(`unsent ${name}`, `Your edits to “${rememberedTitle(name)}” ${what}`, {
+      tone: "bad",
+      actions: {
+        Open(close) {
+          close();
+          go(name);
+        },
+      },
+    });
+  doc.on("error", ({ reason }) => reason === "edits_lost" && report("were damaged on this device, and some are lost."));
+  doc.on(
+    "epoch",
+    ({ recovery }) => pending.count > 0 && recovery && report("couldn't be sent. A copy is saved on this device."),
+  );
+  doc.on("conflict", () => report("collided with someone else's."));
+}
+
+/**
+ * Closes a document as soon as a node has all of its edits, or has refused them.
+ * @param {WeftDocument} doc
+ * @param {Promise<unknown>} [work] it also stays open until this has settled
+ */
+export async function closeWhenSent(doc, work) {
+  const waits = doc.pending.count > 0;
+  doc.presence.set(null);
+  reportFailures(doc);
+  if (waits && doc.richLoaded && !doc.destroyed) rememberHeading(doc);
+  if (waits || work) await Promise.allSettled([work, waits && doc.flush().then(() => whenSynced(doc))]);
+  await doc.destroy();
+  if (doc.pending.count === 0) stored = stored.filter(({ name }) => name !== doc.name);
+  else await readUnsent();
+  opened.delete(doc);
 }
 
 /**
@@ -52,44 +159,11 @@ export function noteOffline(offline) {
 }
 
 /**
- * Closes a document as soon as a node has all of its edits.
- * @param {WeftDocument} doc
- */
-export async function closeWhenSent(doc) {
-  doc.presence.set(null);
-  if (doc.richLoaded && doc.pending.count > 0) rememberHeading(doc);
-  noteUnsent(doc.name, doc.pending.count > 0);
-  if (doc.pending.count > 0) {
-    background.add(doc);
-    await doc.flush().catch(() => {}); // it stays on the list
-    noteUnsent(doc.name, doc.pending.count > 0);
-  }
-  background.delete(doc);
-  await doc.destroy();
-}
-
-/**
- * Sends edits left from earlier visits, one document at a time. Skips `open`, which sends its own.
- * @param {string[]} urls
- * @param {string} [open]
- */
-export async function sendUnsent(urls, open) {
-  for (const name of unsentNames().filter((each) => each !== open)) {
-    const doc = connect(urls, name, { connect: !remembered("offline", false), ...credentialsFor(name) });
-    background.add(doc);
-    await doc.ready.then(
-      () => closeWhenSent(doc),
-      () => doc.destroy(),
-    );
-  }
-}
-
-/**
- * The offline switch applies to background documents too.
+ * Applies the offline switch to all open documents.
  * @param {boolean} offline
  */
-export function setBackgroundOffline(offline) {
-  for (const doc of background) doc[offline ? "goOffline" : "goOnline"]();
+export function setAllOffline(offline) {
+  for (const doc of opened) doc[offline ? "disconnect" : "connect"]();
 }
 
 /**
@@ -97,4 +171,4 @@ export function setBackgroundOffline(offline) {
  * @param {WeftDocument} doc
  */
 export const isUnsafe = ({ pending, persisted }) => pending.count > 0 && persisted !== true;
-export const isBackgroundUnsafe = () => [...background].some(isUnsafe);
+export const isAnyUnsafe = () => [...opened].some(isUnsafe);

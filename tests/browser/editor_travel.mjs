@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: MIT
+// Work away from the network is never forgotten, and the page says what this device has.
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { Way } from "./support/network.mjs";
+import {
+  becomes, colleague, create, inspectBoth, leave, node, ready, request, runWithTeam, setOffline, TEXT, weft,
+} from "./support/team.mjs";
+
+const PICTURE = readFileSync(new URL("../../docs/images/editor-phone.png", import.meta.url));
+
+const textAtNode = async (name) => (await (await request(name)).text()).trim();
+const titles = (page) => page.locator("#documents .name").allTextContents();
+const row = (page, title) => page.locator(`#documents a:has(.name:text-is('${title}'))`);
+const linkFor = (name) => `${node.origin}/#k=${weft("link", "*", "write", "--name", name).split("#k=")[1]}`;
+const hasImage = (page) => page.waitForFunction(() => document.querySelector("#paper .image img")?.naturalWidth > 0);
+const endSignIn = (page) => page.evaluate(() => localStorage.setItem("weft.passes", "[]"));
+
+async function openTab(page, url) {
+  const tab = await page.context().newPage();
+  tab.on("pageerror", (error) => page.errors.push(error.stack));
+  await tab.goto(url);
+  return tab;
+}
+
+// Waits until the storage says that a document has unsent edits.
+const isSaved = (page, name) => becomes(() => page.evaluate(async (key) => {
+  const result = (asked) => new Promise((done) => (asked.onsuccess = () => done(asked.result)));
+  const found = (await indexedDB.databases()).map(async (each) => {
+    const database = await result(indexedDB.open(each.name));
+    const meta = await result(database.transaction("documents").objectStore("documents").get(key));
+    database.close();
+    return meta?.unsent;
+  });
+  return (await Promise.all(found)).includes(true);
+}, name), true);
+
+async function write(page, text) {
+  await page.focus(TEXT);
+  await page.keyboard.insertText(text);
+  const name = new URL(page.url()).searchParams.get("doc");
+  await isSaved(page, name);
+  return name;
+}
+
+async function anOpenTabSendsTheEditsOfAClosedOneOrSaysWhyNot() {
+  for (const name of ["Plan", "Draft"]) await create(name, "Monday\n");
+  const list = await colleague("Ben", "write");
+  await row(list, "Plan").waitFor();
+  const tabs = [];
+  for (const name of ["Plan", "Draft"]) tabs.push(await ready(await openTab(list, `${node.origin}/?doc=${name}`)));
+  await setOffline(tabs[1], true);
+  for (const tab of tabs) {
+    await tab.waitForSelector("#state:text-is('Working offline')");
+    await write(tab, "Not ");
+    await tab.close();
+  }
+  await request("Draft", "", { method: "DELETE" });
+  await row(list, "Plan").getByText("Not sent yet").waitFor();
+  await list.click("#list_online");
+  await list.mouse.move(0, 0); // rows under the pointer stay
+  await becomes(() => textAtNode("Plan"), "Not Monday");
+  await list.waitForSelector(".notice >> text=Your edits to “Draft” couldn't be sent. A copy is saved");
+  await becomes(() => list.locator(".unsent").count(), 0);
+  await inspectBoth(list, "not-sent");
+  await list.click(".notice >> text=Open");
+  await list.click("#gone_back");
+  await becomes(() => textAtNode("Draft"), "Not Monday");
+  await leave(list);
+}
+
+// With a public document, a node lets people in without credentials, and would refuse their edits for good.
+async function editsWaitForTheNextSignIn() {
+  weft("access grant", "anyone", "read", "public");
+  await create("Birds", "nests\n");
+  const page = await ready(await colleague("Cem", "write", "Birds"));
+  await setOffline(page, true);
+  await write(page, "Forty ");
+  await endSignIn(page);
+  const guest = await openTab(page, node.origin);
+  await guest.click("#create");
+  const name = await write(guest, "Written while signed out");
+  await guest.close();
+  await setOffline(page, false);
+  await page.waitForSelector(".notice >> text=sign in again");
+  assert.equal(await page.innerText(TEXT), "Forty nests");
+  await page.close();
+  await openTab(page, linkFor("Cem"));
+  await becomes(() => Promise.all(["Birds", name].map(textAtNode)), ["Forty nests", "Written while signed out"]);
+  await leave(page);
+}
+
+async function imagesAndTheHistoryWorkOfflineWithoutAServiceWorker() {
+  await create("Harbour", "The harbour\n");
+  const page = await ready(await colleague("Dana", "write", "Harbour", { serviceWorkers: "block" }));
+  const parts = (await (await fetch(`${node.origin}/sw.js`)).text()).match(/\/editor\/[\w-]+\.js/g);
+  await page.waitForFunction((paths) =>
+    paths.every((path) => performance.getEntriesByName(location.origin + path).length > 0), parts);
+  await page.context().setOffline(true);
+  await page.$eval(TEXT, (text, base64) => {
+    const clipboardData = new DataTransfer(), bytes = Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0));
+    clipboardData.items.add(new File([bytes], "a.png", { type: "image/png" }));
+    text.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true, cancelable: true }));
+  }, PICTURE.toString("base64"));
+  await hasImage(page);
+  await page.click("#history");
+  await page.waitForSelector("#past_list button");
+  await leave(page);
+}
+
+async function onASilentNetworkStarredDocumentsOpenAndOthersSayThatTheyAreMissing() {
+  await create("Ferry", "Nine\n");
+  const [hash] = execFileSync("b2sum", ["-l", "256"], { input: PICTURE }).toString().split(" ");
+  assert((await request("Ferry", `/files/${hash}`, { method: "PUT", body: PICTURE })).ok);
+  await create("Ferry", `Nine\n\n![](files/${hash})\n`);
+  await create("Fares", "Six euros\n");
+  const way = await Way.to(node), page = await colleague("Emil", "write", "", { at: way });
+  try {
+    await page.getByRole("button", { name: "Menu for Ferry" }).click();
+    await page.getByRole("button", { name: "Add star" }).click();
+    await page.waitForFunction(() => localStorage.getItem("weft.documents").includes("kept"));
+    await page.evaluate(() => navigator.serviceWorker.ready.then(() => {}));
+    await page.addInitScript(() => delete AbortSignal.timeout); // so nothing below depends on a request that fails
+    way.cut();
+    await page.reload();
+    await becomes(() => titles(page), ["Ferry"]);
+    await inspectBoth(page, "list-waiting");
+    await row(page, "Ferry").click();
+    await hasImage(page);
+    await page.click("#history");
+    await page.waitForSelector("#past_list button");
+    await page.goto(`${way.origin}/?doc=Fares`);
+    await page.waitForSelector("#absent");
+    assert.equal(await page.locator(TEXT).count(), 0);
+    await inspectBoth(page, "absent");
+    way.heal();
+    await page.waitForSelector(`${TEXT} >> text=Six euros`);
+    await leave(page);
+  } finally {
+    await page.context().close();
+    await way.stop();
+  }
+}
+
+await runWithTeam([
+  anOpenTabSendsTheEditsOfAClosedOneOrSaysWhyNot,
+  editsWaitForTheNextSignIn,
+  imagesAndTheHistoryWorkOfflineWithoutAServiceWorker,
+  onASilentNetworkStarredDocumentsOpenAndOthersSayThatTheyAreMissing,
+]);
