@@ -316,12 +316,20 @@ function aMomentIncludesEverythingItsEditsDependOn() {
   }
 }
 
+// In the log, the next run follows the text directly. Its agent may look like more bytes of the last character.
+function aRunMayEndWithAnyCharacter() {
+  const history = new History();
+  history.by(ADA, NOON, (doc) => doc.insert(0, "5 €"));
+  history.by(0x808080n, NOON + DAY_S, (doc) => doc.insert(0, "Pay "));
+  assert.deepEqual(history.texts.slice(-2), ["5 €", "Pay 5 €"]);
+}
+
 await run([typingIsShownSentenceBySentence, longHistoriesHaveAManageableNumberOfMoments,
   concurrentWritersAreBothShownInWholeWords,
   continuingAfterASentenceBySomeoneElseStartsANewMoment,
   textDeletedBySomeoneElseAppearsInAnEarlierMoment, aLongPauseAlwaysCreatesAMoment,
   theTextBeforeALargeDeletionIsAMoment, theTextBeforeALargeInsertionIsAMoment,
-  deletingEverythingIsShownAsOneStep,
+  deletingEverythingIsShownAsOneStep, aRunMayEndWithAnyCharacter,
   offlineEditsAreShownInParts, aTextThatIsReplacedAtOnceIsNotShownInPieces,
   aMomentEndsOnlyWhereAnEditEnded, richTextIsNeverShownWithoutItsFormatting,
   namesAndLabelsDoNotCreateMoments, aMomentCountsItsAddedAndRemovedWords,

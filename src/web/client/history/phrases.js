@@ -330,7 +330,7 @@ class Phrases {
       let point = bytes[index++];
       if (point >= 0xc0) {
         point &= 0xff >> Math.clz32(~point << 24); // without the leading ones, which give the length
-        while ((bytes[index] & 0xc0) === 0x80) point = (point << 6) | (bytes[index++] & 0x3f);
+        while (index < to && (bytes[index] & 0xc0) === 0x80) point = (point << 6) | (bytes[index++] & 0x3f);
       }
       const next = kindOf(point);
       const end = endBetween(last, next);
