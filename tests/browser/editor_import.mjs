@@ -114,7 +114,7 @@ async function linksLeadToHeadings() {
   await isAtHeading();
   const html = await download(page, "Web page");
   assert(html.includes('<h2 id="über-uns-1">') && html.includes(`href="#${encodeURI("über-uns-1")}"`), html);
-  assert((await get("long", "text/html")).includes('<h2 id="über-uns-1">'));
+  assert((await get("long", "text/html")).includes('<h2 id="user-content-über-uns-1">'));
   await leave(page);
 }
 
@@ -285,11 +285,11 @@ async function theDocsImportWithTheirLinksAndImages() {
   let links = 0;
   for (const [name, html] of pages) {
     for (const [, href] of html.matchAll(/ (?:href|src)="(?!https?:|mailto:)(.*?)"/g)) {
-      const [, target = name, id] = /^(?:\?doc=([^#]+))?(?:#(.+))?$/.exec(href) ?? [, null];
+      const [, target = name, id] = /^(?:\?doc=([^#]+))?(?:#(?:user-content-)?(.+))?$/.exec(href) ?? [, null];
       if (href.includes("/files/"))
         await becomes(async () => (await request(name, href.slice(name.length))).status, 200);
       else if (target === null) assert(problems.includes(href.split("#")[0]) && !/^(?!\.\.\/)\S+\.md/.test(href), href);
-      else assert(pages.get(target).includes(id ? ` id="${id}"` : ""), `${href} in ${html.slice(0, 80)}`);
+      else assert(pages.get(target).includes(id ? ` id="user-content-${id}"` : ""), `${href} in ${html.slice(0, 80)}`);
       links += target !== null;
     }
   }

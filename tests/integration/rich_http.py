@@ -103,7 +103,8 @@ def markdown_survives_other_nodes_and_the_command_line():
         equal(get(a, "plan", JSON, "?at=first"), exact, "the labelled version")
         a.stop()
         equal(weft("show", a.data, "plan", "--at", "first", "-f", "markdown").stdout.decode(), SAMPLE, "weft show")
-        equal(weft("cat", a.data, "plan", "-f", "html").stdout.decode()[:19], '<h1 id="plan">Plan<', "of a directory")
+        equal(weft("cat", a.data, "plan", "-f", "html").stdout.decode()[:32], '<h1 id="user-content-plan">Plan<',
+              "of a directory")
 
 
 def commands_show_notes():
@@ -275,8 +276,11 @@ def headings_have_addresses():
     """in HTML, headings have the ids that GitHub gives them"""
     with Cluster(1).start() as (node,):
         put(node, "plan", MARKDOWN, '# What\'s *new* in `a_b`?\n## Über "ß" 🚀 <a id=x></a>\n## A\n## a\n## A\n## !')
-        equal(re.findall(r'<h\d(?: id="(.*?)")?>', get(node, "plan", HTML)),
+        equal(re.findall(r'<h\d(?: id="user-content-(.*?)")?>', get(node, "plan", HTML)),
               ["whats-new-in-a_b", "über-ß--", "a", "a-1", "a-2", ""], "ids")
+        put(node, "links", MARKDOWN, "[1](#a) [2](#user-content-a) [3](#) [4](?doc=plan#a)")
+        equal(re.findall('href="(.*?)"', get(node, "links", HTML)),
+              ["#user-content-a", "#user-content-a", "#", "?doc=plan#a"], "links")
 
 
 def saved_files_can_be_put_back():

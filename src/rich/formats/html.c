@@ -10,6 +10,9 @@
 #include "base/utf8.h"
 #include "rich/formats/impl.h"
 
+// Begins each id, as at GitHub. Otherwise a heading could stand in for an element of the page
+// around it, or for a global variable of its scripts.
+#define ID_PREFIX "user-content-"
 #define SPAN_MAX 1000U // HTML's own limit for colspan
 
 struct writer {
@@ -92,6 +95,11 @@ static void put_url(struct writer *writer, const char *start, struct span url)
         return;
     sink_print(writer->sink, start);
     vocabulary_put_name(writer->sink, url);
+    if (writer->ids && url.size > 1 && url.data[0] == '#' &&
+        !span_begins(url, span_of_text("#" ID_PREFIX))) {
+        sink_print(writer->sink, "#" ID_PREFIX);
+        url = (struct span){url.data + 1, url.size - 1};
+    }
     put_escaped(writer->sink, url, "\n");
     sink_print(writer->sink, "\"");
 }
@@ -260,7 +268,7 @@ static void insert_id(struct writer *writer)
     if (weft_buffer_append(content, out->data + writer->id_offset, out->size - writer->id_offset))
         writer->sink->status = WEFT_NO_MEMORY;
     out->size = writer->id_offset;
-    sink_print(writer->sink, " id=\"");
+    sink_print(writer->sink, " id=\"" ID_PREFIX);
     sink_put(writer->sink, span_of_buffer(&writer->heading));
     put_tag(writer->sink, suffix, "\"", "");
     sink_put(writer->sink, span_of_buffer(content));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The addresses of headings. They are those that GitHub and the node's HTML use, so links in imported files work. The
+// The addresses of headings. They are those that GitHub uses, so links in imported files work. The
 // page does not make them ids of its elements, because they could collide with its own.
 import { decodeAddress } from "../shell/address.js";
 
@@ -50,5 +50,6 @@ export function findTarget(doc, hash) {
   const wanted = decodeAddress(hash.slice(1)).toLowerCase();
   const targets = targetsIn(doc);
   const find = (text) => targets.find(({ id }) => id.toLowerCase() === text);
-  return (find(wanted) ?? find(createIds()(wanted)))?.pos; // wikis name a heading by its text
+  // Wikis name a heading by its text, and the node's HTML gives it a prefix.
+  return (find(wanted) ?? find(createIds()(wanted.replace(/^user-content-/, ""))))?.pos;
 }
