@@ -29,8 +29,11 @@ struct refusal client_delta_refusal(enum weft_status status, const struct weft_a
     switch (status) {
     case WEFT_OK:
         break;
-    case WEFT_MALFORMED:
     case WEFT_UNSUPPORTED:
+        return (struct refusal){.code = WIRE_NEWER_FORMAT,
+                                .reason = METRICS_REJECT_INVALID,
+                                .detail = "another version of weft wrote this delta"};
+    case WEFT_MALFORMED:
         return (struct refusal){.code = WIRE_BAD_REQUEST, .reason = METRICS_REJECT_MALFORMED};
     case WEFT_LIMIT:
         return (struct refusal){.code = WIRE_TOO_LARGE, .reason = METRICS_REJECT_LIMIT};

@@ -111,7 +111,7 @@ Test(unsupported, a_delta_from_a_client_is_refused)
     rig_settle(rig);
     const struct wire_message *error = rig_find(rig, 0, WIRE_ERROR);
     cr_assert_not_null(error);
-    cr_assert_eq(error->code, WIRE_BAD_REQUEST);
+    cr_assert_eq(error->code, WIRE_NEWER_FORMAT);
 }
 
 Test(unsupported, renewing_drops_operations_of_a_later_version_only_if_it_is_forced)

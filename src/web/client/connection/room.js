@@ -465,7 +465,7 @@ export class Room {
     } catch (error) {
       if (error instanceof MalformedError) throw error;
       this.#backlog = null; // the replica can't be trusted now; don't let that affect others
-      this.#end({ code: 0, reason: "broken", detail: String(error) });
+      this.#end({ code: 0, reason: error.status === "UNSUPPORTED" ? "newer_format" : "broken", detail: String(error) });
     }
   }
 
@@ -723,7 +723,10 @@ export class Room {
     if (code === CODE.AGENT_CONFLICT || code === CODE.INVALID_EDIT) return this.giveUpBranch(reason);
     if (code === CODE.FORBIDDEN && !ofJoin && this.right === COMMENT) return this.#giveUpRefused();
     if (code === CODE.FORBIDDEN) return ofJoin ? this.#shut(error) : this.#joinLater();
-    if (ofJoin && CODE.isPermanent(code)) return this.#end(error);
+    if ((ofJoin || number === null) && CODE.isPermanent(code)) {
+      this.#unsubscribe();
+      return this.#end(error);
+    }
     const heals = code === CODE.MISSING || (code === CODE.BEHIND && this.#retryMs < RETRY_MAX_MS);
     if (!heals) this.host.error({ ...error, permanent: CODE.isPermanent(code) }, CODE.isPermanent(code));
     // Other nodes may be able to read the document.
