@@ -62,7 +62,12 @@ SCHEMAS = {
     "Right": enum("none view read comment write manage"),
     "Members": record({"members": array(record(
         {"name": STRING, "state": enum("self up down left forgotten")}, client=STRING, incarnation=STRING,
-        gossip=STRING, version=STRING, lag=INTEGER, problem=STRING))}, cluster=NULLABLE, aliases=array(STRING)),
+        gossip=STRING, version=STRING, lag=INTEGER, lag_ms=INTEGER, heard_ms=INTEGER, problem=STRING,
+        catching_up=record(documents=INTEGER, entries=INTEGER),
+        # Only get_status has the rest, and only for the node itself.
+        up_ms=INTEGER, unready=array(STRING), clients=INTEGER, documents_open=INTEGER, documents_damaged=INTEGER,
+        edits=INTEGER, edits_of_others=INTEGER, commits=INTEGER, commits_ms=INTEGER))},
+        cluster=NULLABLE, aliases=array(STRING)),
     "AccessChange": record({"in_force": INTEGER, "of": INTEGER}, expires=INTEGER),
 }
 

@@ -60,6 +60,10 @@ async function theDescriptionIsValidAndHasEveryEndpoint() {
   assert(api.openapi === "3.1.0" && rows.length > 40);
   for (const [, method, path] of rows)
     assert(api.paths[path.replace("*", "{id}").replace("#", "{hash}")][method.toLowerCase()], `${method} ${path}`);
+  const described = JSON.stringify(api.components.schemas.Members);
+  const handler = readFileSync(source("src/node/requests/handlers/request_members.c"), "utf8");
+  for (const [, field] of handler.matchAll(/json_(?:add_\w+|name)\(json, ("\w+")/g))
+    assert(described.includes(`${field}:`), `the status has ${field}`);
 }
 
 // openapi-python-client skips an operation unless it takes JSON, a form or bytes.

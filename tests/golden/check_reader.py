@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 """Checks the specification: reader.py must agree with the vectors and with libweft, and each of its mistakes must show."""
 import json
+import operator
 import os
 import random
 import re
@@ -9,6 +10,7 @@ import struct
 
 import access_reader
 import label_reader
+from broken_rules import broken_rules
 from reader import (AUTHOR, CANCEL, COMMENTS, DELETE, INSERT, MARK, MISTAKES, NEW, NOTES, RECEIPT, ROOT, SET, UNDELETE,
                     Authors, Comments, Document, Run, Tree, Unsupported, blake, difference, find_cut, heal, heir_of,
                     runs_of, u64, varint, without_empty)
@@ -129,6 +131,18 @@ def access_vectors():
 def mistakes_show():
     """each wrong implementation fails a vector"""
     assert not (unnoticed := [mistake for mistake in MISTAKES if not any(failures(mistake))]), unnoticed
+
+
+def broken_rules_show():
+    """each broken rule of rich text changes the result of a vector"""
+    def results():
+        return (Comments(each).json() if has_comments else without_empty(Tree(each).json())
+                for each, has_comments in documents)
+
+    documents = [(Document(delta), "comments" in lines)
+                 for _, delta, _, lines in vectors(["trees.txt", "comments.txt"])]
+    wanted = list(results())
+    assert not (unnoticed := [rule for rule in broken_rules() if all(map(operator.eq, results(), wanted))]), unnoticed
 
 
 def header(names):
@@ -345,5 +359,5 @@ def random_discussions():
 
 
 if __name__ == "__main__":
-    run(vectors_pass, comment_vectors, fork_vectors, malformed_vectors, access_vectors, mistakes_show, random_documents,
-        random_damage, random_forks, random_discussions, label_vectors)
+    run(vectors_pass, comment_vectors, fork_vectors, malformed_vectors, access_vectors, mistakes_show,
+        broken_rules_show, random_documents, random_damage, random_forks, random_discussions, label_vectors)

@@ -152,6 +152,7 @@ def header_of(run):
             names.append([lambda: ROOT, lambda: (run.agent, run.seq - source.varint()),
                           lambda: (source.u64(), source.varint()),
                           lambda: (names[-1][0], source.difference(names[-1][1])), lambda: None][code]())
+            require(code in (0, 4) or names[-1][0] != 0)
     except (ValueError, IndexError, TypeError):
         return [], b""
     if any(not 0 <= seq < min(run.lamport - 1, run.seq if agent == run.agent else 2**64)
@@ -563,7 +564,7 @@ class Tree:
         for cell in full + [cell for cell in table.children if cell not in full]:
             if grid.get(where(cell), "no place") is None:
                 grid[where(cell)] = last = cell
-            elif cell in full:
+            elif cell in full and where(cell) in grid:
                 grid[where(cell)].children += cell.children
         for y, row in enumerate(rows if last else []):
             node = Node(row, "row")

@@ -195,5 +195,5 @@ Test(golden, trees)
         weft_buffer_finish(&out);
         weft_doc_destroy(doc);
     }
-    golden_close(&golden, 15);
+    golden_close(&golden, 42);
 }
