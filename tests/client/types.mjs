@@ -104,8 +104,12 @@ async function declaredMembersOfDocumentsAndStoragesExist() {
   indexed.close();
 }
 
+function thePackageHasItsLicence() {
+  assert.deepEqual(readFileSync(join(folder, "LICENSE")), readFileSync(path("../../LICENSE")));
+}
+
 await run([
   aProgramThatUsesAllNamesCompiles, theTypesMatchTheExportsExactly,
   theBindingTypesCompileAndMatchTheirExports, noBindingContainsTheClient, nothingIsOfTypeAny, internalsAreLeftOut,
-  declaredMembersOfDocumentsAndStoragesExist,
+  declaredMembersOfDocumentsAndStoragesExist, thePackageHasItsLicence,
 ]);
