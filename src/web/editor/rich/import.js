@@ -147,7 +147,7 @@ async function convert({ path, blob }, converter) {
   return /\.html?$/i.test(path) ? convertHtml(text) : { json: await parseMarkdown(converter, text) };
 }
 
-// Gives a text its title and folder. Downloads write the title as a heading, unless `fileTitle` says that there was none.
+// Gives a text its title and folder. Downloads write the title as a heading, unless `fileTitle` says there was none.
 function setTitle(json, path, named) {
   const folders = path.split("/");
   const title = (named || folders.at(-1).replace(/\.\w+$/, "")).slice(0, TITLE_LENGTH_MAX);
@@ -194,7 +194,7 @@ function rewriteLinks(json, source, findFile) {
 }
 
 /**
- * Turns a wiki's ![[image.png]] and ![[image.png|width]] into an image, if that file was chosen too. [[File]] becomes an
+ * Turns a wiki's ![[image.png]] and ![[image.png|width]] into an image, if that file was chosen. [[File]] becomes an
  * ordinary link if that document has another title, because the page looks wiki links up by their titles.
  * @param {RichNode} json
  * @param {(address: string, endings?: string[]) => Source | undefined} find

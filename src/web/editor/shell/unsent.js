@@ -43,7 +43,7 @@ function readNames(user, method) {
 export const savedNames = async () => (await readNames(currentUser(), "names")).filter((key) => !key.endsWith("\x01"));
 
 /**
- * Resolves to the saved documents that have unsent edits or files, each with the user whose storage has it. They include
+ * Resolves to the saved documents with unsent edits or files, each with the user whose storage has it. They include
  * what was written while nobody was signed in. It also brings unsentNames() and the cookie up to date.
  */
 export async function readUnsent() {
