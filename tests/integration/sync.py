@@ -68,15 +68,12 @@ def put(node, name, text, query="", **data):
 
 
 def merging():
-    """edits on both sides merge: from a version, after a renewal, and without a common past"""
+    """edits on both sides merge: from a version, and after a renewal"""
     with node_and_folder() as (node, folder):
         file = folder / "a.md"
-        put(node, "a.md", "same\nonly there\nend")
-        file.write_text("only here\nsame\nend\nmore")
+        file.write_text("start")
         file.chmod(0o751)
         sync(node, folder)
-        same((file.read_text(), node.text("a.md")), ("only here\nsame\nonly there\nend\nmore",) * 2)
-        same(file.stat().st_mode & 0o777, 0o751)
         for renews in (False, True):
             put(node, "a.md", "Friday\nred boots\nfixd\ngone\nend\n")
             sync(node, folder)
@@ -86,6 +83,7 @@ def merging():
                 node.request("POST", node.document("a.md", "/renew"))
             sync(node, folder)
             same((file.read_text(), node.text("a.md")), ("On Friday at noon\nblue boots too\nfixed\nend\nmine\n",) * 2)
+        same(file.stat().st_mode & 0o777, 0o751)
         for renews in (False, True):
             file, name = folder / f"{renews}.md", f"{renews}.md"
             put(node, name, "On Friday at noon\nred boots\n")
@@ -428,7 +426,7 @@ def images_of_a_wiki():
 
 
 def moving():
-    """a file that moves keeps its document, also if it was edited, and other folders move theirs"""
+    """a file that moves keeps its document, also if it was edited, and other folders leave theirs where they are"""
     with node_and_folder() as (node, folder):
         other, text = folder.parent / "other", "# Plan\n\nWe meet at the station and take the early train.\n"
         put(node, "a/plan.md", text, "?rich=1")
@@ -445,12 +443,29 @@ def moving():
         write(folder, {"b.md": "A new file.\n"})
         for each in (folder, other, folder, folder.parent / "third"):
             sync(node, each, "--delete")
-        for each in (folder, other, folder.parent / "third"):
-            same(files(each), {"done/plan.md": text + "\nBring boots.\n", "b.md": "A new file.\n",
-                               "boat.md": "The boat leaves the quay at ten.\n", "new.md": "Quite another text.\n"})
-        same((names(node), (other / "a").exists()), (["a/plan.md", "b (2).md", "b.md", "new.md"], False))
-        put(node, "new.md", "Quite another text.\n", path="../outside.md")
-        same(sync(node, other), "0 uploaded, 0 downloaded, 0 deleted\n")
+        texts = [text + "\nBring boots.\n", "A new file.\n", "The boat leaves the quay at ten.\n",
+                 "Quite another text.\n"]
+        same(files(folder), dict(zip(["done/plan.md", "b.md", "boat.md", "new.md"], texts)))
+        same(names(node), ["a/plan.md", "b (2).md", "b.md", "new.md"])
+        for each in (other, folder.parent / "third"):
+            same(files(each), dict(zip(names(node), texts)))
+
+
+def moving_during_a_pass():
+    """a file that is renamed at any step of a pass keeps its one document"""
+    with node_and_folder() as (node, folder):
+        put(node, "a", text := "A note with some words in it.\n")
+        sync(node, folder)
+        for old, new, step in (("a", "b", "/v1/docs?"), ("b", "c", "/v1/docs/a/data"), ("c", "d", "/v1/docs/a?")):
+            def rename(_, path, old=old, new=new, step=step):
+                if path.startswith(step) and (folder / old).exists():
+                    (folder / old).rename(folder / new)
+
+            put(node, "a", text := text + "More\n")
+            with proxy(node, rename) as url:
+                weft("sync", url, str(folder))
+            sync(node, folder)
+            same((files(folder), names(node)), ({new: text}, ["a"]))
 
 
 def renumbering_and_swapping():
@@ -465,27 +480,10 @@ def renumbering_and_swapping():
         write(folder, {"copy": texts["k"], "k": "Rewritten\n"})
         write(other, {"a": texts["a"] + "More\n"})
         same(sync(node, folder), "2 uploaded, 0 downloaded, 0 deleted, 5 moved\n")
-        same(sync(node, other), "1 uploaded, 2 downloaded, 0 deleted, 5 moved\n")
+        same(sync(node, other), "1 uploaded, 2 downloaded, 0 deleted\n")
         sync(node, folder)
         same([node.text(name) for name in "12bc"], [texts[name] for name in "12bc"])
-        same((files(folder)["c"], files(folder)), (texts["a"] + "More\n", files(other)))
-        for each in (folder, other):  # as when both get a commit from git
-            for old, new in ("at", "ba", "tb"):
-                (each / old).rename(each / new)
-        wanted = files(other)
-        put(node, "k", "Rewritten\n", path="k/index")
-        wanted["k/index"] = wanted.pop("k")
-        for each in (folder, other):
-            sync(node, each)
-            same(files(each), wanted)
-        watcher = start_sync(node.url, other, "--watch", stderr=subprocess.PIPE)
-        try:
-            put(node, "1", texts["1"], path="3")
-            next(line for line in watcher.stderr if b"in the way" in line)
-            put(node, "2", texts["2"], path="2")
-            wait_until(lambda: files(other).items() >= {"3": texts["1"], "2": texts["2"]}.items(), 30, "the swap")
-        finally:
-            watcher.kill()
+        same((files(folder)["c"], files(other)["a"]), (texts["a"] + "More\n",) * 2)
 
 
 def images():
@@ -502,7 +500,7 @@ def images():
         same(files(folder)["rich.md"], rich)
         write(folder, {"rich.md": rich + "\n![](<pics/a b.png>)\n"})
         put(node, "sub/plain.md", node.text("sub/plain.md") + "![](../private.png)\n")
-        for source, target, content in ((folder, other, PNG + b"1"), (other, folder, PNG + b"2")):
+        for source, target, content in ((folder, other, PNG + b"1"), (folder, other, PNG + b"2")):
             write(source, {"pics/a b.png": content})
             for each in (source, source, target):
                 sync(node, each)
@@ -512,22 +510,153 @@ def images():
             markdown = node.get(node.document("rich.md"), headers={"Accept": "text/markdown"}).body.decode()
             same(f"/files/{hashlib.blake2b(content, digest_size=32).hexdigest()})" in markdown, True)
             same((files(target), files(target)["rich.md"]), (files(source), rich + "\n![](<pics/a b.png>)\n"))
-        same(sync(node, folder), "0 uploaded, 0 downloaded, 0 deleted\n")
+        same("0 uploaded, 0 downloaded, 0 deleted\n1 image was left out" in sync(node, folder), True)
+        write(folder, {"rich.md": rich})
+        for each in (folder, other):
+            sync(node, each)
+        (other / "pics/a b.png").unlink()  # either document may have downloaded it
+        sync(node, other)
+        write(other, {"pics/a b.png": PNG + b"3"})
+        for each in (other, folder):
+            sync(node, each)
+        same((folder / "pics/a b.png").read_bytes(), PNG + b"3")
+
+
+def addresses_of_images():
+    """an image arrives whatever follows its name, and also if it is added after its address"""
+    with node_and_folder() as (node, folder):
+        other = folder.parent / "other"
+        images = {f"img/{name}.png": PNG + name.encode() for name in [*"abcdef", "g(1)", "C#/h"]}
+        write(folder, {"a.md": "![[a.png#icon]] ![[b.png\\|9]] ![[c.png |9]] ![](img/d.png#x) ![](img/e.png?raw=1)\n"
+                               "<img src='img/f.png'> ![](img/g(1).png) ![](img/C#/h.png)\n"})
+        sync(node, folder)
+        write(folder, {**images, "x.png": PNG, "y.png": PNG})
+        same("2 images were left out" in sync(node, folder), True)
+        sync(node, other)
+        same({str(path.relative_to(other)): path.read_bytes() for path in other.rglob("*.png")}, images)
+
+
+def offer_image(node, name, address, content):
+    digest = hashlib.blake2b(content, digest_size=32).hexdigest()
+    put(node, name, f"![]({address})\n", **{f"image/{address}": digest})
+    same(node.request("PUT", node.document(name, f"/files/{digest}"), content).status < 300, True)
+
+
+def has_image(node, name, content):
+    return node.get(node.document(name, "/files/" + hashlib.blake2b(content, digest_size=32).hexdigest())).status == 200
+
+
+def writers_choose_no_file():
+    """a document's data moves no file, and no control code of its name or title reaches the terminal"""
+    with node_and_folder() as (node, folder):
+        write(folder, {"salaries": "secret"})
+        put(node, "../\x9b2J", "text")
+        put(node, RANDOM + "a", "text", title="a\x1b\x9b\x7fb")
+        for path in ("salaries", "GNUmakefile"):
+            put(node, "offer", "offer", path=path)
+            same("../?2J: skipped" in sync(node, folder), True)
+            same(files(folder), {"offer": "offer", "salaries": "secret", "a---b.md": "text"})
+
+
+def writers_replace_no_image():
+    """a writer who knows an image cannot replace it, unless it is only in that document"""
+    with node_and_folder() as (node, folder):
+        paths = ["used.png", "unused.png", "shared.png"]
+        write(folder, {**dict.fromkeys(paths, PNG), "own.md": "![](used.png) ![](shared.png)",
+                       "shared.png.md": "![](shared.png)\n"})
+        sync(node, folder)
+        for content in (PNG, PNG + b"forged"):
+            for path in paths:
+                offer_image(node, path + ".md", path, content)
+            sync(node, folder)
+        same([(folder / path).read_bytes() for path in paths], [PNG] * 3)
+        for path in ("used.png", "shared.png"):
+            (folder / path).unlink()
+        sync(node, folder)
+        same([(folder / path).read_bytes() for path in paths], [PNG] * 3)
+
+
+def writers_fetch_no_image():
+    """a writer gets no image by knowing an older one, by taking its name first, or after a move or a new start"""
+    with node_and_folder() as (node, folder):
+        secret, every = PNG + b"secret", ["known", "early", "moved", "named"]
+        write(folder, {"known.png": PNG, "staff/moved.png": secret, "named.png": secret})
+        for name in every[:3]:
+            offer_image(node, name, name + ".png", PNG)
+        put(node, "named", "![](named.png) ![[moved.png]]")
+        sync(node, folder)
+        write(folder, {"known.png": secret, "early.png": secret, "own.md": "![](early.png)"})
+        (folder / "moved").rename(folder / "staff/moved")
+        same("known.png: not uploaded for known" in sync(node, folder), True)
+        shutil.rmtree(folder / ".weft")
+        for _ in range(2):
+            sync(node, folder)
+        same([name for name in [*every, "own.md"] if has_image(node, name, secret)], ["own.md"])
 
 
 def a_first_sync_of_copies():
-    """line ends alone are no difference, and the command names a copy that has other lines"""
+    """line ends and the spelling of Markdown are no difference, and later edits merge"""
     with node_and_folder() as (node, folder):
-        for name in ("crlf", "older"):
-            put(node, name, "one\ntwo\n")
-        write(folder, {"crlf": "one\r\ntwo\r\n", "older": "one\r\n2\r\n"})
-        printed = sync(node, folder)
-        same(("crlf" in printed, "older: it differs" in printed, node.text("crlf")), (False, True, "one\ntwo\n"))
-        write(folder, {"crlf": "one\r\ntwo\r\nthree\r\n"})
+        put(node, "crlf", "one\ntwo\n")
+        put(node, "rich", markdown := "Trip\n====\n\n* _boots_\n", "?rich=1")
+        write(folder, {"crlf": "one\r\ntwo\r\n", "rich": markdown})
+        for _ in range(2):
+            same(sync(node, folder), "0 uploaded, 0 downloaded, 0 deleted\n")
+        write(folder, {"crlf": "one\r\ntwo\r\nthree\r\n", "rich": markdown + "* tent\n"})
         put(node, "crlf", "zero\none\ntwo\n")
         sync(node, folder)
-        same((node.text("crlf"), node.text("older")), ("zero\none\ntwo\nthree\n", "one\ntwo\n2\n"))
+        same((node.text("crlf"), node.text("rich")), ("zero\none\ntwo\nthree\n", "\nTrip\nboots\ntent"))
         same((folder / "crlf").read_bytes(), b"zero\r\none\r\ntwo\r\nthree\r\n")
+
+
+def no_common_past():
+    """a file and a document that differ both stay as they are, until somebody chooses"""
+    with node_and_folder() as (node, folder):
+        mine = dict.fromkeys(["put", "removed", "renamed", "rich"], "_mine_\n")
+        write(folder, mine)
+        for name in mine:
+            put(node, name, "theirs", "?rich=1" if name == "rich" else "")
+        for _ in range(2):
+            same(sync(node, folder, "--delete", code=1).count("no common version"), 4)
+            same((files(folder), {node.text(name).strip() for name in mine}), (mine, {"theirs"}))
+        (folder / "removed").unlink()
+        (folder / "renamed").rename(folder / "both")
+        for name in ("put", "rich"):
+            weft("put", node.url, name, *["--format", "markdown"] * (name == "rich"), stdin=b"_mine_\n")
+        sync(node, folder, "--delete")
+        same(files(folder), {**mine, "removed": "theirs", "renamed": "theirs", "both": "_mine_\n"})
+        same(names(node), ["both", *mine])
+
+
+def one_branch():
+    """a folder stays with its git branch: in a worktree too, during a pass, and while it is watched"""
+    with node_and_folder() as (node, folder):
+        def check_out(head, text):
+            write(folder.parent, {"git/HEAD": head + "\n", "folder/a": text})
+
+        write(folder.parent, {".git": "gitdir: git\n"})
+        check_out("ref: refs/heads/main", "new\n")
+        sync(node, folder)
+        for head in ("ref: refs/heads/old", "c0ffee12" * 5):
+            check_out(head, "old\n")
+            same(("git branch main" in sync(node, folder, code=4), node.text("a")), (True, "new\n"))
+        check_out("ref: refs/heads/main", "new\n")
+        put(node, "a", "newer\n")
+        with proxy(node, lambda _, path: "?base=" in path and check_out("ref: refs/heads/old", "old\n")) as url:
+            same((weft("sync", url, str(folder), check=False).returncode, node.text("a")), (4, "newer\n"))
+        check_out("ref: refs/heads/renamed", "new\n")
+        watcher = start_sync(node.url, folder, "--watch", "--new-branch", stderr=subprocess.PIPE)
+        try:
+            next(line for line in watcher.stderr if b"1 downloaded" in line)
+            write(folder.parent, {"git/index.lock": "", "folder/a": "old\n"})
+            next(line for line in watcher.stderr if b"index.lock" in line)
+            same(node.text("a"), "newer\n")
+            write(folder, {"a": "newest\n"})
+            (folder.parent / "git/index.lock").unlink()
+            wait_until(lambda: node.text("a") == "newest\n", 30, "the next pass")
+        finally:
+            watcher.kill()
+        sync(node, folder)
 
 
 def many_files_twice_at_once():
@@ -589,9 +718,10 @@ def watching_from_offline():
             (folder / "b").unlink()
             (folder / "sub").mkdir()
             (folder / "c").rename(folder / "sub/c")
-            wait_until(lambda: json.loads(node.get(node.document("c", "/data")).body) == {"path": "sub/c"} and
-                       names(node) == ["a", "c", "d", "ready"] and node.text("a") == "saved\n", 30, "all changes")
+            wait_until(lambda: names(node) == ["a", "c", "d", "ready"] and node.text("a") == "saved\n", 30, "all changes")
             same(node.digest("a")["epoch"], epoch)
+            write(folder, {"sub/c": "moved\n"})
+            wait_until(lambda: node.text("c") == "moved\n", 30, "an edit of the moved file")
         finally:
             watcher.kill()
 
@@ -638,5 +768,6 @@ def rights():
 run(merging, nodes_that_lost_edits, an_upload_during_a_renewal, lost_responses_and_late_edits, responses_of_proxies,
     markdown_that_does_not_fit, names_and_links, rich_documents, deleting, deleting_most, erasing,
     one_cluster_and_one_prefix, gitignore, inside_a_repository, moving, images, images_of_a_wiki,
-    secrets_and_packages, renumbering_and_swapping,
+    secrets_and_packages, renumbering_and_swapping, moving_during_a_pass, addresses_of_images, writers_choose_no_file,
+    writers_replace_no_image, writers_fetch_no_image, no_common_past, one_branch,
     a_first_sync_of_copies, many_files_twice_at_once, watching, watching_from_offline, watching_costs_one_file, rights)

@@ -26,9 +26,7 @@ struct result {
 
 static struct merge_input input_of(struct texts texts)
 {
-    return (struct merge_input){span_of_text(texts.base ? texts.base : ""),
-                                {span_of_text(texts.local), span_of_text(texts.remote)},
-                                .lacks_base = !texts.base};
+    return (struct merge_input){.base = span_of_text(texts.base), .texts = {span_of_text(texts.local), span_of_text(texts.remote)}};
 }
 
 static void copy_text(struct result *result, const struct weft_buffer *text)
@@ -136,10 +134,6 @@ static const struct example {
     {{"", "# Tea\nPrice: 4\n", "# Milk\nPrice: 4\n"}, "# Milk\nPrice: 4\n# Tea\nPrice: 4\n", 1},
     {{"a\non Mondy we go\nz\n", "a\non Monday we go\nz\n", "a\nz\n"}, "a\nMonday\nz\n", 1},
     {{"a\non Mondy we go", "a\non Monday we go", "a"}, "a\nMonday", 1},
-    // no base
-    {{NULL, "mine\nsame\n", "same\nyours\n"}, "mine\nsame\nyours\n", 0},
-    {{NULL, "a\nold\nz\n", "a\nnew\nz\n"}, "a\nnew\nold\nz\n", 1},
-    {{NULL, "", "a\n"}, "a\n", 0},
 };
 
 Test(merge, examples_merge_as_people_expect)
@@ -150,8 +144,6 @@ Test(merge, examples_merge_as_people_expect)
         struct result result = merge_strings(&p, example->texts);
         cr_expect_str_eq(result.text, example->merged, "%zu: %s", i, result.text);
         cr_expect_eq(result.conflicts, example->conflicts, "%zu: %s", i, result.text);
-        if (!example->texts.base)
-            continue;
         struct texts texts = example->texts;
         struct result swapped =
             merge_strings(&p, (struct texts){texts.base, texts.remote, texts.local});
@@ -442,6 +434,5 @@ Test(merge, any_texts_merge_and_a_text_that_only_one_side_has_changed_is_the_res
         struct result result = merge_documents(&p, trivial[p.seed % 3], p.seed % 8);
         CHECK(&p, strcmp(result.text, text) == 0 && result.conflicts == 0, "%s", result.text);
         merge_documents(&p, (struct texts){base, text, strings[2]}, p.seed % 8);
-        merge_strings(&p, (struct texts){NULL, text, strings[2]});
     }
 }

@@ -68,6 +68,16 @@ void print_tame(const char *text)
     }
 }
 
+void tame_text(char *text, char replacement)
+{
+    for (const char *at = text; *at != '\0'; at++) {
+        bool is_harmless = tame(at) == *at;
+        at += is_c1((const uint8_t *)at);
+        *text++ = is_harmless ? *at : replacement;
+    }
+    *text = '\0';
+}
+
 void print_tame_text(struct span text)
 {
     for (size_t i = 0; i < text.size; i++) {

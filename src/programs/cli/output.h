@@ -56,6 +56,8 @@ int output_object(const struct arguments *arguments, json_t *object);
 void print_tame(const char *text);
 /// The same for a document's text, which may contain tabs.
 void print_tame_text(struct span text);
+/// Replaces such characters in a string.
+void tame_text(char *text, char replacement);
 /// Returns a JSON string for bytes that should be UTF-8. Invalid ones are replaced.
 json_t *output_text(struct span text);
 /// Prints a document's text unchanged on stdout. It may be empty.

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 sync_sources = files(
   'command_sync.c',
+  'sync_branch.c',
   'sync_file.c',
   'sync_folder.c',
   'sync_images.c',

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
-// What the parts of `weft sync` share (docs/decisions/0111 and 0151).
+// What the parts of `weft sync` share (docs/decisions/0111, 0151, 0261 and 0262).
 //
 //   sync_pass.c    locks the folder, finds out what has changed, and runs the threads
+//   sync_branch.c  stops a pass if git has checked out another branch
 //   sync_pairs.c   decides which file belongs to which document
 //   sync_file.c    makes one pair equal
 //
@@ -18,6 +19,7 @@
 #include "programs/sync/sync_scan.h"
 
 #define SYNC_NAME_BYTES 257 // of a document, with a NUL
+#define SYNC_BRANCH_BYTES 1024
 
 /// A document and its file, of which one may be missing. Everything is borrowed.
 struct sync_pair {
@@ -38,6 +40,7 @@ struct sync {
     bool deletes;
     bool deletes_many;
     bool changes_cluster;
+    bool changes_branch;
     bool watches;
 
     // These objects serve as maps or as sets. Only the main thread changes them.
@@ -47,10 +50,11 @@ struct sync {
     json_t *notices; // names that the node has reported since the last pass
     json_t *due;     // names that this pass must look at
     json_t *fresh;   // paths that may have no document yet
-    json_t *blocked; // names whose files could not move yet
+    json_t *uses; // name -> the images in its file, as sync_images_note_uses() found them
     json_t *missing; // name -> since when its file has been missing, in ms
     json_t *failed;  // name -> path, to be retried
     char prefix[SYNC_NAME_BYTES];
+    char branch[SYNC_BRANCH_BYTES]; // that the folder is bound to; empty: none
     struct sync_scan scan;
     struct slot_set unlisted; // their shards did not answer, so their files are left alone
     bool is_known;            // false: the next pass reads all records and the whole list
@@ -66,6 +70,7 @@ struct sync {
     atomic_uint downloaded;
     atomic_uint deleted;
     atomic_uint moved;
+    unsigned left_out; // images; counted only by a pass that looks at everything
     atomic_int code;     // the exit code of the pass so far
     atomic_bool stopped; // no other pair can succeed either
     pthread_mutex_t lock;
@@ -100,11 +105,19 @@ void sync_report_refusal(struct sync *sync, const struct remote *remote, const c
 /// @return An exit code, after printing the reason.
 int sync_pass(struct sync *sync);
 
+// ----------------------------------------------------------------------------------- sync_branch.c
+
+/// Checks that the files which have been read so far belong to the folder's branch.
+/// @return false after reporting why not; that stops the pass.
+bool sync_branch_check(struct sync *sync);
+/// Does the same, but binds a folder that has no branch yet. Only for the main thread.
+bool sync_branch_bind(struct sync *sync);
+
 // ------------------------------------------------------------------------------------ sync_pairs.c
 
 /// Adds the files that the scan has found changed to `due`, `fresh` and `missing`.
 void sync_pairs_collect(struct sync *sync);
-/// Follows files and documents that have moved, and pairs those that are new. Empties `due`.
+/// Follows files that have moved, and pairs new files and documents. Empties `due`.
 /// @param pairs_out Owned by the caller. They borrow from `entries` and `rows`.
 /// @return Their number.
 size_t sync_pairs_make(struct sync_pair **pairs_out, struct sync *sync);

@@ -22,6 +22,7 @@
 #define ROUNDS_MAX 8 // while the file keeps changing
 #define RACE_S 30    // a renewal may have missed an edit that was made this much earlier
 #define PAUSE_US 100000
+#define EARLIER_MAX 256 // texts that a record can recognize
 
 enum outcome {
     CONTINUE, // with the next step
@@ -39,6 +40,37 @@ static void set_string(struct sync_job *job, const char *key, const char *value)
 {
     if (value[0] == '\0' || json_object_set_new(job->record, key, json_string(value)) != 0)
         json_object_del(job->record, key);
+}
+
+static json_int_t short_hash(const json_t *text)
+{
+    return (json_int_t)(XXH3_64bits(json_string_value(text), json_string_length(text)) >> 1);
+}
+
+/// Returns whether the file has had a text, and was synced then.
+static bool has_had(const struct sync_job *job, const json_t *text)
+{
+    const json_t *earlier = get(job, "earlier");
+    json_int_t hash = short_hash(text);
+    for (size_t i = 0; i < json_array_size(earlier); i++)
+        if (json_integer_value(json_array_get(earlier, i)) == hash)
+            return true;
+    return false;
+}
+
+/// Replaces the record's text, and remembers the old one's hash.
+/// @param text NULL: none.
+static void set_text(struct sync_job *job, json_t *text)
+{
+    if (get(job, "text") && !has_had(job, get(job, "text"))) {
+        json_t *earlier = get(job, "earlier") ? json_copy(get(job, "earlier")) : json_array();
+        json_array_append_new(earlier, json_integer(short_hash(get(job, "text"))));
+        if (json_array_size(earlier) > EARLIER_MAX)
+            json_array_remove(earlier, 0);
+        json_object_set_new(job->record, "earlier", earlier);
+    }
+    if (json_object_set(job->record, "text", text) != 0)
+        json_object_del(job->record, "text");
 }
 
 static enum outcome finish(struct sync_job *job, enum exit_code code, const char *message)
@@ -125,8 +157,12 @@ static bool has_raced_renewal(struct sync_job *job)
 static void drop_version(struct sync_job *job)
 {
     // The node may have lost edits, so what it lacks must not count as deleted.
-    if (remote_is(job->remote, 410, "unknown_base"))
-        json_object_del(job->record, "text");
+    if (remote_is(job->remote, 410, "unknown_base")) {
+        set_text(job, NULL);
+        json_object_del(job->record, "digest");
+        json_object_del(job->record, "before");
+        job->is_unsaved = true;
+    }
     if (!remote_is(job->remote, 410, "renewed") || !has_raced_renewal(job))
         json_object_del(job->record, "previous");
     if (remote_is(job->remote, 410, "erased")) {
@@ -239,7 +275,7 @@ static enum outcome send_pending(struct sync_job *job, bool is_first)
         if (json_object_set(job->record, "previous", get(job, "text")) != 0)
             json_object_del(job->record, "previous");
         json_object_set_new(job->record, "uploaded", json_integer(time(NULL)));
-        json_object_set(job->record, "text", text);
+        set_text(job, text);
         set_string(job, "version", job->remote->version);
         json_object_del(job->record, "digest");
         json_object_del(job->record, "hash");
@@ -286,8 +322,6 @@ static void start_document(struct sync_job *job)
     }
     json_object_del(job->record, "data");
     json_object_del(job->record, "data_digest");
-    if (strcmp(job->pair->name + strlen(job->sync->prefix), job->pair->path) != 0)
-        json_object_set_new(job->record, "moved", json_true());
 }
 
 /// Keeps a file whose document is gone, but none of its texts in the record. The version stays, so
@@ -355,32 +389,36 @@ static json_t *merged_with(const struct sync_job *job, json_t *remote)
         base = previous; // the renewal has missed the last upload
     if (!job->file || json_equal(job->file, base) || json_equal(job->file, remote))
         return json_incref(remote);
+    if (!base) // the node has lost the edits since that text
+        return json_incref(job->file);
     uint32_t conflicts;
     json_t *merged = sync_merge(&conflicts, base, job->file, remote);
-    if (merged && !base && !json_equal(merged, remote))
-        sync_print(
-            job->sync, job->pair->path,
-            "it differs from its document, and no common version is known; kept the lines of both");
-    else if (merged && base)
+    if (merged)
         report_conflicts(job, conflicts);
     return merged;
 }
 
-/// Saves the uploaded Markdown if the document has not taken all of its new words.
-static int rescue_dropped(struct sync_job *job, const json_t *remote)
+/// Saves Markdown of which the document lacks some words.
+static int rescue(struct sync_job *job, const json_t *text)
 {
     char name[SYNC_FOLDER_RESCUED_SIZE];
     char message[200];
-    if (!get(job, "before") ||
-        !sync_merge_has_own_words(span_of_json(get(job, "text")), span_of_json(get(job, "before")),
-                                  span_of_json(remote)))
-        return 0;
-    int error = sync_folder_rescue(name, &job->sync->folder, job->pair->name, get(job, "text"));
+    int error = sync_folder_rescue(name, &job->sync->folder, job->pair->name, text);
     snprintf(message, sizeof(message),
              "the rich document cannot hold all of this Markdown; your text is in .weft/%s", name);
     if (!error)
         sync_report(job->sync, EXIT_FINE, job->pair->path, message);
     return error;
+}
+
+/// Saves the uploaded Markdown if the document has not taken all of its new words.
+static int rescue_dropped(struct sync_job *job, const json_t *remote)
+{
+    if (!get(job, "before") ||
+        !sync_merge_has_own_words(span_of_json(get(job, "text")), span_of_json(get(job, "before")),
+                                  span_of_json(remote)))
+        return 0;
+    return rescue(job, get(job, "text"));
 }
 
 /// Writes a text into the file, and makes it the base.
@@ -399,7 +437,7 @@ static enum outcome accept_text(struct sync_job *job, json_t *text, json_t *sour
     bool had_version = get(job, "version") != NULL;
     if (!had_version)
         json_object_del(job->record, "previous");
-    json_object_set(job->record, "text", text);
+    set_text(job, text);
     set_string(job, "version", sync_string(source, "version"));
     set_string(job, "digest", sync_string(source, "digest"));
     bool changes = !json_equal(merged, job->file);
@@ -422,6 +460,25 @@ static enum outcome accept_text(struct sync_job *job, json_t *text, json_t *sour
     return is_ahead || is_first ? AGAIN : FINISHED; // the file may have images to upload
 }
 
+/// Like accept_text(), for a file without a base. Nobody can tell which side of a difference is the
+/// newer one, unless the file has had the document's text before.
+static enum outcome accept_first_text(struct sync_job *job, json_t *text, json_t *source)
+{
+    if (json_equal(job->file, text) || has_had(job, text))
+        return accept_text(job, text, source);
+    if (job->pair->is_rich && sync_merge_is_import(job->file, text)) {
+        if (sync_merge_has_own_words(span_of_json(job->file), span_of_json(text), (struct span){0}) &&
+            check(job, rescue(job, job->file)) != CONTINUE)
+            return FINISHED;
+        return accept_text(job, job->file, source);
+    }
+    sync_report(job->sync, EXIT_DIFFERENT, job->pair->path,
+                "not synced: it differs from its document, and they have no common version; remove "
+                "the file to get the document, rename it to keep both, or replace the document with "
+                "\"weft put\"");
+    return FINISHED;
+}
+
 static enum outcome accept_response(struct sync_job *job)
 {
     struct remote *remote = job->remote;
@@ -430,9 +487,12 @@ static enum outcome accept_response(struct sync_job *job)
     json_t *received = json_of_span(span_of_buffer(&remote->body));
     if (!get(job, "text"))
         compare_line_ends(job, received);
+    bool is_first = job->file && !get(job, "text");
+    if (is_first && !get(job, "earlier"))
+        sync_images_distrust(job); // the file may be a copy of what others have written
     json_t *text = source && received ? convert(job, received, true) : NULL; // may send requests
     enum outcome outcome =
-        text ? accept_text(job, text, source)
+        text ? (is_first ? accept_first_text : accept_text)(job, text, source)
              : finish(job, EXIT_REFUSED, "not synced: the node's text is unusable");
     json_decref(source);
     json_decref(received);
@@ -475,6 +535,8 @@ static enum outcome read_file(struct sync_job *job)
     int error = sync_folder_read(&job->file, &job->sync->folder, job->pair->path, get(job, "text"));
     if (error)
         return check(job, error);
+    if (!sync_branch_check(job->sync))
+ return FINISHED;
     if (job->file && !get(job, "text") && json_is_string(get(job, "hash"))) {
         sync_folder_hash(hash, job->file);
         if (strcmp(hash, json_string_value(get(job, "hash"))) == 0)
@@ -493,6 +555,8 @@ static enum outcome run_round(struct sync_job *job)
     const json_t *base = get(job, "text");
     if (outcome != CONTINUE)
         return outcome;
+    if (!job->file && pair->has_file) // the next pass finds out where it is
+        return job->sync->watches ? FINISHED : finish(job, EXIT_FINE, "it has just been moved or removed; sync again");
     if (job->file && !base && !pair->has_file) // it is new, or the file system ignores case
         return finish(job, EXIT_DIFFERENT, "not synced: another file is in the way");
     if (json_is_true(json_object_get(pair->row, "trashed")))
@@ -517,13 +581,9 @@ static enum outcome run_round(struct sync_job *job)
     return outcome == CONTINUE ? download(job) : outcome;
 }
 
-/// Syncs the path and the images of a file whose text is synced.
-static void sync_rest(struct sync_job *job)
+/// Syncs the images of a file whose text is synced.
+static void sync_images(struct sync_job *job)
 {
-    char path[SYNC_NAME_BYTES];
-    snprintf(path, sizeof(path), "%s%s", job->sync->prefix, job->pair->path);
-    if (get(job, "moved") && get(job, "version") && sync_job_set_data(job, "path", path))
-        json_object_del(job->record, "moved");
     if (get(job, "version") && !job->pair->is_rich)
         sync_images_upload(job);
     sync_images_download(job);
@@ -538,9 +598,6 @@ void sync_file(struct sync *sync, struct remote *remote, struct sync_pair *pair)
         job.record = json_pack("{ss ss}", "name", pair->name, "path", pair->path);
     json_t *digest = json_object_get(pair->row, "data_digest");
     if (digest && !json_equal(digest, get(&job, "data_digest"))) {
-        if (sync_string(get(&job, "data"), "path") &&
-            !sync_string(json_object_get(pair->row, "data"), "path"))
-            json_object_set_new(job.record, "moved", json_true()); // the node has lost it
         json_object_set(job.record, "data", json_object_get(pair->row, "data"));
         json_object_set(job.record, "data_digest", digest);
         job.is_unsaved = get(&job, "text") != NULL;
@@ -551,7 +608,7 @@ void sync_file(struct sync *sync, struct remote *remote, struct sync_pair *pair)
     if (outcome != FINISHED)
         finish(&job, EXIT_DIFFERENT, "not synced yet: another program keeps writing to it");
     if (job.is_equal)
-        sync_rest(&job);
+        sync_images(&job);
     if (job.is_unsaved)
         check(&job, sync_folder_save(&sync->folder, job.record));
     json_decref(job.record);

@@ -361,27 +361,6 @@ int sync_folder_write(const struct sync_folder *folder, const char *name, const 
     return error;
 }
 
-int sync_folder_move(const struct sync_folder *folder, const char *from, const char *to)
-{
-    const char *from_leaf;
-    const char *to_leaf;
-    char path[PATH_MAX];
-    int source = open_parent(&from_leaf, folder, from, false);
-    int target = source < 0 ? -1 : open_parent(&to_leaf, folder, to, true);
-    int error = target < 0 ? errno : move_in(source, from_leaf, target, to_leaf, NULL);
-    if (source >= 0)
-        close(source);
-    if (target >= 0)
-        close(target);
-    snprintf(path, sizeof(path), "%s", from);
-    for (char *slash; !error && (slash = strrchr(path, '/'));) {
-        *slash = '\0';
-        if (unlinkat(folder->root, path, AT_REMOVEDIR) != 0)
-            break;
-    }
-    return error;
-}
-
 int sync_folder_remove(const struct sync_folder *folder, const char *path, const json_t *expected)
 {
     struct stat status;
@@ -449,7 +428,7 @@ int sync_folder_save_binding(const struct sync_folder *folder, const json_t *bin
 
 json_t *sync_folder_summarize(json_t *record)
 {
-    static const char *const texts[] = {"text", "before", "previous", "pending"};
+    static const char *const texts[] = {"text", "before", "previous", "pending", "earlier"};
     char hash[SYNC_FOLDER_HASH_SIZE];
     if (json_is_string(json_object_get(record, "text"))) {
         sync_folder_hash(hash, json_object_get(record, "text"));

@@ -6,7 +6,7 @@
 //   HASH.file   the file's next text, until it takes the file's place
 //   HASH.next   the record that becomes valid at that moment
 //   HASH-N.md   Markdown that the document could not hold
-//   folder.json the binding: the cluster and the prefix that the folder is synced with
+//   folder.json the binding: the cluster, the prefix and the git branch that the folder is synced with
 //
 // So a file and its record change together, wherever the program is killed. Texts are JSON strings.
 // Functions that return an int return 0 or a value of errno. May include: base/, jansson.
@@ -59,8 +59,6 @@ int sync_folder_replace(const struct sync_folder *folder, json_t *record, const 
 /// Does the same for an image of the document `name`, which has no record.
 int sync_folder_write(const struct sync_folder *folder, const char *name, const char *path,
                       const json_t *expected, const json_t *bytes);
-/// Renames a file, unless that would replace another one. Removes the folders that become empty.
-int sync_folder_move(const struct sync_folder *folder, const char *from, const char *to);
 /// Removes a file.
 /// @return As sync_folder_replace().
 int sync_folder_remove(const struct sync_folder *folder, const char *path, const json_t *expected);

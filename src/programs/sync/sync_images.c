@@ -10,6 +10,7 @@
 
 #include "base/hex.h"
 #include "base/spans.h"
+#include "programs/cli/output.h"
 #include "programs/sync/sync_job.h"
 #include "programs/sync/sync_merge.h"
 
@@ -36,16 +37,42 @@ struct reader {
     struct span text;
     size_t start, end; // of the current address
     char address[ADDRESS_BYTES];
+    char written[ADDRESS_BYTES]; // the address before next_image() has looked for its file
     bool is_markdown; // and not HTML or a wiki link, which a rich document keeps as they are
     bool is_wiki;
 };
+
+/// Returns where an address ends. It may have pairs of parentheses.
+static size_t find_end(struct span text, size_t start, const char *ends)
+{
+    size_t end = start;
+    for (size_t depth = 0; end < text.size && end - start < ADDRESS_BYTES; end++) {
+        if (text.data[end] == ')' && depth > 0)
+            depth--;
+        else if (strchr(ends, text.data[end]))
+            break;
+        depth += text.data[end] == '(';
+    }
+    return end;
+}
+
+/// Removes what follows the name of an image, as in "a.png#icon", "a.png?raw=1" or "a.png\|100".
+static void trim_suffix(char *address)
+{
+    for (size_t size = strlen(address); size > 0; size--) {
+        if (strchr("#?\\ ", address[size]) && sync_images_is_image((struct span){(const uint8_t *)address, size})) {
+            address[size] = '\0';
+            return;
+        }
+    }
+}
 
 static bool next_address(struct reader *reader)
 {
     static const struct {
         const char *before, *ends;
     } forms[] = {{"](<", ">\r\n"},   {"]: <", ">\r\n"},    {"](", ") \t\r\n"},
-                 {"]: ", " \t\r\n"}, {"src=\"", "\"\r\n"}, {"![[", "]|\r\n"}};
+                 {"]: ", " \t\r\n"}, {"src=\"", "\"\r\n"}, {"src='", "'\r\n"}, {"![[", "]|\r\n"}};
     struct span text = reader->text;
     for (size_t at = reader->end; at < text.size; at++) {
         for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
@@ -54,10 +81,7 @@ static bool next_address(struct reader *reader)
                              span_of_text(forms[i].before)))
                 continue;
             size_t start = at + strlen(forms[i].before);
-            size_t end = start;
-            while (end < text.size && end - start < ADDRESS_BYTES &&
-                   !strchr(forms[i].ends, text.data[end]))
-                end++;
+            size_t end = find_end(text, start, forms[i].ends);
             reader->start = start;
             reader->end = end;
             reader->is_markdown = forms[i].before[0] == ']';
@@ -94,6 +118,8 @@ static bool resolve(char path_out[PATH_MAX], const char *from, const char *addre
         path_out[length++] = (char)byte;
     }
     path_out[length] = '\0';
+    trim_suffix(path_out);
+    tame_text(path_out, '-');
     return sync_folder_allows(path_out) && sync_images_is_image(span_of_text(path_out));
 }
 
@@ -126,8 +152,15 @@ static json_t *images_of(const struct sync_job *job)
     return json_object_get(job->record, "images");
 }
 
+static json_t *received_of(const struct sync_job *job)
+{
+ return json_object_get(job->record, "received");
+}
+
 static void record_hash(struct sync_job *job, const char *address, const char *hash)
 {
+    if (!json_object_get(images_of(job), address) && !json_object_get(received_of(job), address))
+ json_object_set_new(received_of(job), address, json_string(""));
     json_object_set_new(images_of(job), address, json_string(hash));
     job->is_unsaved = true;
 }
@@ -139,6 +172,14 @@ static const char *shared_hash(const struct sync_job *job, const char *address)
     snprintf(key, sizeof(key), SYNC_IMAGE_KEY "%s", address);
     const char *hash = sync_string(json_object_get(job->record, "data"), key);
     return is_hash(hash) ? hash : NULL;
+}
+
+/// Returns the hash of the image that the document shows at an address, or "".
+static const char *wanted_hash(const struct sync_job *job, const char *address)
+{
+    const char *last = sync_string(images_of(job), address);
+    const char *shared = shared_hash(job, address);
+    return shared ? shared : is_hash(last) ? last : "";
 }
 
 /// Returns the shortest key of an object that is a prefix and then a path with these last parts.
@@ -163,18 +204,24 @@ static const char *find_path_ending(json_t *object, const char *prefix, const ch
 
 /// Like next_address(). A wiki names an image by the end of its path, so if it is not beside the
 /// file, the address becomes that path, with a slash before it.
-static bool next_image(struct reader *reader, const struct sync_job *job)
+/// @param data Of the document, if it may say where the image is; otherwise NULL.
+static bool next_image(struct reader *reader, const struct sync_job *job, json_t *data)
 {
     char path[PATH_MAX];
     char *address = reader->address;
+    json_t *files = job->sync->scan.files;
     if (!next_address(reader))
         return false;
-    if (!reader->is_wiki || !find_path(path, job, address) ||
-        json_object_get(job->sync->scan.files, path) || shared_hash(job, address))
+    if (reader->is_wiki)
+        trim_suffix(address);
+    strcpy(reader->written, address);
+    if (!reader->is_wiki || !find_path(path, job, address) || json_object_get(files, path) ||
+        shared_hash(job, address))
         return true;
-    const char *found =
-        find_path_ending(json_object_get(job->record, "data"), SYNC_IMAGE_KEY "/", address);
-    if (found || (found = find_path_ending(job->sync->scan.files, "", address)))
+    const char *found = find_path_ending(data, SYNC_IMAGE_KEY "/", address);
+    found = found ? found : find_path_ending(images_of(job), "/", address);
+    found = found ? found : find_path_ending(files, "", address);
+    if (found)
         snprintf(address, ADDRESS_BYTES, "/%s", found);
     return true;
 }
@@ -183,21 +230,148 @@ void sync_images_collect(struct sync_job *job)
 {
     json_t *before = images_of(job);
     json_t *images = job->file || !before ? json_object() : json_incref(before);
-    json_t *received = json_object(); // addresses that may have come from other people
+    json_t *received = job->file || !received_of(job) ? json_object() : json_incref(received_of(job));
+    json_t *old = json_object(); // the addresses in the text that was last synced
     char path[PATH_MAX];
     struct reader reader = {.text = span_of_json(json_object_get(job->record, "text"))};
-    while (before && next_image(&reader, job))
-        sync_mark(received, reader.address);
-    for (reader = (struct reader){.text = span_of_json(job->file)}; next_image(&reader, job);) {
-        json_t *hash = json_object_get(before, reader.address);
-        if (hash)
-            json_object_set(images, reader.address, hash);
-        else if (!json_object_get(received, reader.address) && find_path(path, job, reader.address))
-            json_object_set_new(images, reader.address, json_string(""));
+    while (next_image(&reader, job, NULL))
+        sync_mark(old, reader.address);
+    for (reader = (struct reader){.text = span_of_json(job->file)}; next_image(&reader, job, NULL);) {
+        if (!find_path(path, job, reader.address))
+            continue;
+        const char *key = json_object_get(before, reader.address) ? reader.address : reader.written;
+        const char *hash = sync_string(before, key);
+        const char *origin = hash ? sync_string(received_of(job), key) : json_object_get(old, reader.address) ? "" : NULL;
+        json_object_set_new(images, reader.address, json_string(hash ? hash : ""));
+        if (origin)
+            json_object_set_new(received, reader.address, json_string(origin));
     }
     job->is_unsaved |= json_object_get(job->record, "text") && !json_equal(before, images);
     json_object_set_new(job->record, "images", images);
-    json_decref(received);
+    json_object_set_new(job->record, "received", received);
+    json_decref(old);
+}
+
+void sync_images_distrust(struct sync_job *job)
+{
+    const char *address;
+    json_t *hash;
+    json_object_foreach(images_of(job), address, hash)
+    {
+        json_object_set_new(received_of(job), address, json_string(""));
+    }
+}
+
+// --------------------------------------------------------------------------------------- ownership
+
+static bool owns(const struct sync_job *job, const char *address, const char *path)
+{
+    const char *origin = sync_string(received_of(job), address);
+    return origin ? strcmp(origin, path) == 0 : json_object_get(images_of(job), address) != NULL;
+}
+
+/// Records that the file at a path came from this document.
+static void record_origin(struct sync_job *job, const char *address, const char *path)
+{
+    if (owns(job, address, path))
+        return;
+    json_object_set_new(received_of(job), address, json_string(path));
+    job->is_unsaved = true;
+}
+
+void sync_images_note_uses(struct sync *sync, const char *name)
+{
+    json_t *entry = json_object_get(sync->entries, name);
+    struct sync_pair pair = {.name = name, .path = sync_string(entry, "path")};
+    struct sync_job job = {.sync = sync, .pair = &pair, .record = json_copy(entry)};
+    json_t *uses = json_object(); // path -> {hash, owns}
+    char path[PATH_MAX];
+    const char *address;
+    json_t *value;
+    json_object_set(job.record, "data", json_object_get(json_object_get(sync->rows, name), "data"));
+    if (entry && sync_folder_read(&job.file, &sync->folder, pair.path, NULL) == 0) {
+        json_object_set(job.record, "text", job.file); // so that it owns no new address
+        sync_images_collect(&job);
+    }
+    json_object_foreach(images_of(&job), address, value)
+    {
+        if (find_path(path, &job, address))
+            json_object_set_new_nocheck(uses, path, json_pack("{ss sb}", "hash", wanted_hash(&job, address), "owns", owns(&job, address, path)));
+    }
+    if (json_object_size(uses) > 0)
+        json_object_set(sync->uses, name, uses);
+    else
+        json_object_del(sync->uses, name);
+    json_decref(uses);
+    json_decref(job.record);
+    json_decref(job.file);
+}
+
+/// What the other documents have to do with a file that is about to change.
+struct others {
+    bool use;
+    bool own;
+    bool lack;     // one of them does not have the new image
+    bool disagree; // one of them has another image
+};
+
+static struct others find_others(const struct sync_job *job, const char *path, const char *hash)
+{
+    struct others others = {0};
+    const char *name;
+    json_t *uses;
+    json_object_foreach(job->sync->uses, name, uses)
+    {
+        const json_t *use = json_object_get(uses, path);
+        if (!use || strcmp(name, job->pair->name) == 0)
+            continue;
+        bool lacks = strcmp(sync_string(use, "hash"), hash) != 0;
+        others.use = true;
+        others.own |= json_is_true(json_object_get(use, "owns"));
+        others.lack |= lacks;
+        others.disagree |= lacks && is_hash(sync_string(use, "hash"));
+    }
+    return others;
+}
+
+static bool may_upload(const struct sync_job *job, const char *address, const char *path)
+{
+    return !json_object_get(received_of(job), address) || (owns(job, address, path) && !find_others(job, path, "").use);
+}
+
+/// @param old The hash of the file that is there; NULL: there is none.
+static bool may_write(const struct sync_job *job, const char *address, const char *path, const char *old, const char *hash)
+{
+    const char *last = sync_string(images_of(job), address);
+    struct others others = find_others(job, path, hash);
+    if (!old)
+        return !others.disagree || (owns(job, address, path) && !others.own) || (last && strcmp(last, hash) == 0);
+    return last && strcmp(old, last) == 0 && !others.lack && (others.own || owns(job, address, path));
+}
+
+unsigned sync_images_count_left_out(const struct sync *sync)
+{
+    json_t *synced = json_object();
+    char path[PATH_MAX];
+    unsigned count = 0;
+    const char *key;
+    json_t *value;
+    json_object_foreach(sync->entries, key, value)
+    {
+        const char *address;
+        json_t *hash;
+        json_object_foreach(json_object_get(value, "images"), address, hash)
+        {
+            if (is_hash(json_string_value(hash)) && resolve(path, sync_string(value, "path"), address))
+                sync_mark(synced, path);
+        }
+    }
+    json_object_foreach(sync->scan.files, key, value)
+    {
+        count += sync_images_is_image(span_of_text(key)) && !json_object_get(synced, key);
+    }
+    json_decref(synced);
+    return count;
 }
 
 // --------------------------------------------------------------------------------------- uploading
@@ -211,6 +385,13 @@ static void report_refusal(struct sync_job *job, const char *path)
     job->pair->has_failed = true;
 }
 
+static void report_withheld(struct sync_job *job, const char *path)
+{
+    char message[300];
+    snprintf(message, sizeof(message), "not uploaded for %.120s, because somebody else may have written its address there; to upload it, remove the address, sync, and add it again", job->pair->path);
+    sync_report(job->sync, EXIT_FINE, path, message);
+}
+
 static void upload(struct sync_job *job, const char *address, const char *path, const json_t *bytes)
 {
     char hash[SYNC_FOLDER_HASH_SIZE];
@@ -218,9 +399,15 @@ static void upload(struct sync_job *job, const char *address, const char *path, 
     const char *last = sync_string(images_of(job), address);
     const char *shared = shared_hash(job, address);
     sync_folder_hash(hash, bytes);
+    if (strcmp(hash, last) == 0 && json_string_length(json_object_get(received_of(job), address)) > 0)
+        record_origin(job, address, path); // it may have moved, together with the text
     if (strcmp(hash, last) == 0 && (shared || job->pair->is_rich))
         return;
     if (!shared || strcmp(hash, shared) != 0) {
+        if (!may_upload(job, address, path)) {
+            report_withheld(job, path);
+            return;
+        }
         struct remote_request request = {.method = "PUT",
                                          .path = {"/v1/docs/", job->pair->name, "/files/", hash},
                                          .body = span_of_json(bytes)};
@@ -287,7 +474,6 @@ static bool download(struct sync_job *job, const char *address, const char *hash
 {
     char path[PATH_MAX];
     char found[SYNC_FOLDER_HASH_SIZE];
-    const char *last = sync_string(images_of(job), address);
     json_t *bytes = json_incref(known);
     int error = find_path(path, job, address) ? EAGAIN : EINVAL;
     for (int i = 0; i < 2 && error == EAGAIN; i++) { // another document may have it too
@@ -295,13 +481,15 @@ static bool download(struct sync_job *job, const char *address, const char *hash
         error = sync_folder_read_bytes(&old, &job->sync->folder, path);
         sync_folder_hash(found, old);
         bool differs = !error && (!old || strcmp(found, hash) != 0);
-        if (differs && old && (!last || strcmp(found, last) != 0))
+        if (differs && !may_write(job, address, path, old ? found : NULL, hash))
             error = EEXIST;
         else if (differs && !bytes && !(bytes = fetch(job, hash)))
             error = ENOENT;
-        else if (differs && !(error = sync_folder_write(&job->sync->folder, job->pair->name, path,
-                                                        old, bytes)))
-            job->sync->downloaded++;
+        else if (differs)
+            error = sync_folder_write(&job->sync->folder, job->pair->name, path, old, bytes);
+        if (differs && !error && !old)
+            record_origin(job, address, path);
+        job->sync->downloaded += differs && !error;
         json_decref(old);
     }
     json_decref(bytes);
@@ -320,10 +508,9 @@ void sync_images_download(struct sync_job *job)
     struct reader reader = {.text = span_of_json(json_object_get(job->record, "text"))};
     char path[PATH_MAX];
     char wanted[SYNC_FOLDER_HASH_SIZE];
-    while (next_image(&reader, job)) {
+    while (next_image(&reader, job, json_object_get(job->record, "data"))) {
         const char *last = sync_string(images_of(job), reader.address);
-        const char *shared = shared_hash(job, reader.address);
-        snprintf(wanted, sizeof(wanted), "%s", shared ? shared : is_hash(last) ? last : "");
+        snprintf(wanted, sizeof(wanted), "%s", wanted_hash(job, reader.address));
         if (wanted[0] != '\0' && find_path(path, job, reader.address) &&
             !(last && strcmp(last, wanted) == 0 && json_object_get(job->sync->scan.files, path)))
             download(job, reader.address, wanted, NULL);

@@ -3,8 +3,10 @@
 // document, and the value "image/pictures/map.png" of its data has the hash. A rich document refers
 // to that file instead of the address, so that the editor page shows it.
 //
-// An image is uploaded only if its address was written in this folder. Otherwise anybody who may
-// edit one document could fetch any image from the folder. May include: base/, jansson.
+// Anybody who may edit a document can put any address into it. So a document *owns* an image only if
+// the address was written in this folder, or if it has downloaded that file. An image that no
+// document owns is neither uploaded nor replaced (docs/decisions/0261).
+// May include: base/, jansson.
 #ifndef WEFT_PROGRAMS_SYNC_IMAGES_H
 #define WEFT_PROGRAMS_SYNC_IMAGES_H
 
@@ -14,6 +16,7 @@
 
 #define SYNC_IMAGE_KEY "image/"
 
+struct sync;
 struct sync_job;
 
 /// Returns whether a path ends like that of an image.
@@ -21,8 +24,15 @@ bool sync_images_is_image(struct span path);
 /// Returns whether one of a record's images is among the keys of `paths`.
 bool sync_images_any_in(const json_t *paths, const json_t *record);
 
+/// Updates `uses` for a document. Only the main thread may call this, before the others start.
+void sync_images_note_uses(struct sync *sync, const char *name);
+/// Returns how many images of the folder no document has.
+unsigned sync_images_count_left_out(const struct sync *sync);
+
 /// Records the addresses that are new in the file, and forgets those that it no longer has.
 void sync_images_collect(struct sync_job *job);
+/// Records that none of those addresses was written in this folder.
+void sync_images_distrust(struct sync_job *job);
 /// Uploads the images that have changed here. The document must exist.
 void sync_images_upload(struct sync_job *job);
 /// Downloads the images that are missing here, or that have changed elsewhere.

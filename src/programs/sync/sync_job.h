@@ -9,12 +9,14 @@
 //   before       of a rich document: `text` before our edits, until their result has been read
 //   previous     `text` before the last upload, in case a renewal at another node has missed that
 //   uploaded     when that was, in Unix seconds
+//   earlier      short hashes of the latest values of `text`, in case the cluster loses versions
 //   pending      {agent, text, body}: an edit of `version` that the node may or may not have
 //                received. `body` is the text as it is sent, if that differs
 //   crlf         whether the file's lines end with CRLF; only if the document's end the other way
-//   moved        the document's data lacks `path`
-//   data         the values of that data that are about files, as of `data_digest`
+//   data         the values of the document's data that are about images, as of `data_digest`
 //   images       address in the text -> hash of that file when it was last synced, or ""
+//   received     those addresses that were not written in this folder -> the path to which this
+//                document has downloaded its image, or ""
 //   reupload     the rich document lacks the hash of an image
 //
 // May include: programs/cli/, programs/sync/.

@@ -3,54 +3,47 @@
 #include "programs/sync/sync_merge.h"
 
 #include <ctype.h>
+#include <pthread.h>
 
 #include "base/spans.h"
 #include "doc/diff/diff_words.h"
+#include "rich/formats/export.h"
 #include "rich/merge/merge.h"
-
-static bool lacks_last_break(struct span text)
-{
-    return text.size > 0 && text.data[text.size - 1] != '\n';
-}
-
-/// Keeps all lines of both texts. Their last lines may be the same except for a line break.
-static enum weft_status merge_lines(struct merge *merge, struct merge_input input)
-{
-    struct weft_buffer copies[MERGE_SIDES];
-    struct span remote = input.texts[MERGE_REMOTE];
-    bool lacks_break = lacks_last_break(remote.size > 0 ? remote : input.texts[MERGE_LOCAL]);
-    struct span line_end = span_of_text(sync_merge_line_ends(remote) == SYNC_CRLF ? "\r\n" : "\n");
-    enum weft_status status = WEFT_OK;
-    for (size_t i = 0; i < MERGE_SIDES; i++) {
-        weft_buffer_init(&copies[i], NULL);
-        if (!lacks_last_break(input.texts[i]))
-            continue;
-        if (weft_buffer_append(&copies[i], input.texts[i].data, input.texts[i].size) ||
-            weft_buffer_append(&copies[i], line_end.data, line_end.size))
-            status = WEFT_NO_MEMORY;
-        input.texts[i] = span_of_buffer(&copies[i]);
-    }
-    if (status == WEFT_OK)
-        status = merge_texts(merge, &input);
-    if (status == WEFT_OK && lacks_break && span_ends(span_of_buffer(&merge->text), line_end))
-        merge->text.size -= line_end.size;
-    weft_buffer_finish(&copies[0]);
-    weft_buffer_finish(&copies[1]);
-    return status;
-}
 
 json_t *sync_merge(uint32_t *conflicts_out, const json_t *base, const json_t *local,
                    const json_t *remote)
 {
     struct merge merge;
-    struct merge_input input = {
-        span_of_json(base), {span_of_json(local), span_of_json(remote)}, .lacks_base = !base};
+    struct merge_input input = {.base = span_of_json(base), .texts = {span_of_json(local), span_of_json(remote)}};
     merge_init(&merge, NULL);
-    enum weft_status status = base ? merge_texts(&merge, &input) : merge_lines(&merge, input);
+    enum weft_status status = merge_texts(&merge, &input);
     json_t *text = status ? NULL : json_of_span(span_of_buffer(&merge.text));
     *conflicts_out = merge.conflicts;
     merge_finish(&merge);
     return text;
+}
+
+bool sync_merge_is_import(const json_t *file, const json_t *markdown)
+{
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; // the parser has global tables
+    struct format_content content;
+    struct weft_buffer written;
+    struct weft_doc *doc;
+    if (weft_doc_create(&doc, NULL))
+        return false;
+    json_t *wanted = sync_merge_convert(markdown, SYNC_LF);
+    weft_buffer_init(&written, NULL);
+    pthread_mutex_lock(&lock);
+    bool is_same = !format_read(&content, doc, DOC_FORMAT_MARKDOWN, span_of_json(file), &written.allocator) &&
+        !weft_rich_insert_initial(doc, content.tree) &&
+        !format_write(&written, doc, DOC_FORMAT_MARKDOWN, EXPORT_BYTES_MAX) &&
+        wanted && span_equal(span_of_buffer(&written), span_of_json(wanted));
+    pthread_mutex_unlock(&lock);
+    format_content_finish(&content);
+    weft_buffer_finish(&written);
+    weft_doc_destroy(doc);
+    json_decref(wanted);
+    return is_same;
 }
 
 size_t sync_merge_distance(struct span from, struct span to)

@@ -21,10 +21,13 @@ static inline json_t *json_of_span(struct span text)
 }
 
 /// Merges as a node does (rich/merge/merge.h), where none can because it lacks the base.
-/// @param base The text that both started from; NULL: unknown, so all lines of both are kept.
+/// @param base The text that both started from.
 /// @return Owned by the caller; NULL if memory runs out.
 json_t *sync_merge(uint32_t *conflicts_out, const json_t *base, const json_t *local,
                    const json_t *remote);
+
+/// Returns whether importing a file gives a rich document with this Markdown, except for line ends.
+bool sync_merge_is_import(const json_t *file, const json_t *markdown);
 
 enum sync_line_ends { SYNC_NO_ENDS, SYNC_LF, SYNC_CRLF, SYNC_MIXED_ENDS = SYNC_LF | SYNC_CRLF };
 

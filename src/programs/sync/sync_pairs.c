@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Decides which file belongs to which document. A record binds the two. Without one, a document's
-// file is at the `path` in its data, or else at its name. So a file that moves keeps its document,
-// and other folders move their files too.
+// file is at its name, which no writer can change. A file that moves keeps its document, but only
+// this folder's record knows that (docs/decisions/0261).
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,6 +9,7 @@
 
 #include "codec/record.h"
 #include "io/system/clock.h"
+#include "programs/cli/output.h"
 #include "programs/sync/sync.h"
 #include "programs/sync/sync_images.h"
 #include "programs/sync/sync_merge.h"
@@ -171,26 +172,11 @@ void sync_pairs_collect(struct sync *sync)
 
 // ------------------------------------------------------------------------------------------- moves
 
-/// Returns the path in a document's data; NULL if it has none in this folder.
-static const char *wanted_path(const struct sync *sync, const char *name)
-{
-    const char *path =
-        sync_string(json_object_get(json_object_get(sync->rows, name), "data"), "path");
-    size_t length = strlen(sync->prefix);
-    return path && strncmp(path, sync->prefix, length) == 0 && sync_folder_allows(path + length) &&
-                   record_name_valid(span_of_text(path))
-               ? path + length
-               : NULL;
-}
-
 /// Records that a document's file is at another path.
-/// @param is_local Whether the document has yet to learn that.
-static bool record_move(struct sync *sync, const char *name, const char *path, bool is_local)
+static bool record_move(struct sync *sync, const char *name, const char *path)
 {
     json_t *record = sync_folder_load(&sync->folder, name);
     json_object_set_new(record, "path", json_string(path));
-    if (is_local)
-        json_object_set_new(record, "moved", json_true());
     int error = record ? sync_folder_save(&sync->folder, record) : 0;
     if (error || !record) {
         sync_report(sync, EXIT_REFUSED, path, error ? strerror(error) : "its record is damaged");
@@ -202,79 +188,6 @@ static bool record_move(struct sync *sync, const char *name, const char *path, b
     sync_mark(sync->due, name);
     sync->moved += strcmp(path, SPARE_PATH) != 0;
     return true;
-}
-
-/// Returns where a file has to move, because its document has got that path in another folder;
-/// otherwise NULL.
-static const char *destination_of(const struct sync *sync, const char *name)
-{
-    const char *from = path_of(sync, name);
-    const char *to = wanted_path(sync, name);
-    return !from || !to || strcmp(from, to) == 0 || sync_scan_ignores(&sync->scan, to) ||
-                   json_object_get(json_object_get(sync->entries, name), "moved") ||
-                   (!has_file(sync, from) && !has_file(sync, to))
-               ? NULL
-               : to;
-}
-
-/// Returns whether files are in each other's way, in a circle that includes this document's.
-static bool is_in_circle(const struct sync *sync, const char *name)
-{
-    const char *other = name;
-    for (size_t left = json_object_size(sync->due); other && left > 0; left--) {
-        const char *to = has_file(sync, path_of(sync, other)) ? destination_of(sync, other) : NULL;
-        other = to ? sync_string(sync->owners, to) : NULL;
-        if (other && strcmp(other, name) == 0)
-            return true;
-    }
-    return false;
-}
-
-/// Moves a file to the path that its document has got in another folder.
-/// @param is_last Whether to report what is in the way. It may still move.
-/// @return Whether the file has moved.
-static bool follow_document(struct sync *sync, const char *name, bool is_last)
-{
-    const char *from = path_of(sync, name);
-    const char *to = destination_of(sync, name);
-    if (!to)
-        return false;
-    size_t length = strlen(from);
-    bool becomes_folder = strncmp(to, from, length) == 0 && to[length] == '/';
-    if (becomes_folder ? has_file(sync, from) : is_in_circle(sync, name))
-        to = SPARE_PATH;
-    bool is_free = !json_object_get(sync->owners, to) &&
-                   (!has_file(sync, from) || sync_folder_move(&sync->folder, from, to) == 0);
-    if (!is_free) {
-        char message[400];
-        snprintf(message, sizeof(message), "not moved to %.300s: another file is in the way", to);
-        if (is_last) {
-            sync_report(sync, EXIT_FINE, from, message);
-            sync_mark(sync->blocked, name);
-        }
-        return false;
-    }
-    json_object_del(sync->scan.files, from);
-    json_object_set_new(sync->scan.files, to, json_integer(0));
-    return record_move(sync, name, to, false);
-}
-
-static void follow_documents(struct sync *sync)
-{
-    const char *name;
-    json_t *value;
-    json_object_update(sync->due, sync->blocked);
-    json_object_clear(sync->blocked);
-    for (bool is_last = false;;) {
-        bool has_moved = false;
-        json_object_foreach(sync->due, name, value)
-        {
-            has_moved |= follow_document(sync, name, is_last);
-        }
-        if (is_last)
-            return;
-        is_last = !has_moved;
-    }
 }
 
 /// Returns whether a document may be given another path.
@@ -292,7 +205,7 @@ static bool is_new_text(const struct sync *sync, const char *path)
            !sync_images_is_image(span_of_text(path));
 }
 
-/// Returns a map from the path of each new text file to its text.
+/// Returns a map from the path of each new text file to its text; NULL if one has moved again since the scan.
 /// @param paths_by_hash Gets the set of those paths for the hash of each text.
 static json_t *read_fresh_files(json_t *paths_by_hash, struct sync *sync)
 {
@@ -303,9 +216,12 @@ static json_t *read_fresh_files(json_t *paths_by_hash, struct sync *sync)
     {
         char hash[SYNC_FOLDER_HASH_SIZE];
         json_t *text;
-        if (!is_new_text(sync, path) || sync_folder_read(&text, &sync->folder, path, NULL) != 0 ||
-            !text)
+        if (!is_new_text(sync, path) || !has_file(sync, path) || sync_folder_read(&text, &sync->folder, path, NULL) != 0)
             continue;
+        if (!text) {
+            json_decref(texts);
+            return NULL;
+        }
         sync_folder_hash(hash, text);
         if (!json_object_get(paths_by_hash, hash))
             json_object_set_new(paths_by_hash, hash, json_object());
@@ -365,13 +281,13 @@ static void follow_chain(struct sync *sync, json_t *names, const json_t *hashes,
         is_circle = strcmp(path, start) == 0;
     }
     bool follows = json_object_size(moves) > 1 &&
-                   (is_circle ? record_move(sync, name, SPARE_PATH, true)
+                   (is_circle ? record_move(sync, name, SPARE_PATH)
                               : !json_object_get(sync->owners, start) && !has_file(sync, path));
     json_t *to;
     json_object_foreach(follows ? moves : NULL, name, to)
     {
         json_object_del(names, sync_string(hashes, json_string_value(to)));
-        if (!record_move(sync, name, json_string_value(to), true))
+        if (!record_move(sync, name, json_string_value(to)))
             break;
     }
     json_decref(moves);
@@ -413,10 +329,12 @@ static void follow_chains(struct sync *sync)
 }
 
 /// Finds the missing files among the new ones: first those that are the same, then similar ones.
-static void follow_files(struct sync *sync)
+/// @return false if that must wait, because files are still moving.
+static bool follow_files(struct sync *sync)
 {
     json_t *paths_by_hash = json_object();
     json_t *texts = read_fresh_files(paths_by_hash, sync);
+    bool is_settled = texts != NULL;
     json_t *missing = json_copy(sync->missing);
     size_t comparisons = COMPARISONS_MAX;
     const char *name;
@@ -432,12 +350,13 @@ static void follow_files(struct sync *sync)
                     ? find_moved(sync, name, texts, texts, &comparisons)
                     : find_moved(sync, name, json_object_get(paths_by_hash, hash), texts, NULL);
             if (path)
-                record_move(sync, name, path, true);
+                record_move(sync, name, path);
         }
     }
     json_decref(paths_by_hash);
     json_decref(texts);
     json_decref(missing);
+    return is_settled;
 }
 
 // --------------------------------------------------------------------------------------- new pairs
@@ -482,8 +401,9 @@ static void add_titled_pair(struct sync *sync, const char *name, const char *own
     while (size > 0 && (given[size] & 0xc0) == 0x80)
         size--;
     snprintf(title, sizeof(title), "%.*s", size > 0 ? (int)size : 8, size > 0 ? given : "Untitled");
-    for (char *c = title; *c != '\0'; c++)
-        *c = (unsigned char)*c < ' ' || *c == '/' || *c == 0x7f ? '-' : *c;
+    tame_text(title, '-');
+    for (char *slash; (slash = strchr(title, '/'));)
+ *slash = '-';
     int folder = (int)(random - own);
     snprintf(path, sizeof(path), "%.*s%s.md", folder, own, title);
     if (json_object_get(sync->owners, path) || has_file(sync, path) ||
@@ -493,7 +413,7 @@ static void add_titled_pair(struct sync *sync, const char *name, const char *own
 }
 
 /// Where a document's path comes from. If two want the same one, the earlier kind gets it.
-enum claim { BY_NAME, BY_DATA, BY_TITLE, CLAIMS };
+enum claim { BY_NAME, BY_TITLE, CLAIMS };
 
 /// Pairs the documents of one kind that have no record.
 static void pair_documents(struct sync *sync, enum claim claim)
@@ -506,15 +426,12 @@ static void pair_documents(struct sync *sync, enum claim claim)
         if (!row || path_of(sync, name) || is_trashed(row) || slot_is_shared(span_of_text(name)) ||
             is_unknown(sync, name))
             continue;
-        const char *wanted = wanted_path(sync, name);
         const char *own = name + strlen(sync->prefix);
         bool is_titled = random_part(own) && !has_file(sync, own) &&
                          (json_object_get(row, "title") || is_rich(row));
-        if (claim != (wanted ? BY_DATA : is_titled ? BY_TITLE : BY_NAME))
+        if (claim != (is_titled ? BY_TITLE : BY_NAME))
             continue;
-        if (wanted && !json_object_get(sync->owners, wanted))
-            add_pair(sync, name, wanted);
-        else if (!sync_folder_allows(own))
+        if (!sync_folder_allows(own))
             sync_report(sync, EXIT_FINE, name, "skipped: this is no name for a visible file");
         else if (is_titled)
             add_titled_pair(sync, name, own, row);
@@ -616,12 +533,14 @@ size_t sync_pairs_make(struct sync_pair **pairs_out, struct sync *sync)
 {
     bool is_waiting = sync->wake_ms != UINT64_MAX; // a new file may be an editor's backup
     size_t total = json_object_size(sync->entries);
-    follow_chains(sync); // first, because another folder may have made the same moves
-    follow_documents(sync);
+    follow_chains(sync);
     for (enum claim claim = BY_NAME; claim < CLAIMS; claim++)
         pair_documents(sync, claim);
-    if (!is_waiting && json_object_size(sync->missing) > 0)
-        follow_files(sync);
+    if (!is_waiting && json_object_size(sync->missing) > 0 && !follow_files(sync)) {
+        is_waiting = true;
+        if (!sync->watches)
+            sync_report(sync, EXIT_FINE, sync->directory, "files are being moved; sync again");
+    }
     if (!is_waiting)
         pair_files(sync);
     struct sync_pair *pairs =
@@ -633,6 +552,7 @@ size_t sync_pairs_make(struct sync_pair **pairs_out, struct sync *sync)
     {
         const char *path = path_of(sync, name);
         json_t *row = json_object_get(sync->rows, name);
+        sync_images_note_uses(sync, name);
         if (!path || is_unknown(sync, name) || (is_waiting && json_object_get(sync->missing, name)))
             continue;
         if (!sync_scan_ignores(&sync->scan, path))

@@ -11,6 +11,7 @@
 
 #include "io/system/clock.h"
 #include "programs/cli/interrupt.h"
+#include "programs/cli/output.h"
 #include "programs/cli/source/shards.h"
 #include "programs/sync/sync.h"
 #include "programs/sync/sync_images.h"
@@ -21,14 +22,14 @@
 #define PAUSE_US 100000
 #define NOTICES_MAX 100 // beyond this, the whole list is cheaper than one row for each
 #define PROBES_MAX 8
+#define SCANS_MAX 3 // in a row, while files keep changing
 
 static void print_line(struct sync *sync, enum exit_code code, const char *subject,
                        const char *message, bool once)
 {
     char line[600];
     snprintf(line, sizeof(line), "%.300s: %s", subject, message);
-    for (char *c = line; *c != '\0'; c++)
-        *c = (unsigned char)*c < ' ' ? '?' : *c;
+    tame_text(line, '?');
     pthread_mutex_lock(&sync->lock);
     if (code != EXIT_FINE)
         sync->code = code;
@@ -173,7 +174,7 @@ static int bind_cluster(struct sync *sync, struct remote *remote, const json_t *
     }
     sync->changes_cluster = false;
     json_t *wanted =
-        json_pack("{sO* ss}", "cluster", is_same && bound ? bound : id, "prefix", sync->prefix);
+        json_pack("{sO* ss sO*}", "cluster", is_same && bound ? bound : id, "prefix", sync->prefix, "branch", json_object_get(binding, "branch"));
     if (!error && !json_equal(wanted, binding))
         error = wanted ? sync_folder_save_binding(&sync->folder, wanted) : EILSEQ;
     json_decref(wanted);
@@ -186,6 +187,8 @@ static int check_binding(struct sync *sync, struct remote *remote)
     struct remote_request request = {.path = {"/v1/cluster/members"}, .subject = "the cluster"};
     json_t *binding = sync_folder_load_binding(&sync->folder);
     json_t *members = NULL;
+    const char *branch = sync_string(binding, "branch");
+    snprintf(sync->branch, sizeof(sync->branch), "%s", branch ? branch : "");
     int code = choose_prefix(sync, binding);
     for (int i = 0; code == EXIT_FINE && !sync_string(members, "cluster"); i++) {
         json_decref(members);
@@ -253,7 +256,7 @@ static int list_documents(struct sync *sync, struct remote *remote, const char *
 /// Makes everything due.
 static int read_everything(struct sync *sync, struct remote *remote)
 {
-    json_t *maps[] = {sync->rows, sync->entries, sync->owners, sync->notices, sync->failed};
+    json_t *maps[] = {sync->rows, sync->entries, sync->owners, sync->notices, sync->failed, sync->uses};
     const char *key;
     json_t *value;
     for (size_t i = 0; i < sizeof(maps) / sizeof(maps[0]); i++)
@@ -343,7 +346,7 @@ static void run_batch(struct batch *batch, struct remote *remote)
 
 // ------------------------------------------------------------------------------------------ a pass
 
-/// Adds those values of a document's data to its row that say where its files are.
+/// Adds those values of a document's data to its row that are about images.
 static void fetch_data(struct sync *sync, struct remote *remote, struct sync_pair *pair)
 {
     struct remote_request request = {.path = {"/v1/docs/", pair->name, "/data"}};
@@ -362,7 +365,7 @@ static void fetch_data(struct sync *sync, struct remote *remote, struct sync_pai
     json_object_foreach_safe(data, next, key, value)
     {
         if (!json_is_string(value) ||
-            (strcmp(key, "path") != 0 && strncmp(key, SYNC_IMAGE_KEY, strlen(SYNC_IMAGE_KEY)) != 0))
+            strncmp(key, SYNC_IMAGE_KEY, strlen(SYNC_IMAGE_KEY)) != 0)
             json_object_del(data, key);
     }
     json_object_set_new(pair->row, "data", data);
@@ -394,6 +397,18 @@ static void fetch_all_data(struct sync *sync, struct remote *remote)
     free(batch.pairs);
 }
 
+/// Scans until two scans agree. A file that moves during a scan may be seen twice, or not at all.
+static void collect_changes(struct sync *sync)
+{
+    for (int i = 0; i < SCANS_MAX; i++) {
+        sync_pairs_collect(sync);
+        sync_scan_update(&sync->scan);
+        if (json_object_size(sync->scan.changed) == 0)
+            return;
+    }
+    sync_pairs_collect(sync);
+}
+
 static void sync_due(struct sync *sync, struct remote *remote)
 {
     struct batch batch = {.sync = sync, .handle = sync_file};
@@ -403,19 +418,18 @@ static void sync_due(struct sync *sync, struct remote *remote)
     {
         sync_report(sync, EXIT_REFUSED, path, strerror((int)json_integer_value(error)));
     }
-    sync_pairs_collect(sync);
+    collect_changes(sync);
     uint64_t now_ms = clock_monotonic_ms();
     if (!sync->watches && sync->wake_ms != UINT64_MAX) { // an editor may be saving that file
         usleep(sync->wake_ms > now_ms ? (useconds_t)(sync->wake_ms - now_ms + 1) * 1000 : 0);
-        sync_scan_update(&sync->scan);
-        sync_pairs_collect(sync);
+        collect_changes(sync);
     }
     fetch_all_data(sync, remote);
-    if (sync->stopped || interrupted())
+    if (sync->stopped || interrupted() || !sync_branch_bind(sync))
         return;
     batch.count = sync_pairs_make(&batch.pairs, sync);
     run_batch(&batch, remote);
-    for (struct sync_pair *pair = batch.pairs; pair < batch.pairs + batch.count && sync->watches;
+    for (struct sync_pair *pair = batch.pairs; pair < batch.pairs + batch.count;
          pair++) {
         char name[SYNC_NAME_BYTES];
         snprintf(name, sizeof(name), "%s", pair->name);
@@ -430,9 +444,9 @@ int sync_pass(struct sync *sync)
 {
     struct remote remote;
     sync->code = EXIT_FINE;
-    sync->stopped = false;
+    bool was_stopped = atomic_exchange(&sync->stopped, false);
     sync->retries = PASS_RETRIES_MAX;
-    sync->uploaded = sync->downloaded = sync->deleted = sync->moved = 0;
+    sync->uploaded = sync->downloaded = sync->deleted = sync->moved = sync->left_out = 0;
     sync->folder = (struct sync_folder){-1, -1};
     int code = remote_init(&remote, sync->url);
     int error = code == EXIT_FINE ? sync_folder_open(&sync->folder, sync->directory) : 0;
@@ -446,10 +460,14 @@ int sync_pass(struct sync *sync)
     }
     if (code == EXIT_FINE) {
         sync_due(sync, &remote);
+        if (!sync->is_known)
+ sync->left_out = sync_images_count_left_out(sync);
         code = sync->code;
     } else {
         sync->stopped = true;
     }
+    if (was_stopped && !sync->stopped)
+ json_object_clear(sync->reported); // so that the next stop is reported too
     sync->is_known = !sync->stopped && slot_set_is_empty(sync->unlisted);
     sync->records_stamp = sync_folder_stamp(&sync->folder);
     sync_folder_close(&sync->folder);

@@ -116,7 +116,7 @@ static void read_outer_rules(struct sync_scan *scan)
 {
     char root[PATH_MAX + 1];
     char path[PATH_MAX + 32];
-    scan->above[0] = '\0';
+    scan->above[0] = scan->repository[0] = '\0';
     if (!realpath(scan->root, root))
         return;
     size_t length = strlen(root);
@@ -137,9 +137,11 @@ static void read_outer_rules(struct sync_scan *scan)
         snprintf(folder, sizeof(folder), "%.*s", (int)(end - top), root + top);
         read_rules(scan, AT_FDCWD, path, folder);
     }
-    if (top <= length && sync_scan_ignores(scan, root + top))
+    if (top <= length && sync_scan_ignores(scan, root + top)) {
         json_array_clear(scan->rules);
-    else
+        return;
+    }
+    snprintf(scan->repository, sizeof(scan->repository), "%.*s", (int)top, root);
         snprintf(scan->above, sizeof(scan->above), "%.*s", PATH_MAX - 1, root + top);
 }
 
@@ -250,7 +252,7 @@ static void handle_event(struct sync_scan *scan, const struct inotify_event *eve
     const char *folder = json_string_value(json_object_get(scan->folders, text));
     const char *name = event->len > 0 ? event->name : "";
     if ((event->mask & IN_Q_OVERFLOW) || (folder && (event->mask & IN_IGNORED)) ||
-        strcmp(name, ".gitignore") == 0)
+        strcmp(name, ".gitignore") == 0 || strcmp(name, ".git") == 0)
         scan->due_ms = 0;
     if (!folder || !sync_folder_allows(name))
         return;

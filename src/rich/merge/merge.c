@@ -262,7 +262,7 @@ static void drop_chance_lines(struct weft_buffer *gaps, const struct tokens_text
 static void put_union(struct merger *merger, const struct part parts[MERGE_SIDES])
 {
     const struct merge_input *input = merger->input;
-    struct part first = parts[input->lacks_base ? MERGE_REMOTE : first_of(merger, parts)];
+    struct part first = parts[first_of(merger, parts)];
     struct part second = parts[other(first.side)];
     struct tokens_texts texts = {text_of(merger, first), text_of(merger, second), input->is_rich,
                                  &merger->result->work};
@@ -275,7 +275,6 @@ static void put_union(struct merger *merger, const struct part parts[MERGE_SIDES
                          !tokens_starts_line(input->texts[first.side], first.start);
     merger->gaps.size = 0;
     merger->failed |= tokens_diff_lines(&merger->gaps, &texts) != WEFT_OK;
-    if (!input->lacks_base)
         drop_chance_lines(&merger->gaps, &texts);
     struct part a = {first.side, first.start, first.start};
     struct part b = {second.side, second.start, second.start};
@@ -726,11 +725,7 @@ enum weft_status merge_texts(struct merge *merge, const struct merge_input *inpu
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_init(buffers[i], &merge->text.allocator);
     merge->text.size = merge->pieces.size = 0;
-    if (input->lacks_base)
-        put_union(&merger, (struct part[]){{MERGE_LOCAL, 0, (int32_t)local_size},
-                                           {MERGE_REMOTE, 0, (int32_t)remote_size}});
-    else
-        put_texts(&merger);
+put_texts(&merger);
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_finish(buffers[i]);
     return merger.failed ? WEFT_NO_MEMORY : separate_words(merge);

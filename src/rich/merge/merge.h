@@ -27,7 +27,6 @@ enum merge_side { MERGE_LOCAL, MERGE_REMOTE, MERGE_SIDES };
 struct merge_input {
     struct span base;
     struct span texts[MERGE_SIDES];
-    bool lacks_base; // it is unknown, so all lines of both texts are kept
     bool is_rich;    // a line begins with its "\n"
     /// Returns the position in the remote text at which a byte of the local one already stands.
     /// That decides the order where nothing else does. NULL: the remote text comes first.
