@@ -21,7 +21,8 @@ enum {
     NOTES_RUN_BYTES_MAX = 16384, // the most that weft writes
     NOTES_JSON_DEPTH_MAX = 100,
     NOTES_TABLE_COUNT = 64,
-    NOTES_PAIR_BYTES = 16, // that limits count for a pair, besides its key and its value
+    NOTES_PAIR_BYTES = 16,      // that limits count for a pair, besides its key and its value
+    NOTES_ORDINARY_BYTES = 256, // what the pairs of an ordinary note count at most
 };
 
 /// The entries of the table that the code refers to.
@@ -119,9 +120,12 @@ bool notes_read_pair(struct notes_pair *pair_out, struct notes_reader *reader);
 /// What a run of notes amounts to.
 struct notes_extent {
     uint64_t value_bytes; // of its header and its pairs; shared strings count each time
-    uint64_t mentions;    // in its values for `data`
-    bool creates;         // it has a NEW
-    bool sets_shown;      // it has a value for $shown
+    // How much more than its payload it counts, because large notes share their strings.
+    uint64_t expansion_bytes;
+    uint64_t mentions; // in its values for `data`
+    bool creates;      // it has a NEW
+    bool formats;      // it may format text, and does not only set the document's data or cancel
+    bool sets_shown;   // it has a value for $shown
 };
 
 /// Measures a run, and checks it more strictly than readers do: it has exactly as many notes as

@@ -75,6 +75,14 @@ static enum weft_status measure_pair(struct notes_extent *extent, struct weft_bu
     return value.is_json ? WEFT_OK : WEFT_MALFORMED;
 }
 
+static bool names_only_root(struct names_reader names)
+{
+    for (struct weft_id name; names_reader_next(&names, &name);)
+        if (!names_equal(name, WEFT_ID_ROOT))
+            return false;
+    return true;
+}
+
 enum weft_status notes_measure(struct notes_extent *extent_out, const struct weft_run *run,
                                const struct weft_allocator *allocator)
 {
@@ -84,14 +92,21 @@ enum weft_status notes_measure(struct notes_extent *extent_out, const struct wef
     enum weft_status status = names_reader_init(&names, run) ? WEFT_OK : WEFT_MALFORMED;
     struct notes_reader reader = notes_reader_make(&names);
     extent.value_bytes = run->text_size - reader.rest.size;
+    bool is_about_root = names_only_root(names);
+    uint64_t large_bytes = 0;
     weft_buffer_init(&strings, allocator);
     for (uint32_t i = 0; i < run->length && status == WEFT_OK; i++) {
         struct notes_head head = {0};
         status = notes_read_head(&head, &reader) ? WEFT_OK : WEFT_MALFORMED;
         extent.creates |= head.form == WEFT_NOTE_NEW;
+        extent.formats |=
+            head.form == WEFT_NOTE_MARK || (head.form == WEFT_NOTE_SET && !is_about_root);
+        uint64_t ordinary_end = extent.value_bytes + NOTES_ORDINARY_BYTES;
         for (uint64_t pair = 0; pair < head.pair_count && status == WEFT_OK; pair++)
             status = measure_pair(&extent, &strings, &reader);
+        large_bytes += extent.value_bytes > ordinary_end ? extent.value_bytes - ordinary_end : 0;
     }
+    extent.expansion_bytes = large_bytes > run->text_size ? large_bytes - run->text_size : 0;
     weft_buffer_finish(&strings);
     if (status == WEFT_OK && reader.rest.size > 0)
         return WEFT_MALFORMED;

@@ -26,7 +26,8 @@ struct result {
 
 static struct merge_input input_of(struct texts texts)
 {
-    return (struct merge_input){.base = span_of_text(texts.base), .texts = {span_of_text(texts.local), span_of_text(texts.remote)}};
+    return (struct merge_input){.base = span_of_text(texts.base),
+                                .texts = {span_of_text(texts.local), span_of_text(texts.remote)}};
 }
 
 static void copy_text(struct result *result, const struct weft_buffer *text)

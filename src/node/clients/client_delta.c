@@ -16,6 +16,7 @@
 #include "node/clients/client.h"
 #include "node/members/members.h"
 #include "node/rooms/edit.h"
+#include "node/rooms/line_quota.h"
 #include "node/rooms/room.h"
 #include "node/storage/journal.h"
 #include "node/sync/fetch.h"
@@ -82,6 +83,11 @@ static struct refusal check_room(uint32_t *kinds_out, struct node *node, struct 
                                 .reason = METRICS_REJECT_LIMIT,
                                 .detail = edit_unfit_detail(node, room, WIRE_TOO_LARGE)};
     *kinds_out = status == WEFT_OK ? extent.kinds : 0;
+    if (status == WEFT_OK)
+        status = line_quota_check_delta(node, room, delta, &extent);
+    if (status == WEFT_LIMIT)
+        return (struct refusal){
+            .code = WIRE_TOO_LARGE, .reason = METRICS_REJECT_LIMIT, .detail = LINE_QUOTA_PROBLEM};
     return client_delta_refusal(status, &(struct weft_apply_result){0});
 }
 
@@ -108,7 +114,8 @@ struct news {
     bool passed_on; // some are receipts, or belong to another person
     bool creates_comments;
     struct comment_usage comments;
-    uint64_t checked; // the last agent whose owner was looked up
+    uint64_t expansion_bytes; // of their notes
+    uint64_t checked;         // the last agent whose owner was looked up
 };
 
 static struct refusal invalid(const char *detail)
@@ -162,6 +169,8 @@ static struct refusal survey_run(struct news *news, struct node *node,
     enum weft_status status = notes_measure(&extent, run, &node->allocator);
     if (status == WEFT_MALFORMED)
         return invalid("a run of notes is malformed");
+    if (status == WEFT_OK && run->kind == WEFT_RUN_NOTES)
+        news->expansion_bytes += extent.expansion_bytes;
     if (status || run->kind != WEFT_RUN_COMMENTS)
         return client_delta_refusal(status, &(struct weft_apply_result){0});
     news->creates_comments |= extent.creates;
@@ -229,6 +238,9 @@ struct refusal client_delta_admit(struct node *node, const struct queue_item *it
     if (item->right < RIGHT_WRITE && weft_doc_stats(item->room->doc).atoms == 0)
         return missing; // a name alone would create the document
     refusal = survey(&news, node, item, delta);
+    if (!refusal.code && news.expansion_bytes > 0 &&
+        !edit_fits(node, item->room, delta.size + news.expansion_bytes, &refusal.code))
+        refusal.reason = METRICS_REJECT_LIMIT;
     if (!refusal.code)
         refusal = check_comments(node, item, &news);
     if (refusal.code)

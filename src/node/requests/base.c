@@ -17,6 +17,7 @@
 #include "node/requests/request.h"
 #include "node/rooms/authors.h"
 #include "node/rooms/heal.h"
+#include "node/rooms/line_quota.h"
 #include "node/rooms/past_edit.h"
 #include "node/storage/documents.h"
 #include "node/sync/catch_up.h"
@@ -360,6 +361,11 @@ enum weft_status base_edit(struct node *node, const struct request_params *param
 static enum weft_status change_past(const struct past_edit *edit, struct node *node,
                                     const struct request_params *params, const struct room *room)
 {
+    // A version that leaves out all deletes may have any number of lines.
+    if (edit->has_many_lines && request_limits_lines(node, params)) {
+        node->requests.outcome.problem = LINE_QUOTA_PROBLEM;
+        return WEFT_LIMIT;
+    }
     if (edit->options.kind == PAST_EDIT_RESTORE)
         return request_allows_text(node, params, edit->text_bytes) ? WEFT_OK : WEFT_LIMIT;
     if (weft_doc_stats(edit->past).atoms != count_atoms(span_of_buffer(&edit->version))) {

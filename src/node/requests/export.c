@@ -12,6 +12,7 @@
 #include "node/basics/basics.h"
 #include "node/requests/base.h"
 #include "node/rooms/past_edit.h"
+#include "node/rooms/quota.h"
 #include "node/rooms/room.h"
 #include "node/rooms/task.h"
 #include "node/storage/documents.h"
@@ -119,6 +120,8 @@ void export_respond(struct node *node, struct request_id id, const struct reques
     struct waiting_export wanted = {.options = *options, .head = *head, .durability = durability};
     uint64_t atoms = count_missing(room->doc, options->kind == EXPORT_HISTORY ? options->version
                                                                               : (struct span){0});
+    if (options->kind != EXPORT_HISTORY) // a note is one atom, however large it is
+        atoms += quota_note_bytes(node, room);
     if (!params->without_worker && task_suits(node, atoms * TASK_WEIGHT)) {
         struct request *request = request_create(node, id, params);
         if (request)

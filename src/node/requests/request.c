@@ -9,11 +9,13 @@
 #include "node/basics/basics.h"
 #include "node/basics/idmap.h"
 #include "node/basics/queue.h"
+#include "node/rooms/line_quota.h"
 #include "node/rooms/past_edit.h"
 #include "node/rooms/quota.h"
 #include "node/rooms/room.h"
 #include "node/storage/documents.h"
 #include "node/storage/journal.h"
+#include "rich/formats/export.h"
 
 static struct span copy_span(struct request *request, size_t *at, struct span from)
 {
@@ -173,4 +175,25 @@ bool request_allows_text(struct node *node, const struct request_params *params,
         return size <= node->limits.document_bytes_max;
     struct room *room = documents_find(node, params->document)->room;
     return size <= weft_doc_length(room->doc, WEFT_UTF8) || quota_allows_text(node, room, size);
+}
+
+bool request_limits_lines(struct node *node, const struct request_params *params)
+{
+    return quota_is_rich(node, documents_find(node, params->document)->room);
+}
+
+enum weft_status request_check_lines(struct node *node, const struct request_params *params,
+                                     uint64_t before, uint64_t after)
+{
+    // With a base, the lines that an edit deletes may be gone already.
+    bool may_grow = after > before || params->base.size > 0;
+    if (!may_grow || params->endpoint->kind == ENDPOINT_NODE)
+        return WEFT_OK;
+    struct room *room = documents_find(node, params->document)->room;
+    bool is_retry = params->agent && weft_doc_next_seq(room->doc, params->agent) > params->seq;
+    if (is_retry ? after <= EXPORT_LINES_MAX
+                 : line_quota_allows(room, after > before ? after - before : 0))
+        return WEFT_OK;
+    node->requests.outcome.problem = LINE_QUOTA_PROBLEM;
+    return WEFT_LIMIT;
 }

@@ -249,6 +249,12 @@ bool request_edits_list(const struct request_params *params);
 /// Returns whether an edit may leave its document with a text of this many bytes. The document must
 /// be loaded, unless the endpoint opens none.
 bool request_allows_text(struct node *node, const struct request_params *params, uint64_t size);
+/// Returns whether the limit on lines applies to an edit's document (node/rooms/line_quota.h).
+bool request_limits_lines(struct node *node, const struct request_params *params);
+/// Checks that an edit may turn `before` lines of such a document into `after` lines.
+/// @return WEFT_OK, or WEFT_LIMIT with the problem in the outcome.
+enum weft_status request_check_lines(struct node *node, const struct request_params *params,
+                                     uint64_t before, uint64_t after);
 /// Starts to notify the members about an edit of the access list that is on this disk.
 void request_spread(struct node *node, struct request *request);
 /// Answers such a request if all reachable members apply the edit, or if nobody waits any more;

@@ -26,7 +26,7 @@ uint64_t growth_percent(const struct node *node, const struct room *room)
         memory_max = ROOM_SHARE_BYTES_MIN;
     uint64_t memory = 100 * (uint64_t)room->memory / memory_max;
     uint64_t atoms = 100 * stats.atoms / (node->limits.document_atoms_max + 1);
-    uint64_t notes = 100 * (uint64_t)stats.payload_bytes /
+    uint64_t notes = 100 * (stats.payload_bytes + room->usage.expansion_bytes) /
                      (node->limits.document_bytes_max + QUOTA_FREE_NOTE_BYTES + 1);
     uint64_t percent = memory > atoms ? memory : atoms;
     return percent > notes ? percent : notes;

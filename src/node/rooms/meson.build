@@ -9,6 +9,7 @@ node_sources += files(
   'epoch.c',
   'growth.c',
   'heal.c',
+  'line_quota.c',
   'past_edit.c',
   'quota.c',
   'recovery.c',

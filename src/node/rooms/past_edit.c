@@ -7,6 +7,7 @@
 
 #include "base/memory.h"
 #include "codec/forks.h"
+#include "rich/formats/export.h"
 #include "rich/merge/merge_doc.h"
 
 struct past_edit *past_edit_create(const struct weft_allocator *allocator,
@@ -36,20 +37,36 @@ void past_edit_destroy(struct past_edit *edit)
     memory_free(&allocator, edit, sizeof(*edit));
 }
 
+static enum weft_status measure(struct past_edit *edit, const struct weft_doc *doc)
+{
+    struct span version = span_of_buffer(&edit->version);
+    struct weft_buffer text;
+    enum weft_status status =
+        weft_doc_length_at(&edit->text_bytes, doc, WEFT_UTF8, version.data, version.size);
+    if (status || edit->text_bytes <= EXPORT_LINES_MAX ||
+        !(weft_doc_stats(doc).payload_kinds & 1U << WEFT_RUN_NOTES))
+        return status;
+    weft_buffer_init(&text, &edit->version.allocator);
+    status = weft_doc_text_at(&text, doc, version.data, version.size);
+    edit->has_many_lines = export_count_lines(span_of_buffer(&text)) > EXPORT_LINES_MAX;
+    weft_buffer_finish(&text);
+    return status;
+}
+
 void past_edit_begin(struct past_edit *edit, const struct weft_doc *doc)
 {
     struct span version = span_of_buffer(&edit->version);
     if (edit->status)
         return;
     if (edit->options.kind == PAST_EDIT_RESTORE) {
-        edit->status =
-            weft_doc_length_at(&edit->text_bytes, doc, WEFT_UTF8, version.data, version.size);
+        edit->status = measure(edit, doc);
         return;
     }
     edit->status = weft_doc_checkout(&edit->past, doc, version.data, version.size);
     if (edit->status)
         return;
     edit->text_bytes = weft_doc_length(edit->past, WEFT_UTF8);
+    edit->has_many_lines = export_count_document_lines(edit->past) > EXPORT_LINES_MAX;
     edit->first = weft_doc_next_seq(edit->past, edit->options.agent);
     // This builds the index of the notes, so that the node finds it ready.
     edit->status = weft_rich_is_rich(&(bool){false}, edit->past);

@@ -37,6 +37,7 @@ struct past_edit {
     // Set by past_edit_begin().
     struct weft_doc *past; // the document at the version, to be edited; NULL for PAST_EDIT_RESTORE
     uint64_t text_bytes;   // at the version
+    bool has_many_lines;   // more than a rich document may have
     uint64_t first;        // the agent's next seq there
 
     // Set by past_edit_complete().

@@ -3,6 +3,7 @@
 #include "node/rooms/quota.h"
 
 #include "base/spans.h"
+#include "codec/notes.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 
@@ -63,6 +64,45 @@ static enum weft_status count_files(struct node *node, struct room *room)
     return quota_visit_files(node, document_name(room->document), add_file, &room->file_bytes);
 }
 
+// ------------------------------------------------------------------------------------------- notes
+
+struct counting {
+    struct room_usage *usage;
+    const struct weft_allocator *allocator;
+};
+
+static bool count_run(void *context, const struct weft_run *run)
+{
+    const struct counting *counting = context;
+    struct notes_extent extent = {0};
+    if (run->kind == WEFT_RUN_NOTES &&
+        notes_measure(&extent, run, counting->allocator) == WEFT_NO_MEMORY)
+        return false; // the next count continues here
+    counting->usage->expansion_bytes += extent.expansion_bytes;
+    counting->usage->is_rich |= extent.formats;
+    counting->usage->note_rows++;
+    return true;
+}
+
+/// Comments are left to comment_quota.h, which is stricter.
+static const struct room_usage *count_notes(const struct node *node, struct room *room)
+{
+    if (weft_doc_stats(room->doc).payload_kinds & 1U << WEFT_RUN_NOTES)
+        weft_doc_visit_runs_since(room->doc, (struct weft_mark){.rows = room->usage.note_rows},
+                                  count_run, &(struct counting){&room->usage, &node->allocator});
+    return &room->usage;
+}
+
+uint64_t quota_note_bytes(const struct node *node, struct room *room)
+{
+    return weft_doc_stats(room->doc).payload_bytes + count_notes(node, room)->expansion_bytes;
+}
+
+bool quota_is_rich(const struct node *node, struct room *room)
+{
+    return count_notes(node, room)->is_rich;
+}
+
 // ------------------------------------------------------------------------------------------- quota
 
 static uint64_t file_bytes_max(const struct node *node)
@@ -71,20 +111,20 @@ static uint64_t file_bytes_max(const struct node *node)
 }
 
 /// Returns what the payloads of a document count. Those of a plain document count nothing.
-static uint64_t note_bytes(const struct room *room)
+static uint64_t note_bytes(const struct node *node, struct room *room)
 {
-    uint64_t size = weft_doc_stats(room->doc).payload_bytes;
+    uint64_t size = quota_note_bytes(node, room);
     return size > QUOTA_FREE_NOTE_BYTES ? size - QUOTA_FREE_NOTE_BYTES : 0;
 }
 
-bool quota_is_full_of_notes(const struct node *node, const struct room *room)
+bool quota_is_full_of_notes(const struct node *node, struct room *room)
 {
-    return note_bytes(room) > node->limits.document_bytes_max;
+    return note_bytes(node, room) > node->limits.document_bytes_max;
 }
 
 bool quota_allows_text(struct node *node, struct room *room, uint64_t text_bytes)
 {
-    uint64_t size = text_bytes + note_bytes(room);
+    uint64_t size = text_bytes + note_bytes(node, room);
     if (size + file_bytes_max(node) <= node->limits.document_bytes_max)
         return true;
     if (node->now_ms >= room->recount_ms && count_files(node, room))

@@ -11,7 +11,12 @@
 /// Cost: O(1); near the quota, the files are counted once a second.
 bool quota_allows_text(struct node *node, struct room *room, uint64_t text_bytes);
 /// Returns whether a document's notes alone have used up its quota.
-bool quota_is_full_of_notes(const struct node *node, const struct room *room);
+bool quota_is_full_of_notes(const struct node *node, struct room *room);
+/// Returns the size of a document's payloads, with large notes at their expanded size.
+/// Cost: O(edits since the last call); O(1) without notes.
+uint64_t quota_note_bytes(const struct node *node, struct room *room);
+/// Returns whether a document has had formatting, which undoing could bring back. Cost: the same.
+bool quota_is_rich(const struct node *node, struct room *room);
 
 /// Sets space aside for a file that is being added.
 /// @param length Of its complete text.

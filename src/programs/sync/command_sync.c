@@ -19,7 +19,8 @@ static void print_counts(const struct sync *sync)
     remark("%u uploaded, %u downloaded, %u deleted%s", (unsigned)sync->uploaded,
            (unsigned)sync->downloaded, (unsigned)sync->deleted, moved);
     if (sync->left_out > 0)
-        remark("%u image%s left out; an image is uploaded once you refer to it in a file", sync->left_out, sync->left_out == 1 ? " was" : "s were");
+        remark("%u image%s left out; an image is uploaded once you refer to it in a file",
+               sync->left_out, sync->left_out == 1 ? " was" : "s were");
 }
 
 // ---------------------------------------------------------------------------------------- watching
@@ -116,12 +117,12 @@ static int run_sync(const struct arguments *arguments)
                         .given_prefix = arguments_value(arguments, "prefix"),
                         .deletes_many = arguments_has(arguments, "delete-many"),
                         .changes_cluster = arguments_has(arguments, "new-cluster"),
-.changes_branch = arguments_has(arguments, "new-branch"),
+                        .changes_branch = arguments_has(arguments, "new-branch"),
                         .watches = arguments_has(arguments, "watch"),
                         .wake_ms = UINT64_MAX,
                         .lock = PTHREAD_MUTEX_INITIALIZER};
     json_t **maps[] = {&sync.rows,  &sync.entries, &sync.owners, &sync.notices, &sync.due,
-                       &sync.fresh, &sync.missing, &sync.failed, &sync.uses, &sync.reported};
+                       &sync.fresh, &sync.missing, &sync.failed, &sync.uses,    &sync.reported};
     for (size_t i = 0; i < sizeof(maps) / sizeof(maps[0]); i++)
         *maps[i] = json_object();
     sync.deletes = sync.deletes_many || arguments_has(arguments, "delete");

@@ -50,7 +50,7 @@ struct sync {
     json_t *notices; // names that the node has reported since the last pass
     json_t *due;     // names that this pass must look at
     json_t *fresh;   // paths that may have no document yet
-    json_t *uses; // name -> the images in its file, as sync_images_note_uses() found them
+    json_t *uses;    // name -> the images in its file, as sync_images_note_uses() found them
     json_t *missing; // name -> since when its file has been missing, in ms
     json_t *failed;  // name -> path, to be retried
     char prefix[SYNC_NAME_BYTES];
@@ -70,7 +70,7 @@ struct sync {
     atomic_uint downloaded;
     atomic_uint deleted;
     atomic_uint moved;
-    unsigned left_out; // images; counted only by a pass that looks at everything
+    unsigned left_out;   // images; counted only by a pass that looks at everything
     atomic_int code;     // the exit code of the pass so far
     atomic_bool stopped; // no other pair can succeed either
     pthread_mutex_t lock;

@@ -467,15 +467,17 @@ static enum outcome accept_first_text(struct sync_job *job, json_t *text, json_t
     if (json_equal(job->file, text) || has_had(job, text))
         return accept_text(job, text, source);
     if (job->pair->is_rich && sync_merge_is_import(job->file, text)) {
-        if (sync_merge_has_own_words(span_of_json(job->file), span_of_json(text), (struct span){0}) &&
+        if (sync_merge_has_own_words(span_of_json(job->file), span_of_json(text),
+                                     (struct span){0}) &&
             check(job, rescue(job, job->file)) != CONTINUE)
             return FINISHED;
         return accept_text(job, job->file, source);
     }
-    sync_report(job->sync, EXIT_DIFFERENT, job->pair->path,
-                "not synced: it differs from its document, and they have no common version; remove "
-                "the file to get the document, rename it to keep both, or replace the document with "
-                "\"weft put\"");
+    sync_report(
+        job->sync, EXIT_DIFFERENT, job->pair->path,
+        "not synced: it differs from its document, and they have no common version; remove "
+        "the file to get the document, rename it to keep both, or replace the document with "
+        "\"weft put\"");
     return FINISHED;
 }
 
@@ -536,7 +538,7 @@ static enum outcome read_file(struct sync_job *job)
     if (error)
         return check(job, error);
     if (!sync_branch_check(job->sync))
- return FINISHED;
+        return FINISHED;
     if (job->file && !get(job, "text") && json_is_string(get(job, "hash"))) {
         sync_folder_hash(hash, job->file);
         if (strcmp(hash, json_string_value(get(job, "hash"))) == 0)
@@ -556,7 +558,9 @@ static enum outcome run_round(struct sync_job *job)
     if (outcome != CONTINUE)
         return outcome;
     if (!job->file && pair->has_file) // the next pass finds out where it is
-        return job->sync->watches ? FINISHED : finish(job, EXIT_FINE, "it has just been moved or removed; sync again");
+        return job->sync->watches
+                   ? FINISHED
+                   : finish(job, EXIT_FINE, "it has just been moved or removed; sync again");
     if (job->file && !base && !pair->has_file) // it is new, or the file system ignores case
         return finish(job, EXIT_DIFFERENT, "not synced: another file is in the way");
     if (json_is_true(json_object_get(pair->row, "trashed")))

@@ -60,7 +60,8 @@ static size_t find_end(struct span text, size_t start, const char *ends)
 static void trim_suffix(char *address)
 {
     for (size_t size = strlen(address); size > 0; size--) {
-        if (strchr("#?\\ ", address[size]) && sync_images_is_image((struct span){(const uint8_t *)address, size})) {
+        if (strchr("#?\\ ", address[size]) &&
+            sync_images_is_image((struct span){(const uint8_t *)address, size})) {
             address[size] = '\0';
             return;
         }
@@ -71,8 +72,8 @@ static bool next_address(struct reader *reader)
 {
     static const struct {
         const char *before, *ends;
-    } forms[] = {{"](<", ">\r\n"},   {"]: <", ">\r\n"},    {"](", ") \t\r\n"},
-                 {"]: ", " \t\r\n"}, {"src=\"", "\"\r\n"}, {"src='", "'\r\n"}, {"![[", "]|\r\n"}};
+    } forms[] = {{"](<", ">\r\n"},     {"]: <", ">\r\n"},  {"](", ") \t\r\n"}, {"]: ", " \t\r\n"},
+                 {"src=\"", "\"\r\n"}, {"src='", "'\r\n"}, {"![[", "]|\r\n"}};
     struct span text = reader->text;
     for (size_t at = reader->end; at < text.size; at++) {
         for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
@@ -154,13 +155,13 @@ static json_t *images_of(const struct sync_job *job)
 
 static json_t *received_of(const struct sync_job *job)
 {
- return json_object_get(job->record, "received");
+    return json_object_get(job->record, "received");
 }
 
 static void record_hash(struct sync_job *job, const char *address, const char *hash)
 {
     if (!json_object_get(images_of(job), address) && !json_object_get(received_of(job), address))
- json_object_set_new(received_of(job), address, json_string(""));
+        json_object_set_new(received_of(job), address, json_string(""));
     json_object_set_new(images_of(job), address, json_string(hash));
     job->is_unsaved = true;
 }
@@ -230,18 +231,22 @@ void sync_images_collect(struct sync_job *job)
 {
     json_t *before = images_of(job);
     json_t *images = job->file || !before ? json_object() : json_incref(before);
-    json_t *received = job->file || !received_of(job) ? json_object() : json_incref(received_of(job));
+    json_t *received =
+        job->file || !received_of(job) ? json_object() : json_incref(received_of(job));
     json_t *old = json_object(); // the addresses in the text that was last synced
     char path[PATH_MAX];
     struct reader reader = {.text = span_of_json(json_object_get(job->record, "text"))};
     while (next_image(&reader, job, NULL))
         sync_mark(old, reader.address);
-    for (reader = (struct reader){.text = span_of_json(job->file)}; next_image(&reader, job, NULL);) {
+    for (reader = (struct reader){.text = span_of_json(job->file)};
+         next_image(&reader, job, NULL);) {
         if (!find_path(path, job, reader.address))
             continue;
         const char *key = json_object_get(before, reader.address) ? reader.address : reader.written;
         const char *hash = sync_string(before, key);
-        const char *origin = hash ? sync_string(received_of(job), key) : json_object_get(old, reader.address) ? "" : NULL;
+        const char *origin = hash ? sync_string(received_of(job), key)
+                             : json_object_get(old, reader.address) ? ""
+                                                                    : NULL;
         json_object_set_new(images, reader.address, json_string(hash ? hash : ""));
         if (origin)
             json_object_set_new(received, reader.address, json_string(origin));
@@ -296,7 +301,9 @@ void sync_images_note_uses(struct sync *sync, const char *name)
     json_object_foreach(images_of(&job), address, value)
     {
         if (find_path(path, &job, address))
-            json_object_set_new_nocheck(uses, path, json_pack("{ss sb}", "hash", wanted_hash(&job, address), "owns", owns(&job, address, path)));
+            json_object_set_new_nocheck(uses, path,
+                                        json_pack("{ss sb}", "hash", wanted_hash(&job, address),
+                                                  "owns", owns(&job, address, path)));
     }
     if (json_object_size(uses) > 0)
         json_object_set(sync->uses, name, uses);
@@ -336,17 +343,21 @@ static struct others find_others(const struct sync_job *job, const char *path, c
 
 static bool may_upload(const struct sync_job *job, const char *address, const char *path)
 {
-    return !json_object_get(received_of(job), address) || (owns(job, address, path) && !find_others(job, path, "").use);
+    return !json_object_get(received_of(job), address) ||
+           (owns(job, address, path) && !find_others(job, path, "").use);
 }
 
 /// @param old The hash of the file that is there; NULL: there is none.
-static bool may_write(const struct sync_job *job, const char *address, const char *path, const char *old, const char *hash)
+static bool may_write(const struct sync_job *job, const char *address, const char *path,
+                      const char *old, const char *hash)
 {
     const char *last = sync_string(images_of(job), address);
     struct others others = find_others(job, path, hash);
     if (!old)
-        return !others.disagree || (owns(job, address, path) && !others.own) || (last && strcmp(last, hash) == 0);
-    return last && strcmp(old, last) == 0 && !others.lack && (others.own || owns(job, address, path));
+        return !others.disagree || (owns(job, address, path) && !others.own) ||
+               (last && strcmp(last, hash) == 0);
+    return last && strcmp(old, last) == 0 && !others.lack &&
+           (others.own || owns(job, address, path));
 }
 
 unsigned sync_images_count_left_out(const struct sync *sync)
@@ -362,7 +373,8 @@ unsigned sync_images_count_left_out(const struct sync *sync)
         json_t *hash;
         json_object_foreach(json_object_get(value, "images"), address, hash)
         {
-            if (is_hash(json_string_value(hash)) && resolve(path, sync_string(value, "path"), address))
+            if (is_hash(json_string_value(hash)) &&
+                resolve(path, sync_string(value, "path"), address))
                 sync_mark(synced, path);
         }
     }
@@ -388,7 +400,10 @@ static void report_refusal(struct sync_job *job, const char *path)
 static void report_withheld(struct sync_job *job, const char *path)
 {
     char message[300];
-    snprintf(message, sizeof(message), "not uploaded for %.120s, because somebody else may have written its address there; to upload it, remove the address, sync, and add it again", job->pair->path);
+    snprintf(message, sizeof(message),
+             "not uploaded for %.120s, because somebody else may have written its address there; "
+             "to upload it, remove the address, sync, and add it again",
+             job->pair->path);
     sync_report(job->sync, EXIT_FINE, path, message);
 }
 
@@ -399,7 +414,8 @@ static void upload(struct sync_job *job, const char *address, const char *path, 
     const char *last = sync_string(images_of(job), address);
     const char *shared = shared_hash(job, address);
     sync_folder_hash(hash, bytes);
-    if (strcmp(hash, last) == 0 && json_string_length(json_object_get(received_of(job), address)) > 0)
+    if (strcmp(hash, last) == 0 &&
+        json_string_length(json_object_get(received_of(job), address)) > 0)
         record_origin(job, address, path); // it may have moved, together with the text
     if (strcmp(hash, last) == 0 && (shared || job->pair->is_rich))
         return;

@@ -14,7 +14,8 @@ json_t *sync_merge(uint32_t *conflicts_out, const json_t *base, const json_t *lo
                    const json_t *remote)
 {
     struct merge merge;
-    struct merge_input input = {.base = span_of_json(base), .texts = {span_of_json(local), span_of_json(remote)}};
+    struct merge_input input = {.base = span_of_json(base),
+                                .texts = {span_of_json(local), span_of_json(remote)}};
     merge_init(&merge, NULL);
     enum weft_status status = merge_texts(&merge, &input);
     json_t *text = status ? NULL : json_of_span(span_of_buffer(&merge.text));
@@ -34,10 +35,11 @@ bool sync_merge_is_import(const json_t *file, const json_t *markdown)
     json_t *wanted = sync_merge_convert(markdown, SYNC_LF);
     weft_buffer_init(&written, NULL);
     pthread_mutex_lock(&lock);
-    bool is_same = !format_read(&content, doc, DOC_FORMAT_MARKDOWN, span_of_json(file), &written.allocator) &&
+    bool is_same =
+        !format_read(&content, doc, DOC_FORMAT_MARKDOWN, span_of_json(file), &written.allocator) &&
         !weft_rich_insert_initial(doc, content.tree) &&
-        !format_write(&written, doc, DOC_FORMAT_MARKDOWN, EXPORT_BYTES_MAX) &&
-        wanted && span_equal(span_of_buffer(&written), span_of_json(wanted));
+        !format_write(&written, doc, DOC_FORMAT_MARKDOWN, EXPORT_BYTES_MAX) && wanted &&
+        span_equal(span_of_buffer(&written), span_of_json(wanted));
     pthread_mutex_unlock(&lock);
     format_content_finish(&content);
     weft_buffer_finish(&written);

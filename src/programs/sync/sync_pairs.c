@@ -216,7 +216,8 @@ static json_t *read_fresh_files(json_t *paths_by_hash, struct sync *sync)
     {
         char hash[SYNC_FOLDER_HASH_SIZE];
         json_t *text;
-        if (!is_new_text(sync, path) || !has_file(sync, path) || sync_folder_read(&text, &sync->folder, path, NULL) != 0)
+        if (!is_new_text(sync, path) || !has_file(sync, path) ||
+            sync_folder_read(&text, &sync->folder, path, NULL) != 0)
             continue;
         if (!text) {
             json_decref(texts);
@@ -403,7 +404,7 @@ static void add_titled_pair(struct sync *sync, const char *name, const char *own
     snprintf(title, sizeof(title), "%.*s", size > 0 ? (int)size : 8, size > 0 ? given : "Untitled");
     tame_text(title, '-');
     for (char *slash; (slash = strchr(title, '/'));)
- *slash = '-';
+        *slash = '-';
     int folder = (int)(random - own);
     snprintf(path, sizeof(path), "%.*s%s.md", folder, own, title);
     if (json_object_get(sync->owners, path) || has_file(sync, path) ||

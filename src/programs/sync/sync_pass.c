@@ -173,8 +173,8 @@ static int bind_cluster(struct sync *sync, struct remote *remote, const json_t *
         json_object_clear(sync->entries);
     }
     sync->changes_cluster = false;
-    json_t *wanted =
-        json_pack("{sO* ss sO*}", "cluster", is_same && bound ? bound : id, "prefix", sync->prefix, "branch", json_object_get(binding, "branch"));
+    json_t *wanted = json_pack("{sO* ss sO*}", "cluster", is_same && bound ? bound : id, "prefix",
+                               sync->prefix, "branch", json_object_get(binding, "branch"));
     if (!error && !json_equal(wanted, binding))
         error = wanted ? sync_folder_save_binding(&sync->folder, wanted) : EILSEQ;
     json_decref(wanted);
@@ -256,7 +256,8 @@ static int list_documents(struct sync *sync, struct remote *remote, const char *
 /// Makes everything due.
 static int read_everything(struct sync *sync, struct remote *remote)
 {
-    json_t *maps[] = {sync->rows, sync->entries, sync->owners, sync->notices, sync->failed, sync->uses};
+    json_t *maps[] = {sync->rows,    sync->entries, sync->owners,
+                      sync->notices, sync->failed,  sync->uses};
     const char *key;
     json_t *value;
     for (size_t i = 0; i < sizeof(maps) / sizeof(maps[0]); i++)
@@ -364,8 +365,7 @@ static void fetch_data(struct sync *sync, struct remote *remote, struct sync_pai
     }
     json_object_foreach_safe(data, next, key, value)
     {
-        if (!json_is_string(value) ||
-            strncmp(key, SYNC_IMAGE_KEY, strlen(SYNC_IMAGE_KEY)) != 0)
+        if (!json_is_string(value) || strncmp(key, SYNC_IMAGE_KEY, strlen(SYNC_IMAGE_KEY)) != 0)
             json_object_del(data, key);
     }
     json_object_set_new(pair->row, "data", data);
@@ -429,8 +429,7 @@ static void sync_due(struct sync *sync, struct remote *remote)
         return;
     batch.count = sync_pairs_make(&batch.pairs, sync);
     run_batch(&batch, remote);
-    for (struct sync_pair *pair = batch.pairs; pair < batch.pairs + batch.count;
-         pair++) {
+    for (struct sync_pair *pair = batch.pairs; pair < batch.pairs + batch.count; pair++) {
         char name[SYNC_NAME_BYTES];
         snprintf(name, sizeof(name), "%s", pair->name);
         if (pair->has_failed)
@@ -461,13 +460,13 @@ int sync_pass(struct sync *sync)
     if (code == EXIT_FINE) {
         sync_due(sync, &remote);
         if (!sync->is_known)
- sync->left_out = sync_images_count_left_out(sync);
+            sync->left_out = sync_images_count_left_out(sync);
         code = sync->code;
     } else {
         sync->stopped = true;
     }
     if (was_stopped && !sync->stopped)
- json_object_clear(sync->reported); // so that the next stop is reported too
+        json_object_clear(sync->reported); // so that the next stop is reported too
     sync->is_known = !sync->stopped && slot_set_is_empty(sync->unlisted);
     sync->records_stamp = sync_folder_stamp(&sync->folder);
     sync_folder_close(&sync->folder);

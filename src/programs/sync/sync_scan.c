@@ -142,7 +142,7 @@ static void read_outer_rules(struct sync_scan *scan)
         return;
     }
     snprintf(scan->repository, sizeof(scan->repository), "%.*s", (int)top, root);
-        snprintf(scan->above, sizeof(scan->above), "%.*s", PATH_MAX - 1, root + top);
+    snprintf(scan->above, sizeof(scan->above), "%.*s", PATH_MAX - 1, root + top);
 }
 
 static void read_inner_rules(struct sync_scan *scan, int folder_fd, const char *path)

@@ -8,30 +8,40 @@
 
 // These limit the time and the memory that converting a document takes.
 #define TEXT_BYTES_MAX (8U << 20)
-#define LINES_MAX 200000U // lines and embeds
 #define BEGINNING_BYTES_MAX (256U << 10)
 
 static void count_lines(void *context, const uint8_t *text, size_t size)
 {
-    size_t *count = context;
+    uint64_t *count = context;
     for (size_t i = 0; i < size; i++) {
         // In Markdown, a carriage return by itself also ends a line of code.
         bool is_return = text[i] == '\r' && (i + 1 == size || text[i + 1] != '\n');
         *count += text[i] == '\n' || is_return ||
-                  (text[i] == 0xef && memcmp(text + i, WEFT_RICH_EMBED, 3) == 0);
+                  (text[i] == 0xef && size - i >= 3 && memcmp(text + i, WEFT_RICH_EMBED, 3) == 0);
     }
+}
+
+uint64_t export_count_lines(struct span text)
+{
+    uint64_t lines = 0;
+    count_lines(&lines, text.data, text.size);
+    return lines;
+}
+
+uint64_t export_count_document_lines(const struct weft_doc *doc)
+{
+    uint64_t lines = 0;
+    uint64_t length = weft_doc_length(doc, WEFT_SCALARS);
+    return weft_doc_read(doc, WEFT_SCALARS, 0, length, count_lines, &lines) ? length : lines;
 }
 
 bool export_fits(const struct weft_doc *doc, enum doc_format format)
 {
     uint64_t size = weft_doc_length(doc, WEFT_UTF8);
-    size_t lines = 0;
     bool rich;
     if (format == DOC_FORMAT_MARKDOWN && weft_rich_is_rich(&rich, doc) == WEFT_OK && !rich)
         return true; // it is the text itself
-    return size <= TEXT_BYTES_MAX &&
-           weft_doc_read(doc, WEFT_UTF8, 0, size, count_lines, &lines) == WEFT_OK &&
-           lines <= LINES_MAX;
+    return size <= TEXT_BYTES_MAX && export_count_document_lines(doc) <= EXPORT_LINES_MAX;
 }
 
 static enum weft_status write_content(struct weft_buffer *out, const struct weft_doc *doc,

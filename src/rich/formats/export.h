@@ -8,6 +8,7 @@
 #include "rich/formats/format.h"
 
 #define EXPORT_BYTES_MAX (32U << 20) // a few notes can repeat a long value many times
+#define EXPORT_LINES_MAX 200000U     // lines and embeds
 #define EXPORT_TOO_LARGE "formats are limited to 8 MiB of text and 200,000 lines; use text/plain"
 
 enum export_kind {
@@ -25,6 +26,11 @@ struct export_options {
     bool hides_suggestions; // also in JSON
     uint32_t length;        // EXPORT_BEGINNING: in characters
 };
+
+/// Counts what EXPORT_LINES_MAX limits, in valid UTF-8.
+uint64_t export_count_lines(struct span text);
+/// Does the same for a document's text.
+uint64_t export_count_document_lines(const struct weft_doc *doc);
 
 /// Returns whether a document is small enough for a node to read or write it in this format.
 /// Cost: O(text).

@@ -275,7 +275,7 @@ static void put_union(struct merger *merger, const struct part parts[MERGE_SIDES
                          !tokens_starts_line(input->texts[first.side], first.start);
     merger->gaps.size = 0;
     merger->failed |= tokens_diff_lines(&merger->gaps, &texts) != WEFT_OK;
-        drop_chance_lines(&merger->gaps, &texts);
+    drop_chance_lines(&merger->gaps, &texts);
     struct part a = {first.side, first.start, first.start};
     struct part b = {second.side, second.start, second.start};
     enum merge_side current = first.side; // whose copy needs no move
@@ -725,7 +725,7 @@ enum weft_status merge_texts(struct merge *merge, const struct merge_input *inpu
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_init(buffers[i], &merge->text.allocator);
     merge->text.size = merge->pieces.size = 0;
-put_texts(&merger);
+    put_texts(&merger);
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_finish(buffers[i]);
     return merger.failed ? WEFT_NO_MEMORY : separate_words(merge);

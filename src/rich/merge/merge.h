@@ -27,7 +27,7 @@ enum merge_side { MERGE_LOCAL, MERGE_REMOTE, MERGE_SIDES };
 struct merge_input {
     struct span base;
     struct span texts[MERGE_SIDES];
-    bool is_rich;    // a line begins with its "\n"
+    bool is_rich; // a line begins with its "\n"
     /// Returns the position in the remote text at which a byte of the local one already stands.
     /// That decides the order where nothing else does. NULL: the remote text comes first.
     int32_t (*locate)(void *context, int32_t local_at);

@@ -10,7 +10,7 @@ endforeach
 test('node',
   executable('test_node', 'rig.c', 'rig_use.c', 'test_access.c', 'test_access_cluster.c',
     'test_access_vectors.c', '../../golden/golden.c',
-    'test_authorship.c',
+    'test_amplification.c', 'test_authorship.c',
   'test_comments.c', 'test_endpoints.c', 'test_groups.c', 'test_revocations.c',
     'test_catch_up.c', 'test_cluster.c', 'test_cluster_id.c', 'test_unsupported.c',
     'test_compare.c', 'test_damage.c', 'test_disks.c', 'test_edit_path.c', 'test_forks.c', 'test_hostile.c',

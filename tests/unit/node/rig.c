@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "node/basics/frame.h"
-#include "node/limits.h"
 #include "tests/support/guard.h"
 
 const char *const document = "notes";
@@ -86,7 +85,7 @@ static void respond(struct transport *self, struct request_id request,
     snprintf(rig->response.durability, sizeof(rig->response.durability), "%s",
              response->durability ? response->durability : "");
     struct span body = response->body.data ? response->body : (struct span){0};
-    if (body.size >= TASK_BYTES_MIN)
+    if (body.size >= sizeof(rig->response.body))
         body.size = sizeof(rig->response.body) - 1; // only the beginning of a large document
     copy_text(rig->response.body, sizeof(rig->response.body), body);
     copy_text(rig->response.etag, sizeof(rig->response.etag), response->etag);

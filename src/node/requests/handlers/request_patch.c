@@ -8,10 +8,12 @@
 #include "base/utf8.h"
 #include "doc/diff/diff_words.h"
 #include "node/requests/request.h"
+#include "rich/formats/export.h"
 
 // A node does nothing else while it searches. These limits keep that pause short.
 #define SEARCHED_BYTES_MAX (256U << 20) // the size of the text, summed over all changes
 #define SPLICES_MAX 200000U             // more than a patch without `all` can have
+#define REPEATED_BYTES_MAX (1U << 20)   // that `all` may insert beyond the size of the patch
 
 /// A change at a position, in scalars.
 struct splice {
@@ -27,6 +29,8 @@ struct patch {
     struct weft_buffer splices; // in the order in which they apply
     uint64_t length;            // of the text after them
     uint64_t inserted_bytes;
+    uint64_t inserted_lines;
+    uint64_t deleted; // scalars
     // Only for `find`: the text after the first `text_splices`.
     bool has_text;
     struct weft_buffer text;
@@ -64,6 +68,12 @@ static enum weft_status add_splice(struct patch *patch, struct splice splice)
     patch->inserted_bytes += splice.text.size;
     if (patch->inserted_bytes > patch->node->limits.document_bytes_max)
         return WEFT_LIMIT;
+    if (patch->inserted_bytes > patch->params->body.size + REPEATED_BYTES_MAX)
+        return refuse(
+            patch, WEFT_LIMIT,
+            "a patch may insert at most 1 MiB more than its own size; send the text with PUT");
+    patch->inserted_lines += export_count_lines(splice.text);
+    patch->deleted += splice.deleted;
     return weft_buffer_append(&patch->splices, &splice, sizeof(splice));
 }
 
@@ -213,6 +223,22 @@ static enum weft_status resolve(struct patch *patch, struct span body)
                                                                                        : WEFT_OK;
 }
 
+static enum weft_status check_lines(struct patch *patch)
+{
+    if (!request_limits_lines(patch->node, patch->params))
+        return WEFT_OK;
+    enum weft_status status =
+        request_check_lines(patch->node, patch->params, 0, patch->inserted_lines);
+    // Lines that the patch inserts and deletes again are work too.
+    if (status == WEFT_OK || patch->inserted_lines > EXPORT_LINES_MAX)
+        return status;
+    status = update_text(patch);
+    return status ? status
+                  : request_check_lines(patch->node, patch->params,
+                                        export_count_document_lines(patch->doc),
+                                        export_count_lines(span_of_buffer(&patch->text)));
+}
+
 bool request_patch_only_replaces(const struct request_params *params)
 {
     struct pack_reader reader = pack_reader_of(params->body);
@@ -233,9 +259,15 @@ enum weft_status request_apply_patch(struct node *node, const struct request_par
     weft_buffer_init(&patch.splices, &node->allocator);
     weft_buffer_init(&patch.text, &node->allocator);
     enum weft_status status = resolve(&patch, params->body);
+    if (status == WEFT_OK)
+        status = check_lines(&patch);
     const struct splice *splices = (const void *)patch.splices.data;
     // Without a base, the sender of an X-Weft-Id counts its seqs, and notes would upset that.
     bool may_write_notes = !params->agent || params->base.size > 0;
+    // Merging can give a document too many lines, and each deleted one would get a note.
+    if (status == WEFT_OK && patch.deleted > EXPORT_LINES_MAX &&
+        export_count_document_lines(doc) > EXPORT_LINES_MAX)
+        may_write_notes = false;
     for (size_t i = 0; i < count_splices(&patch) && status == WEFT_OK; i++) {
         const struct splice *each = &splices[i];
         status = may_write_notes && each->text.size == 0

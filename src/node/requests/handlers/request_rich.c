@@ -21,6 +21,7 @@
 #include "node/storage/documents.h"
 #include "rich/formats/format.h"
 #include "rich/rich_comments.h"
+#include "rich/rich_tree.h"
 
 #define QUOTE_LENGTH_MAX 1000U // characters; many comments may cover the same long text
 #define COMMENT_TEXTS_BYTES_MAX (16U << 20) // beyond this, a list has no bodies and quotes
@@ -74,13 +75,16 @@ static enum weft_status read_body(struct format_content *content_out, struct nod
     *content_out = (struct format_content){0};
     if (params->format == DOC_FORMAT_HTML)
         return refuse(node, WEFT_UNSUPPORTED, "HTML cannot be written; send Markdown or JSON");
-    if (!export_fits(doc, params->format))
+    if (!export_fits(doc, DOC_FORMAT_RICH_JSON)) // a plain document becomes rich
         return refuse(node, WEFT_LIMIT, EXPORT_TOO_LARGE);
     enum weft_status status =
         format_read(content_out, doc, params->format, params->body, &node->allocator);
     if (status == WEFT_OK &&
         !request_allows_text(node, params, weft_rich_tree_stats(content_out->tree).text_bytes))
         return refuse(node, WEFT_LIMIT, "the document would be larger than max_document_bytes");
+    if (status == WEFT_OK)
+        return request_check_lines(node, params, export_count_document_lines(doc),
+                                   export_count_lines(span_of_buffer(&content_out->tree->text)));
     return refuse(node, status, content_out->problem);
 }
 

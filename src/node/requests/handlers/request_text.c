@@ -14,6 +14,7 @@
 #include "node/storage/doc_store.h"
 #include "node/storage/journal.h"
 #include "node/sync/spread.h"
+#include "rich/formats/export.h"
 #include "rich/merge/merge_doc.h"
 
 /// Creates an empty document. A document exists only if it has an operation, so this adds a
@@ -43,11 +44,17 @@ enum weft_status request_change_text(struct node *node, const struct request_par
             "this document has rich text; send its JSON as application/vnd.weft.rich+json";
         return WEFT_UNSUPPORTED;
     }
+    uint64_t lines = 0;
+    if (!params->json && request_limits_lines(node, params)) {
+        lines = export_count_document_lines(doc);
+        if (request_check_lines(node, params, lines, export_count_lines(params->body)))
+            return WEFT_LIMIT;
+    }
     if (params->json)
         status = request_apply_patch(node, params, doc);
     else if (params->base.size > 0)
         status = merge_doc_replace_text(doc, params->body);
-    else if (rich)
+    else if (rich && lines <= EXPORT_LINES_MAX) // or it would write too many notes
         status = merge_doc_correct_rich(doc, params->body);
     else
         status = weft_doc_replace_text(doc, params->body.data, params->body.size);

@@ -14,6 +14,7 @@
 #include "node/requests/base.h"
 #include "node/requests/export.h"
 #include "node/requests/request.h"
+#include "node/rooms/line_quota.h"
 #include "node/rooms/past_edit.h"
 #include "node/rooms/room.h"
 
@@ -171,14 +172,22 @@ static enum weft_status find_version_before(struct weft_buffer *out, struct node
     return past_version(out, room->doc, &room->times, before - (before == last && before > 0));
 }
 
-static enum weft_status undo_steps(struct node *node, struct weft_doc *doc, uint64_t agent,
-                                   const struct weft_buffer *steps)
+struct undoing {
+    struct node *node;
+    uint64_t agent;
+    const struct weft_buffer *steps;
+};
+
+static enum weft_status undo_steps(void *context, struct weft_doc *doc)
 {
+    const struct undoing *undoing = context;
+    const struct weft_buffer *steps = undoing->steps;
+    struct node *node = undoing->node;
     size_t count = steps->size / sizeof(struct weft_undo_step);
     struct weft_undo_options options = {.allocator = &node->allocator,
                                         .steps = {(const void *)steps->data, count, count}};
     struct weft_undo *undo;
-    enum weft_status status = weft_undo_create(&undo, doc, agent, &options);
+    enum weft_status status = weft_undo_create(&undo, doc, undoing->agent, &options);
     if (status)
         return status;
     while (status == WEFT_OK) {
@@ -209,7 +218,13 @@ enum weft_status handle_undo_author(struct node *node, const struct request_para
         node->requests.outcome.problem = "nobody with that name has edited the document since then";
         status = WEFT_RANGE;
     } else if (status == WEFT_OK) {
-        status = undo_steps(node, room->doc, agent, &steps);
+        struct undoing undoing = {node, agent, &steps};
+        if (line_quota_limits_undeleting(node, room))
+            status = line_quota_try(node, room, undo_steps, &undoing);
+        if (status == WEFT_LIMIT)
+            node->requests.outcome.problem = LINE_QUOTA_PROBLEM;
+        else if (status == WEFT_OK)
+            status = undo_steps(&undoing, room->doc);
     }
     weft_buffer_finish(&steps);
     return status;
