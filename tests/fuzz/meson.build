@@ -21,6 +21,12 @@ endforeach
 if is_variable('sim_counts')
   test('cost', executable('cost', 'cost.c', '../support/deltas.c', dependencies: sim_node),
     suite: ['property', 'full'], args: ['3000'], timeout: 300)
+  test('cost_requests',
+    executable('cost_requests', 'cost_requests.c', '../unit/node/rig.c', '../unit/node/rig_use.c',
+      '../sim/sim_entropy.c', '../sim/sim_store.c', '../sim/world.c',
+      '../support/allocator.c', '../support/deltas.c', '../support/guard.c',
+      dependencies: [sim_node, criterion]),
+    suite: ['property', 'full'], timeout: 300)
 endif
 
 # libFuzzer targets, with -Dfuzz=true and clang; ./dev fuzz runs them. libweft is compiled into each
