@@ -588,10 +588,19 @@ def writers_fetch_no_image():
         write(folder, {"known.png": secret, "early.png": secret, "own.md": "![](early.png)"})
         (folder / "moved").rename(folder / "staff/moved")
         same("known.png: not uploaded for known" in sync(node, folder), True)
+        put(node, "named", "")
+        for _ in range(2):
+            sync(node, folder)
+        write(folder, {"named": "![](named.png)"})  # an editor saves what it still had open
+        sync(node, folder)
         shutil.rmtree(folder / ".weft")
         for _ in range(2):
             sync(node, folder)
         same([name for name in [*every, "own.md"] if has_image(node, name, secret)], ["own.md"])
+        for text in ("", "![](named.png)"):
+            write(folder, {"named": text})
+            sync(node, folder)
+        same(has_image(node, "named", secret), True)
 
 
 def a_first_sync_of_copies():

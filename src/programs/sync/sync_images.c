@@ -231,22 +231,26 @@ void sync_images_collect(struct sync_job *job)
 {
     json_t *before = images_of(job);
     json_t *images = job->file || !before ? json_object() : json_incref(before);
-    json_t *received =
-        job->file || !received_of(job) ? json_object() : json_incref(received_of(job));
+    json_t *received = received_of(job) ? json_copy(received_of(job)) : json_object();
     json_t *old = json_object(); // the addresses in the text that was last synced
     char path[PATH_MAX];
     struct reader reader = {.text = span_of_json(json_object_get(job->record, "text"))};
-    while (next_image(&reader, job, NULL))
+    while (next_image(&reader, job, NULL)) {
         sync_mark(old, reader.address);
+        // Only removing an address here clears it. An editor may restore one that others removed.
+        if (job->file)
+            json_object_del(received, reader.address);
+    }
     for (reader = (struct reader){.text = span_of_json(job->file)};
          next_image(&reader, job, NULL);) {
         if (!find_path(path, job, reader.address))
             continue;
         const char *key = json_object_get(before, reader.address) ? reader.address : reader.written;
         const char *hash = sync_string(before, key);
-        const char *origin = hash ? sync_string(received_of(job), key)
-                             : json_object_get(old, reader.address) ? ""
-                                                                    : NULL;
+        const char *origin = sync_string(received_of(job), reader.address);
+        origin = origin ? origin : sync_string(received_of(job), key);
+        if (!origin && !hash && json_object_get(old, reader.address))
+            origin = "";
         json_object_set_new(images, reader.address, json_string(hash ? hash : ""));
         if (origin)
             json_object_set_new(received, reader.address, json_string(origin));
