@@ -727,7 +727,8 @@ def watching_from_offline():
             (folder / "b").unlink()
             (folder / "sub").mkdir()
             (folder / "c").rename(folder / "sub/c")
-            wait_until(lambda: names(node) == ["a", "c", "d", "ready"] and node.text("a") == "saved\n", 30, "all changes")
+            wait_until(lambda: names(node) == ["a", "c", "d", "ready"] and node.text("a") == "saved\n", 30,
+                       "all changes")
             same(node.digest("a")["epoch"], epoch)
             write(folder, {"sub/c": "moved\n"})
             wait_until(lambda: node.text("c") == "moved\n", 30, "an edit of the moved file")

@@ -8,5 +8,6 @@ sync_sources = files(
   'sync_merge.c',
   'sync_pairs.c',
   'sync_pass.c',
+  'sync_report.c',
   'sync_scan.c',
 )

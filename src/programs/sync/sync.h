@@ -87,13 +87,16 @@ static inline void sync_mark(json_t *set, const char *key)
     json_object_set_new_nocheck(set, key, json_true());
 }
 
-// ------------------------------------------------------------------------------------- sync_pass.c
+// ----------------------------------------------------------------------------------- sync_report.c
 
 /// Prints a line about a file or a document, unless it has been printed before.
 /// @param code The exit code of the pass from now on, or EXIT_FINE for a warning.
 void sync_report(struct sync *sync, enum exit_code code, const char *subject, const char *message);
 /// Prints a warning each time.
 void sync_print(struct sync *sync, const char *subject, const char *message);
+
+// ------------------------------------------------------------------------------------- sync_pass.c
+
 /// Starts to use new agents.
 void sync_new_session(struct sync *sync);
 /// Sends a request. Waits a little for a node that is behind.

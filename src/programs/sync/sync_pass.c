@@ -11,7 +11,6 @@
 
 #include "io/system/clock.h"
 #include "programs/cli/interrupt.h"
-#include "programs/cli/output.h"
 #include "programs/cli/source/shards.h"
 #include "programs/sync/sync.h"
 #include "programs/sync/sync_images.h"
@@ -23,32 +22,6 @@
 #define NOTICES_MAX 100 // beyond this, the whole list is cheaper than one row for each
 #define PROBES_MAX 8
 #define SCANS_MAX 3 // in a row, while files keep changing
-
-static void print_line(struct sync *sync, enum exit_code code, const char *subject,
-                       const char *message, bool once)
-{
-    char line[600];
-    snprintf(line, sizeof(line), "%.300s: %s", subject, message);
-    tame_text(line, '?');
-    pthread_mutex_lock(&sync->lock);
-    if (code != EXIT_FINE)
-        sync->code = code;
-    if (!json_object_get(sync->reported, line))
-        print_error(code, "%s", line);
-    if (once)
-        json_object_set_new_nocheck(sync->reported, line, json_true());
-    pthread_mutex_unlock(&sync->lock);
-}
-
-void sync_report(struct sync *sync, enum exit_code code, const char *subject, const char *message)
-{
-    print_line(sync, code, subject, message, true);
-}
-
-void sync_print(struct sync *sync, const char *subject, const char *message)
-{
-    print_line(sync, EXIT_FINE, subject, message, false);
-}
 
 void sync_new_session(struct sync *sync)
 {
