@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Keeps a rich document within the lines that its formats allow (docs/decisions/0260). A line is one
+// Keeps a rich document within the line limit of its formats (docs/decisions/0260). A line is one
 // byte of text, but editing it can take a note, which needs over a hundred bytes of memory.
 // All rooms must have their documents. Private to node/. May include: node/state.h.
 #ifndef WEFT_NODE_LINE_QUOTA_H

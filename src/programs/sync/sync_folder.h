@@ -6,7 +6,7 @@
 //   HASH.file   the file's next text, until it takes the file's place
 //   HASH.next   the record that becomes valid at that moment
 //   HASH-N.md   Markdown that the document could not hold
-//   folder.json the binding: the cluster, the prefix and the git branch that the folder is synced with
+//   folder.json the binding: the cluster, prefix and git branch that the folder is synced with
 //
 // So a file and its record change together, wherever the program is killed. Texts are JSON strings.
 // Functions that return an int return 0 or a value of errno. May include: base/, jansson.

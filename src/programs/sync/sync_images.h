@@ -3,7 +3,7 @@
 // document, and the value "image/pictures/map.png" of its data has the hash. A rich document refers
 // to that file instead of the address, so that the editor page shows it.
 //
-// Anybody who may edit a document can put any address into it. So a document *owns* an image only if
+// Anybody who may edit a document can put any address in it. So a document *owns* an image only if
 // the address was written in this folder, or if it has downloaded that file. An image that no
 // document owns is neither uploaded nor replaced (docs/decisions/0261).
 // May include: base/, jansson.

@@ -205,7 +205,7 @@ static bool is_new_text(const struct sync *sync, const char *path)
            !sync_images_is_image(span_of_text(path));
 }
 
-/// Returns a map from the path of each new text file to its text; NULL if one has moved again since the scan.
+/// Returns a map from the path of each new text file to its text; NULL if one has just moved.
 /// @param paths_by_hash Gets the set of those paths for the hash of each text.
 static json_t *read_fresh_files(json_t *paths_by_hash, struct sync *sync)
 {
