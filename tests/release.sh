@@ -46,7 +46,7 @@ torture_suites() {
   grep -q big_endian_history build/build.ninja || reconfigure -Dtests=enabled
   ninja_in build "${everything[@]}"
   phase "torture: the long tests"
-  run_suites build --setup long --suite torture
+  WEFT_SEED=${WEFT_SEED:-$((SRANDOM / 2))} run_suites build --setup long --suite torture
 }
 
 # Runs each libFuzzer target for the given number of seconds.
@@ -139,7 +139,7 @@ need_kubernetes() {
 release_parts=(
   'attack    how long acks take during an attack; needs a machine that does nothing else'
   'torture   the long tests of crashes, partitions and damage'
-  'seeds     10,000 new seeds in the simulator'
+  'seeds     10,000 new seeds in the simulator, and one for the properties and the random clients'
   'upgrade   upgrade a running cluster of the last release'
   'packages  build the packages, install them, and deploy on Kubernetes'
   'fallback  build from subprojects/ without network access'
@@ -170,6 +170,10 @@ release_seeds() {
   build_everything
   phase "simulating new seeds"
   run_suites build --setup long --suite new_seeds
+  phase "the properties and the random clients, from a new seed"
+  local -x WEFT_SEED=${WEFT_SEED:-$((SRANDOM / 2))}
+  run_suites build --suite property
+  run_suites build client_random client_alone
 }
 
 release_upgrade() {

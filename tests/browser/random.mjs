@@ -12,7 +12,7 @@ import { run, diagnostic } from "./support/tap.mjs";
 
 const STEPS = 400;
 const rounds = Math.ceil(Number(process.env.WEFT_ROUNDS ?? 1) / 20);
-const firstSeed = Number(process.env.WEFT_SEED ?? Math.floor(Math.random() * 2 ** 31));
+const firstSeed = Number(process.env.WEFT_SEED ?? 1);
 
 const [cluster, page] = await Promise.all([Cluster.start(2), openPage("random_page.js")]);
 const [near, far] = cluster.nodes.map(({ origin }) => origin);

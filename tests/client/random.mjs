@@ -15,7 +15,7 @@ import { Device, seeded, WebSocket } from "./support.mjs";
 
 const STEPS = 500;
 const rounds = Math.ceil(Number(process.env.WEFT_ROUNDS ?? 1) / 20);
-const firstSeed = Number(process.env.WEFT_SEED ?? Math.floor(Math.random() * 2 ** 31));
+const firstSeed = Number(process.env.WEFT_SEED ?? 1);
 const EVENTS = ["change", "synced", "pending", "epoch", "presence", "status", "merged", "undo", "error"];
 const ANSWERS = 0.06; // of events are answered by an edit, which causes some six events itself
 const pieces = (text) => text.match(/<\d+>/g) ?? [];

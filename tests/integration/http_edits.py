@@ -19,7 +19,7 @@ import urllib.request
 from support.cluster import Cluster, Failed
 from support.tap import rounds, run, say, slow
 
-SEED = int(os.environ.get("WEFT_SEED", random.randrange(1 << 32)))
+SEED = int(os.environ.get("WEFT_SEED", 1))
 
 
 def expect(condition, what):

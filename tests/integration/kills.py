@@ -18,7 +18,7 @@ from support.client import Closed, DURABLE, Editor, tokens_of
 from support.cluster import Cluster, Failed, wait_until, weft
 from support.tap import rounds, run, say
 
-SEED = int(os.environ.get("WEFT_SEED", random.randrange(1 << 32)))
+SEED = int(os.environ.get("WEFT_SEED", 1))
 LOSS = os.environ.get("WEFT_BUS_LOSS")
 
 

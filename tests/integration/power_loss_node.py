@@ -16,7 +16,7 @@ from support.client import Closed, DURABLE, Editor
 from support.cluster import Cluster, Failed, environment, wait_until, weft
 from support.tap import rounds, run, say
 
-SEED = int(os.environ.get("WEFT_SEED", random.randrange(1 << 32)))
+SEED = int(os.environ.get("WEFT_SEED", 1))
 
 
 class Machine:

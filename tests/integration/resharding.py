@@ -415,7 +415,7 @@ def resharding():
     nothing old is ever missing, lists and webhooks are complete, and a revocation holds everywhere"""
     if SKIPPED or not os.path.exists(CLIENT):
         raise Skip(SKIPPED or "this build has no JavaScript client")
-    seed = int(os.environ.get("WEFT_SEED") or random.randrange(1 << 32))
+    seed = int(os.environ.get("WEFT_SEED") or 1)
     say(f"WEFT_SEED={seed}")
     rng = random.Random(seed)
     with Network(6) as network, Cluster(6) as cluster:

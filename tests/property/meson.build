@@ -19,7 +19,7 @@ foreach name, program : properties
     args: ['--tap=/dev/stdout', '--quiet'], protocol: 'tap', timeout: 300)
 endforeach
 if get_option('b_sanitize') == 'none'
-  test('model_second_half', properties['model'], env: half_of_the_atoms,
+  test('model_second_half', properties['model'], env: half_of_the_atoms + {'WEFT_SEED': '2'},
     suite: ['property', 'full'], args: ['--tap=/dev/stdout', '--quiet'], protocol: 'tap', timeout: 300)
 endif
 

@@ -41,13 +41,10 @@ bool property_is_sanitized(void)
 
 struct property property_start(const char *name, uint64_t rounds)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    struct random fresh = random_seeded((uint64_t)now.tv_nsec ^ (uint64_t)now.tv_sec << 30);
     uint64_t usual = property_is_sanitized() ? (rounds + 9) / 10 : rounds;
     struct property property = {
         .name = name,
-        .first_seed = number_from("WEFT_SEED", random_next(&fresh) >> 16),
+        .first_seed = number_from("WEFT_SEED", 1),
         .rounds = number_from("WEFT_ROUNDS", usual),
         .deadline_s = now_s() + (property_is_sanitized() ? PROPERTY_SECONDS_MAX_SANITIZED
                                                          : PROPERTY_SECONDS_MAX),

@@ -4,7 +4,7 @@
 //   for (struct property p = property_start("merging is commutative", 200); property_next(&p);)
 //       ... CHECK(&p, condition, "what went wrong: %d", n);
 //
-// WEFT_SEED=N starts from that seed, otherwise a fresh one is taken; it is printed. WEFT_ROUNDS=N
+// WEFT_SEED=N starts from that seed, otherwise from 1; the first seed is printed. WEFT_ROUNDS=N
 // sets how many rounds are run. A failure names the seed of its round: WEFT_SEED=<it> WEFT_ROUNDS=1
 // runs just that again. Under a sanitizer there are a tenth of the rounds. A law ends after
 // PROPERTY_SECONDS_MAX anyway, and says so.
