@@ -215,8 +215,8 @@ def one_shard_restored():
     user.check()
 
 
-def stopped_for_a_new_version():
-    """all nodes stop, and start again with another image"""
+def a_new_version():
+    """one node after the other starts again with another image"""
     shell("skopeo copy docker://registry.example.org/weft:latest docker://registry.example.org/weft:NEW")
     pods = set(field("pods -l cluster=weft", ".metadata.uid"))
     guide.follow("weft:NEW")
@@ -283,4 +283,4 @@ if os.getppid() != 1 or not os.path.exists("kubeconfig"):
     sys.exit(run_in_a_cluster())
 guide, user = Guide(), User()
 tap.run(installed, restored, disks_grow, three_shards, rolling_update, one_shard_restored,
-        stopped_for_a_new_version, shrunk, without_helm)
+        a_new_version, shrunk, without_helm)

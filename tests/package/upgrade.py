@@ -16,7 +16,7 @@ BROWSERS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "upgrade_bro
 
 
 @contextlib.contextmanager
-def released_cluster(has_key=True):
+def released_cluster():
     """Three nodes of the last release. In the end, their data must be sound and their logs free of errors."""
     if not os.path.exists(RELEASE):
         raise Skip("the last release is not built; ./dev test release builds it")
@@ -26,7 +26,7 @@ def released_cluster(has_key=True):
             file.write(secrets.token_hex(32) + "\n")
         for node in cluster:
             node.binary = RELEASE
-            node.options = ["--cluster-key", key] if has_key else []
+            node.options = ["--cluster-key", key]
         yield cluster.start()
         cluster.verify()
         for node in cluster:
@@ -61,43 +61,25 @@ def wait_for_edits(writers):
 
 
 def upgrade(cluster, writers):
-    """Stops all nodes, starts this build on their directories, and waits until everybody has written more."""
-    wait_for_edits(writers)
+    """Restarts one node after the other with this build, and lets everybody write more after each."""
     for node in cluster:
-        node.stop()
-        node.binary = BINARY
-    cluster.start()
+        replace(node, BINARY, writers)
+
+
+def replace(node, binary, writers):
+    wait_for_edits(writers)
+    node.stop()
+    node.binary = binary
+    node.start()
     wait_for_edits(writers)
 
 
 def upgrade_under_load():
-    """nobody loses an edit while the nodes are upgraded, and the last release refuses their directories afterwards"""
-    with released_cluster() as cluster:
-        with load(cluster) as writers:
-            upgrade(cluster, writers)
-        check = subprocess.run([RELEASE, "check", cluster[0].data], capture_output=True, text=True, check=False)
-        if check.returncode == 0 or "storage format" not in check.stderr:
-            raise Failed(f"the last release reads the directory: {check.stderr}")
-
-
-def check_refusal(has_key):
-    with released_cluster(has_key) as cluster:
-        def has_logged(node, words):
-            with open(node.log, encoding="utf-8") as log:
-                return words in log.read()
-
-        cluster[0].stop()
-        cluster[0].binary = BINARY
-        cluster[0].start()
-        wait_until(lambda: has_logged(cluster[0], "upgrade all nodes together") and
-                   any(has_logged(node, "newer weft") for node in cluster), 30, "both versions say why")
-        upgrade(cluster, [])
-
-
-def versions_do_not_mix():
-    """a node that is upgraded alone and the others refuse each other, and say why"""
-    check_refusal(has_key=True)
-    check_refusal(has_key=False)
+    """nobody loses an edit while the nodes are upgraded one at a time, and one goes back in between"""
+    with released_cluster() as cluster, load(cluster) as writers:
+        for binary in (BINARY, RELEASE):
+            replace(cluster[0], binary, writers)
+        upgrade(cluster, writers)
 
 
 def upgrade_with_browsers():
@@ -126,4 +108,4 @@ def upgrade_with_browsers():
             raise Failed("the browsers have failed")
 
 
-run(upgrade_under_load, versions_do_not_mix, upgrade_with_browsers)
+run(upgrade_under_load, upgrade_with_browsers)
