@@ -342,7 +342,7 @@ def join_through_an_alias():
         (a,), (b,) = cluster.add_shard("a"), cluster.add_shard("b")
         b.joins = [a.gossip.replace(":9339", ":09339")]
         cluster.start().wait_map(lambda shards: "b" in shards)
-        wait_until(lambda: gossip_connections(a) == 0, 30, "the end of the connection")
+        wait_until(lambda: gossip_connections(a) == 1, 30, "only the connection for pulls is left")
         listed = a.get("/shard/a/v1/docs")
         if listed.status != 200 or b".weft" in listed.body:
             raise Failed(f"the list: {listed.status} {listed.body!r}")

@@ -210,7 +210,8 @@ def verify_names_damaged_files():
     with replicas() as folder:
         good, bad = folder / "all.weft", folder / "bad.weft"
         bad.write_bytes(flipped(good.read_bytes(), good.read_bytes().index(IMAGE) + 100))
-        for first, second in ((bad, bad), (good, bad), (bad, good)):
+        (folder / "bad.weft.2").write_bytes(bad.read_bytes())
+        for first, second in ((bad, folder / "bad.weft.2"), (good, bad), (bad, good)):
             code, table, said = outcome("verify", "--all", "--nodes", f"{first},{second}")
             expect((code, f"damaged at {bad}" in table.decode()), (DAMAGED, True), said)
 
