@@ -439,8 +439,9 @@ def unchanged_documents():
         weft("renew", home.data, "a/rich")
         for target in (ship.url, file):
             sync(home.url, target)
-        ship.stop()
-        ship.start()
+        for node in (home, ship):  # afterwards, lists lack the digests of recent documents
+            node.stop()
+            node.start()
         traffic = []
         with counting_proxy(home, on_data=traffic.append) as (here, _), \
                 counting_proxy(ship, on_data=traffic.append) as (there, _):

@@ -346,24 +346,42 @@ static void add_row(void *context, const struct source_document *document)
         json_array_append_new(context, json_pack("[ss]", document->name, document->digest));
 }
 
+/// Appends [name, digest or ""] for each document. If the target may have some of them, a list with
+/// fingerprints replaces source_list(), which makes a request for each digest that a list lacks.
+static int list_source(json_t *rows, struct copy_side *here, const struct copy_side *there,
+                       const char *prefix)
+{
+    const char *name;
+    json_t *row;
+    bool compares = json_object_size(there->rows) > 0 || there->source->kind == &source_archive;
+    int code = compares ? copy_side_list(here, prefix) : EXIT_FINE;
+    if (code == EXIT_FINE && !here->rows)
+        return source_list(here->source, prefix, add_row, rows);
+    json_object_foreach(here->rows, name, row)
+    {
+        const char *digest = json_string_value(json_object_get(row, "digest"));
+        if (!slot_is_shared(span_of_text(name)))
+            json_array_append_new(rows, json_pack("[ss]", name, digest ? digest : ""));
+    }
+    return code;
+}
+
 /// A document that fails does not stop the others.
 static int copy_all(struct copying *copying, const char *prefix, const char *new_prefix)
 {
     const size_t *counts = copying->counts;
     json_t *rows = json_array();
-    int code = source_list(&copying->source, prefix, add_row, rows);
+    struct copy_side here = {.source = &copying->source};
+    struct copy_side there = {.source = &copying->target.source};
+    int code = copy_side_list(&there, new_prefix);
+    if (code == EXIT_FINE)
+        code = list_source(rows, &here, &there, prefix);
     size_t count = json_array_size(rows);
     size_t done = 0;
     if (code == EXIT_FINE && count == 0)
         code = print_error(EXIT_DIFFERENT, "%s: no document begins with \"%s\"",
                            copying->source.text, prefix);
-    struct copy_side here = {.source = &copying->source};
-    struct copy_side there = {.source = &copying->target.source};
-    int last = count > 0 ? copy_side_list(&there, new_prefix) : EXIT_FINE;
-    if (json_object_size(there.fingerprints) > 0 || there.source->kind == &source_archive)
-        last = copy_side_list(&here, prefix);
-    code = last != EXIT_FINE ? last : code;
-    for (; done < count && !must_stop(copying, last); done++) {
+    for (int last = EXIT_FINE; done < count && !must_stop(copying, last); done++) {
         const json_t *row = json_array_get(rows, done);
         const char *name = json_string_value(json_array_get(row, 0));
         char new_name[RECORD_KEY_BYTES_MAX]; // longer than any valid name
@@ -383,8 +401,8 @@ static int copy_all(struct copying *copying, const char *prefix, const char *new
         remark("%s%zu new, %zu merged, %zu already up to date, %zu failed%s",
                copying->target.is_dry_run ? "dry run: " : "", counts[COPIED], counts[MERGED],
                counts[UNCHANGED], counts[FAILED], done < count ? "; stopped early" : "");
-    json_decref(here.fingerprints);
-    json_decref(there.fingerprints);
+    json_decref(here.rows);
+    json_decref(there.rows);
     json_decref(rows);
     return code;
 }

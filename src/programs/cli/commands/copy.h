@@ -80,10 +80,10 @@ int copy_print_conflicts(size_t *count, const struct copy_state *target,
 /// One side of a copy with --prefix.
 struct copy_side {
     struct source *source; // borrowed
-    json_t *fingerprints;  // name -> hex digits; owned. NULL unless the source is a node
+    json_t *rows; // name -> its row in the list; owned. NULL: no node has sent a whole list
 };
 
-/// Fetches the fingerprints of the documents with a prefix, if the side is a node that has them.
+/// Lists the documents with a prefix, if the side is a node that has fingerprints.
 int copy_side_list(struct copy_side *side, const char *prefix);
 /// Finds out, without a request, whether a document and its files are the same on both sides.
 int copy_is_unchanged(bool *is_unchanged_out, struct copy_side *here, const char *name,

@@ -8,10 +8,14 @@
 
 static int add_row(void *context, json_t *row)
 {
-    // A row that is left out only makes the copy slower.
-    json_object_set(context, json_string_value(json_object_get(row, "name")),
-                    json_object_get(row, "fingerprint"));
-    return EXIT_FINE;
+    const char *name = json_string_value(json_object_get(row, "name"));
+    return name && json_object_set(context, name, row) ? print_status_error(WEFT_NO_MEMORY)
+                                                       : EXIT_FINE;
+}
+
+static const char *find_fingerprint(const struct copy_side *side, const char *name)
+{
+    return json_string_value(json_object_get(json_object_get(side->rows, name), "fingerprint"));
 }
 
 int copy_side_list(struct copy_side *side, const char *prefix)
@@ -25,7 +29,7 @@ int copy_side_list(struct copy_side *side, const char *prefix)
         &(struct remote_request){.path = {"/v1/docs?fingerprints=1&limit=1&prefix=", prefix}});
     if (code != EXIT_FINE || (remote->status != 200 && !remote_is(remote, 409, "sharded")))
         return code;
-    side->fingerprints = json_object();
+    side->rows = json_object();
     struct shards_list list = {.path = "/v1/docs?fingerprints=1&limit=500&prefix=",
                                .value = prefix,
                                .subject = "list of documents",
@@ -33,9 +37,12 @@ int copy_side_list(struct copy_side *side, const char *prefix)
                                .name = "name",
                                .order = SHARDS_BY_CURSOR,
                                .visit = add_row,
-                               .context = side->fingerprints};
-    if (shards_list(&list, remote) != EXIT_FINE)
+                               .context = side->rows};
+    if (shards_list(&list, remote) != EXIT_FINE) {
         remark("%s: comparing the documents one by one instead", side->source->text);
+        json_decref(side->rows);
+        side->rows = NULL;
+    }
     return EXIT_FINE;
 }
 
@@ -67,8 +74,8 @@ static int compare_local(bool *is_equal_out, struct source *source, const char *
 int copy_is_unchanged(bool *is_unchanged_out, struct copy_side *here, const char *name,
                       struct copy_side *there, const char *new_name)
 {
-    const char *ours = json_string_value(json_object_get(here->fingerprints, name));
-    const char *theirs = json_string_value(json_object_get(there->fingerprints, new_name));
+    const char *ours = find_fingerprint(here, name);
+    const char *theirs = find_fingerprint(there, new_name);
     *is_unchanged_out = ours && theirs && strcmp(ours, theirs) == 0;
     if (theirs && here->source->kind != &source_url)
         return compare_local(is_unchanged_out, here->source, name, theirs);
