@@ -67,7 +67,7 @@ async function aVisitStoresAndSendsOnlyWhatIsNew() {
   for (let visit = 0; visit < 5; visit++) {
     bytes = 0;
     const laptop = device([visit % 2 ? second : first]);
-    laptop.origins.push(first.origin, second.origin);
+    laptop.origins.push(first.origin, second.origin); // saved rows are found by the address that wrote them
     const doc = await laptop.open("visited", { storage, WebSocket: Counted, user: `visit ${visit}` });
     assert.equal(doc.pending.count, 0);
     await synced(doc);
@@ -76,6 +76,33 @@ async function aVisitStoresAndSendsOnlyWhatIsNew() {
     await laptop.close(doc);
     assert(visit === 0 || bytes < 3000, `${bytes} bytes in visit ${visit}`);
   }
+}
+
+async function catchingUpDoesNotBringTheHistoryAgain() {
+  const JOINED = 66, RESYNC = 73;
+  let bytes = 0, resync;
+  class Watched extends WebSocket {
+    constructor(...given) {
+      super(...given);
+      this.on("message", (data) => {
+        const [, type, , room] = new Uint8Array(data); // small numbers take one byte each
+        if (type === JOINED) resync = () => this.emit("message", Uint8Array.of(0x92, RESYNC, room).buffer, true);
+        bytes += data.byteLength;
+      });
+    }
+  }
+  await createOld("behind", 10000);
+  const doc = await device().open("behind", { WebSocket: Watched, user: "behind" });
+  await synced(doc);
+  doc.text.insert(6, ":");
+  await synced(doc);
+  bytes = 0;
+  const loading = next(doc, "loading");
+  resync();
+  await loading;
+  doc.text.insert(0, "The ");
+  await synced(doc);
+  assert.deepEqual([await first.text("behind"), bytes < 2000], ["The Budget:", true], `${bytes} bytes`);
 }
 
 async function typingContinuesThroughTheRenewalOfAnOldDocument() {
@@ -157,6 +184,7 @@ async function everyFormOfAVersionWorksEverywhere() {
 await run([
   versionsWith50000AgentsCanBeNamed,
   aVisitStoresAndSendsOnlyWhatIsNew,
+  catchingUpDoesNotBringTheHistoryAgain,
   typingContinuesThroughTheRenewalOfAnOldDocument,
   onlyThoseWhoLostSomethingAreOfferedACopy,
   restoringACopyAfterARenewalAddsOnlyWhatIsMissing,
