@@ -42,7 +42,6 @@ def blocks_work():
                         node.process = None
                 dev_up(cluster)
                 block = block.split("\n", 1)[1]
-            block = block.replace("127.0.0.2:", f"{cluster[2].address.rsplit('.', 1)[0]}.250:")  # the laptop
             result = subprocess.run(["bash", "-eo", "pipefail", "-c", variables + "\n" + block], cwd=cluster.folder,
                                     env=environment(ASAN_OPTIONS="detect_leaks=0"), capture_output=True, text=True,
                                     timeout=60 * slow(), check=False)
