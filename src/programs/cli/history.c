@@ -7,6 +7,15 @@
 
 #include "programs/cli/notes.h"
 
+#define PIECE_LENGTH 256 // elements; limits the search for one of them
+
+/// Inserted elements with consecutive ids.
+struct piece {
+    struct weft_id id; // of the first
+    uint64_t length;
+    size_t text_offset;
+};
+
 struct gathered {
     struct weft_buffer runs; // struct weft_run
     enum weft_status status;
@@ -142,6 +151,13 @@ static bool add_weft_run(struct history *history, const struct weft_run *run)
     const uint8_t *text = run->text ? run->text : (const uint8_t *)""; // only inserts have text
     for (uint64_t i = 0; i < run->length; i++) {
         struct history_atom atom = atom_of(&whole, i, text);
+        if (run->kind == WEFT_RUN_INSERT && run->text && i % PIECE_LENGTH == 0) {
+            uint64_t rest = run->length - i;
+            struct piece piece = {atom.id, rest < PIECE_LENGTH ? rest : PIECE_LENGTH,
+                                  history->text.size};
+            if (weft_buffer_append(&history->pieces, &piece, sizeof(piece)))
+                return false;
+        }
         if (!add_atom(history, &atom))
             return false;
         text += run->text ? atom.text_size : 0;
@@ -155,6 +171,7 @@ enum weft_status history_init(struct history *history, const struct weft_doc *do
     memset(history, 0, sizeof(*history));
     weft_buffer_init(&history->list, NULL);
     weft_buffer_init(&history->text, NULL);
+    weft_buffer_init(&history->pieces, NULL);
     weft_buffer_init(&gathered.runs, NULL);
     weft_doc_visit_runs(doc, gather, &gathered);
     struct weft_run *runs = (void *)gathered.runs.data;
@@ -177,7 +194,44 @@ void history_finish(struct history *history)
 {
     weft_buffer_finish(&history->list);
     weft_buffer_finish(&history->text);
+    weft_buffer_finish(&history->pieces);
     json_decref(history->notes);
+}
+
+// ------------------------------------------------------------------------------------ deleted text
+
+static int compare_with_piece(const void *key, const void *item)
+{
+    const struct weft_id *id = key;
+    const struct piece *piece = item;
+    if (id->agent != piece->id.agent)
+        return id->agent < piece->id.agent ? -1 : 1;
+    return id->seq < piece->id.seq ? -1 : id->seq >= piece->id.seq + piece->length;
+}
+
+enum weft_status history_deleted_text(struct weft_buffer *out, const struct history *history,
+                                      const struct history_run *run)
+{
+    size_t count = history->pieces.size / sizeof(struct piece);
+    struct weft_id id = {run->target.agent,
+                         run->target.seq - (run->backward ? run->length - 1 : 0)};
+    for (uint64_t end = id.seq + run->length; count > 0 && id.seq < end;) {
+        const struct piece *piece =
+            bsearch(&id, history->pieces.data, count, sizeof(*piece), compare_with_piece);
+        if (!piece) {
+            id.seq++;
+            continue;
+        }
+        const uint8_t *text = history->text.data + piece->text_offset;
+        size_t size = 0;
+        for (uint64_t seq = piece->id.seq; seq < id.seq; seq++)
+            text += utf8_lead_size(*text);
+        for (; id.seq < end && id.seq < piece->id.seq + piece->length; id.seq++)
+            size += utf8_lead_size(text[size]);
+        if (weft_buffer_append(out, text, size))
+            return WEFT_NO_MEMORY;
+    }
+    return WEFT_OK;
 }
 
 // --------------------------------------------------------------------------------------- comparing

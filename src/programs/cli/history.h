@@ -33,13 +33,21 @@ struct history {
     size_t count;
     struct weft_buffer list;
     struct weft_buffer text;
-    json_t *notes; // from notes_by_id()
+    struct weft_buffer pieces; // where the inserted elements are in `text`, sorted by id
+    json_t *notes;             // from notes_by_id()
 };
 
 /// Builds the history of a document. Always call history_finish() afterwards.
 /// @return WEFT_OK or WEFT_NO_MEMORY. Cost: O(atoms).
 WEFT_MUST_USE enum weft_status history_init(struct history *history, const struct weft_doc *doc);
 void history_finish(struct history *history);
+
+/// Appends the text that a run of deletes removed, as UTF-8 in the order in which it was written.
+/// Text that has been collected is left out.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status history_deleted_text(struct weft_buffer *out,
+                                                    const struct history *history,
+                                                    const struct history_run *run);
 
 /// One atom of a run. `text` belongs to an inserted element.
 struct history_atom {

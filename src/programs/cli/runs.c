@@ -47,8 +47,28 @@ json_t *run_notes(const struct history *history, const struct history_run *run)
     return rows;
 }
 
+static json_t *deleted_text(const struct history *history, const struct history_run *run,
+                            bool is_excerpt)
+{
+    struct weft_buffer text;
+    json_t *json;
+    weft_buffer_init(&text, NULL);
+    if (history_deleted_text(&text, history, run))
+        json = NULL;
+    else if (text.size == 0)
+        json = json_string("");
+    else if (is_excerpt)
+        json = output_excerpt(span_of_buffer(&text), EXCERPT_WIDTH);
+    else
+        json = output_text(span_of_buffer(&text));
+    weft_buffer_finish(&text);
+    return json;
+}
+
 static json_t *excerpt_of(const struct history *history, const struct history_run *run)
 {
+    if (run->kind == WEFT_RUN_DELETE)
+        return deleted_text(history, run, true);
     struct span text = {history->text.data + run->text_offset, run->text_size};
     if (!run_has_notes(run)) {
         text = run->kind == WEFT_RUN_INSERT ? text : name_in(run->kind, text);
@@ -76,6 +96,7 @@ json_t *run_json(const struct history *history, const struct history_run *run)
         json_object_set_new(row, "text", output_text(text));
     } else if (row && run->kind == WEFT_RUN_DELETE) {
         json_object_set_new(row, "backward", json_boolean(run->backward));
+        json_object_set_new(row, "text", deleted_text(history, run, false));
     } else if (row && run_has_notes(run)) {
         json_object_del(row, "target");
         json_object_set_new(row, "notes", run_notes(history, run));

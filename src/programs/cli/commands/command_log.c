@@ -138,7 +138,8 @@ const struct command log_command = {
     .name = "log",
     .arguments = "URL|DIR|FILE DOC",
     .summary = "List the edits of a document, oldest first.",
-    .details = "Columns: time of arrival, Lamport time, id, author, kind, length, target, text.",
+    .details = "Columns: time of arrival, Lamport time, id, author, kind, length, target, and the "
+               "text that was inserted or deleted. Only JSON has all of a long text.",
     .options = log_options,
     .examples = {"weft log http://127.0.0.1:9338 notes -n 20", "weft log ./data notes -o ndjson"},
     .positional_min = 2,
