@@ -215,7 +215,7 @@ static enum weft_status open_store(struct node *node, const struct node_config *
     status = set_name(node, config->name);
     if (status)
         return status;
-    status = journal_load(node);
+    status = journal_load(node, config->damages, config->damage_count);
     if (status)
         return status;
     status = journal_mint(node);
@@ -234,6 +234,18 @@ static enum weft_status open_store(struct node *node, const struct node_config *
     return WEFT_OK;
 }
 
+/// Opens the documents with damaged records, so that they are reported and repaired before anybody
+/// asks for them.
+static void open_damaged(struct node *node, const struct node_config *config)
+{
+    for (size_t i = 0; i < config->damage_count; i++) {
+        struct span name = span_of_text(config->damages[i].document);
+        struct room *room;
+        if (name.size > 0 && room_open(node, name, &room) == WEFT_OK)
+            room_close(node, room);
+    }
+}
+
 enum weft_status node_create(struct node **node_out, const struct node_config *config)
 {
     struct weft_allocator allocator = config->allocator;
@@ -248,6 +260,7 @@ enum weft_status node_create(struct node **node_out, const struct node_config *c
         node_destroy(node);
         return status;
     }
+    open_damaged(node, config);
     search_start(node, config);
     access_list_refresh(node);
     handover_map_changed(node);

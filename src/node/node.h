@@ -84,6 +84,9 @@ struct node_config {
     // If no member has the slots that this shard serves, serve them without their documents.
     bool accept_lost_slots;
     bool store_copied; // this node is the first to use the store at its present place
+    // What a check of the store has found. Borrowed until the node is destroyed.
+    const struct store_damage *damages;
+    size_t damage_count;
     struct node_limits limits;
     uint32_t heartbeat_ms; // between peers; default 1,000
     // Under load, small commits are this far apart; 0: no pacing. See node_turn_delay_ms().

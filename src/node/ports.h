@@ -63,6 +63,15 @@ enum store_table {
 /// whose level is too high for this build does not open.
 #define STORE_META_LEVEL "level"
 
+/// A damaged record of a document, as far as its bytes still tell. Any of this may be wrong.
+struct store_damage {
+    char document[512];     // a valid name of a document or a file; empty: unknown
+    uint64_t entry;         // its number in the journal; 0: it is in another table
+    uint64_t epoch_counter; // of that entry
+};
+/// No node starts with more damaged records than this, because its disk cannot be trusted.
+#define STORE_DAMAGES_MAX 1000
+
 /// Whether a store accepts writes.
 enum store_health {
     STORE_WRITABLE,

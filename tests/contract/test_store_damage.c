@@ -74,10 +74,10 @@ static void content_record(void *context, enum store_table table, struct span ke
     content->hash = (content->hash ^ one) * 1099511628211u;
 }
 
-static void content_problem(void *context, const char *text)
+static void content_problem(void *context, const struct store_lmdb_problem *problem)
 {
     struct content *content = context;
-    (void)text;
+    (void)problem;
     content->problems++;
 }
 

@@ -53,8 +53,9 @@ void http_backup_written(struct http_backup *backup, enum weft_status status, co
         return;
     }
     http_backup_release(backup);
-    if (status != WEFT_OK) {
-        http_problem(connection, 500, WIRE_INTERNAL, text, NULL);
+    if (status != WEFT_OK) { // not 503, since trying again would only read the whole file again
+        http_problem(connection, 500, status == WEFT_MALFORMED ? WIRE_QUARANTINED : WIRE_INTERNAL,
+                     text, NULL);
         return;
     }
     http_respond(connection, &(struct http_response){.status = 200,

@@ -248,6 +248,21 @@ static void backup_close(struct store_lmdb_backup *backup)
         target_close(&backup->target);
 }
 
+/// A copy of a damaged file could not be restored, and making it could crash the node.
+static enum weft_status check_source(struct store_lmdb *store, char *error)
+{
+    struct store_lmdb_report report;
+    MDB_txn *txn = NULL;
+    int code = store_lmdb_space_read(store->env, &txn);
+    if (code != 0) {
+        snprintf(error, STORE_LMDB_ERROR_BYTES, "cannot read the data: %s", mdb_strerror(code));
+        return WEFT_STORAGE;
+    }
+    enum weft_status status = store_lmdb_verify_own(store->path, NULL, &report, error);
+    mdb_txn_abort(txn);
+    return status == WEFT_OK || status == WEFT_MALFORMED ? status : WEFT_STORAGE;
+}
+
 static void *backup_run(void *context)
 {
     struct store_lmdb *store = context;
@@ -256,7 +271,8 @@ static void *backup_run(void *context)
     bool stream = backup->stream_fd >= 0;
     wait_for_new_file(store);
     store_lmdb_view_enter(store);
-    int code = stream ? copy_to_stream(store) : copy_to_directory(store);
+    enum weft_status status = store->read_only ? WEFT_OK : check_source(store, text);
+    int code = status ? 0 : stream ? copy_to_stream(store) : copy_to_directory(store);
     store_lmdb_view_leave(store);
     backup_close(backup);
     if (code != 0)
@@ -269,7 +285,7 @@ static void *backup_run(void *context)
     backup->running = false;
     pthread_cond_broadcast(&store->turned);
     pthread_mutex_unlock(&store->mutex);
-    done(done_context, code == 0 ? WEFT_OK : WEFT_STORAGE, text);
+    done(done_context, code == 0 ? status : WEFT_STORAGE, text);
     return NULL;
 }
 
@@ -439,7 +455,8 @@ static enum weft_status check_restored(struct store_lmdb_target *target, bool is
     }
     if (status == WEFT_OK && (is_altered || report_out->records_bad > 0) && !allows_damaged) {
         snprintf(error, STORE_LMDB_ERROR_BYTES,
-                 "the backup was altered, or has damaged records; --damaged restores it anyway");
+                 "the backup was altered, or has damaged records%s%s; --damaged restores it anyway",
+                 report_out->records_bad > 0 ? ": " : "", report_out->first);
         return WEFT_MALFORMED;
     }
     if (status != WEFT_MALFORMED && status != WEFT_NOT_FOUND)

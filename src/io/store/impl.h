@@ -276,6 +276,13 @@ void store_lmdb_format_encode(uint8_t frame[STORE_LMDB_FORMAT_FRAME_BYTES], uint
 WEFT_MUST_USE enum weft_status store_lmdb_format_decode(uint64_t *level_out, struct span frame,
                                                         const char *path, char *error);
 
+// verify.c
+/// Like store_lmdb_verify(), for the process that writes, which must not open the environment a
+/// second time. If it is open, the caller must have a read transaction.
+WEFT_MUST_USE enum weft_status
+store_lmdb_verify_own(const char *path, const struct store_lmdb_verify_visitor *visitor,
+                      struct store_lmdb_report *report_out, char *error);
+
 // backup.c
 /// Waits for a backup in progress.
 void store_lmdb_backup_join(struct store_lmdb *store);

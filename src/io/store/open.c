@@ -189,6 +189,14 @@ static enum weft_status check_created(const struct store_lmdb *store, char *erro
     return WEFT_STORAGE;
 }
 
+/// LMDB trusts its pages, so one wrong bit in them can crash it or hide records.
+static enum weft_status check_pages(const struct store_lmdb_options *options, char *error)
+{
+    struct store_lmdb_report report;
+    enum weft_status status = store_lmdb_verify_own(options->path, options->check, &report, error);
+    return status == WEFT_MALFORMED && report.damages == 0 ? WEFT_OK : status;
+}
+
 /// Opens directory, environment and tables.
 /// @return as store_lmdb_open().
 static enum weft_status open_all(struct store_lmdb *store, const struct store_lmdb_options *options,
@@ -210,6 +218,8 @@ static enum weft_status open_all(struct store_lmdb *store, const struct store_lm
             store_lmdb_dir_check(&fresh, &map_bytes_file, store->path, store->read_only, error);
     if (status == WEFT_OK && fresh)
         status = store_lmdb_dir_clear(store->path, error);
+    if (status == WEFT_OK && !fresh && options->check)
+        status = check_pages(options, error);
     if (status == WEFT_OK)
         status = env_open(store, options, map_bytes_file, error);
     if (status == WEFT_OK && !store->read_only)

@@ -26,6 +26,7 @@
 
 struct store_lmdb;
 struct store_lmdb_report;
+struct store_lmdb_verify_visitor;
 
 /// Enough for every error text of this module, including the terminating NUL.
 #define STORE_LMDB_ERROR_BYTES STORE_PROBLEM_BYTES
@@ -40,6 +41,9 @@ struct store_lmdb_options {
     void (*completed)(void *context);
     void *context;
     const struct weft_allocator *allocator; // for staging; copied; NULL means libc
+    /// If set, a writer first checks the whole file like store_lmdb_verify(). Damaged pages make
+    /// opening fail; damaged records are only reported.
+    const struct store_lmdb_verify_visitor *check;
 };
 
 /// Opens a data directory and starts its store thread.
@@ -119,12 +123,13 @@ struct store_lmdb_disk {
 /// Looks at a data directory's disk. Any thread.
 struct store_lmdb_disk store_lmdb_disk(const char *path);
 
-/// Called on the backup's thread with WEFT_OK or WEFT_STORAGE, and one line of text that is empty
-/// on success.
+/// Called on the backup's thread with WEFT_OK, WEFT_MALFORMED (the store is damaged, and nothing
+/// was written) or WEFT_STORAGE, and one line of text that is empty on success.
 typedef void store_lmdb_backup_done(void *context, enum weft_status status, const char *text);
 
 /// Copies the committed state, compacted, into a directory, and syncs it. Uses a thread of its own.
-/// The directory has no data.mdb until the copy is complete.
+/// The directory has no data.mdb until the copy is complete. A writer checks its file first; a
+/// reader must have called store_lmdb_verify() before it opened the store.
 ///
 /// Commits continue in the meantime. Only a batch that needs a larger map waits for the end. One
 /// backup at a time.
@@ -194,14 +199,22 @@ struct store_lmdb_report {
     uint64_t pages_free;
     uint64_t pages_lost; // neither used nor free; harmless, and not part of backups
     uint64_t records[STORE_TABLE_COUNT];
-    uint64_t bytes[STORE_TABLE_COUNT]; // keys and values
-    uint64_t records_bad;              // checksum does not match
-    uint64_t damages;                  // problems in LMDB's own structure
+    uint64_t bytes[STORE_TABLE_COUNT];   // keys and values
+    uint64_t records_bad;                // checksum does not match
+    uint64_t damages;                    // problems in LMDB's own structure
+    bool is_complete[STORE_TABLE_COUNT]; // all pages of that table are intact
+    char first[256];                     // the text of the first problem; empty: none
+};
+
+struct store_lmdb_problem {
+    const char *text;       // one line
+    enum store_table table; // of a damaged record; STORE_TABLE_COUNT: the structure is damaged
+    struct store_damage record;
 };
 
 struct store_lmdb_verify_visitor {
-    /// Called with one line about each problem. May be NULL.
-    void (*problem)(void *context, const char *text);
+    /// Called for each problem, which is borrowed. May be NULL.
+    void (*problem)(void *context, const struct store_lmdb_problem *problem);
     /// Called for each record, in order. `value.data` is NULL if its checksum does not match. May
     /// be NULL.
     void (*record)(void *context, enum store_table table, struct span key, struct span value);
@@ -219,7 +232,7 @@ WEFT_MUST_USE enum weft_status store_lmdb_verify(const char *path,
                                                  struct store_lmdb_report *report_out, char *error);
 
 /// Copies what is intact in a damaged data directory or backup into a new store. That store is only
-/// good for reading, since nothing says which records are missing.
+/// good for reading, since nothing says which records are missing or out of date.
 /// @param to An empty directory.
 /// @param directory NULL: read the stream of store_lmdb_backup_stream() in the file `stream_fd`,
 /// which is borrowed.

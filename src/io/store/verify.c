@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Checks a data directory by reading its bytes; see store_lmdb.h. Only LMDB's two meta pages are
 // mapped, so no damage causes a signal.
-#include "base/hex.h"
 #include "io/store/store_lmdb.h"
 
 #include <errno.h>
@@ -12,6 +11,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/quote.h"
+#include "base/spans.h"
+#include "codec/record.h"
 #include "io/store/file.h"
 #include "io/store/impl.h"
 
@@ -24,16 +26,23 @@ struct verify {
     enum weft_status status; // not WEFT_OK: the check could not continue
     char *error;
     enum store_table table; // the current table
+    bool must_pin;          // another process may be writing
     bool format_seen;
     uint8_t *value; // a value from overflow pages; owned
     size_t value_capacity;
 };
 
-static void problem(void *context, const char *text)
+static void report_problem(struct verify *v, const struct store_lmdb_problem *problem)
 {
-    struct verify *v = context;
+    if (v->report.first[0] == '\0')
+        snprintf(v->report.first, sizeof(v->report.first), "%.255s", problem->text);
     if (v->visitor->problem)
-        v->visitor->problem(v->visitor->context, text);
+        v->visitor->problem(v->visitor->context, problem);
+}
+
+static void report_structure(void *context, const char *text)
+{
+    report_problem(context, &(struct store_lmdb_problem){.text = text, .table = STORE_TABLE_COUNT});
 }
 
 static enum weft_status out_of_memory(char *error)
@@ -60,23 +69,74 @@ static enum weft_status frame_of(struct verify *v, const struct store_lmdb_leaf 
     }
     enum weft_status status = store_lmdb_file_overflow(&v->file, leaf, v->value);
     if (status != WEFT_OK) {
-        snprintf(v->error, STORE_LMDB_ERROR_BYTES, "cannot read %.300s/data.mdb", v->path);
+        store_lmdb_walk_damage(&v->walk, "the value at page %" PRIu64 " cannot be read",
+                               leaf->overflow_page);
         return status;
     }
     *frame_out = (struct span){v->value, leaf->size};
     return WEFT_OK;
 }
 
-static void record_bad(struct verify *v, struct span key)
+/// Finds out to which document a damaged record belongs.
+static struct store_damage identify(enum store_table table, struct span key, struct span frame)
 {
-    char hex[2 * 32 + 1] = "";
-    size_t shown = key.size < 32 ? key.size : 32;
-    hex_encode(hex, key.data, shown);
-    char text[192];
-    snprintf(text, sizeof(text), "the checksum of record %s%s of table %s does not match", hex,
-             shown < key.size ? "..." : "", store_lmdb_tables[v->table].name);
+    struct store_damage damage = {.entry = 0};
+    struct record_entry entry = {0};
+    struct span name = {0};
+    uint64_t number;
+    if (table == STORE_JOURNAL) {
+        if (record_key_u64_decode(&damage.entry, key) && frame.size > STORE_LMDB_CHECKSUM_BYTES &&
+            record_entry_decode(&entry, (struct span){frame.data + STORE_LMDB_CHECKSUM_BYTES,
+                                                      frame.size - STORE_LMDB_CHECKSUM_BYTES}) ==
+                WEFT_OK)
+            name = entry.document;
+        damage.epoch_counter = entry.epoch.counter;
+    } else if (table == STORE_CHANGES || table == STORE_RECENT) {
+        record_key_change_decode(&number, &name, key); // both have a number and a name
+    } else if (table == STORE_RECOVERY) {
+        name = span_split(&key, 0);
+    } else if (table != STORE_META && table != STORE_FEEDS) {
+        name = key;
+    }
+    if (record_stored_name_valid(name))
+        span_copy_text(damage.document, sizeof(damage.document), name);
+    return damage;
+}
+
+static void report_record(struct verify *v, struct span key, struct span frame)
+{
+    static const char *const parts[STORE_TABLE_COUNT] = {
+        [STORE_META] = "a record about the node itself",
+        [STORE_JOURNAL] = "journal entry",
+        [STORE_DOCUMENTS] = "its record",
+        [STORE_SNAPSHOTS] = "the history in its snapshot",
+        [STORE_TEXTS] = "the text of its snapshot",
+        [STORE_EPOCHS] = "the record of its epoch",
+        [STORE_FEEDS] = "a record of what the node has received",
+        [STORE_CHANGES] = "its row in the list of changes",
+        [STORE_RECOVERY] = "a recovery copy",
+        [STORE_RECENT] = "its row in the list of recent documents",
+    };
+    char text[sizeof(v->report.first)];
+    char quoted[112];
+    char owner[sizeof(quoted) + RECORD_HASH_DIGITS + 20] = "";
+    struct store_lmdb_problem problem = {text, v->table, identify(v->table, key, frame)};
+    struct span name = span_of_text(problem.record.document), hash = span_of_text("");
+    if (record_is_file(name))
+        record_file_split(&name, &hash, name);
+    quote_text(quoted, sizeof(quoted), name);
+    if (name.size > 0)
+        snprintf(owner, sizeof(owner), "document %s%s%.64s: ", quoted,
+                 hash.size > 0 ? ", file " : "", (const char *)hash.data);
+    else if (v->table != STORE_META && v->table != STORE_FEEDS)
+        snprintf(owner, sizeof(owner), "unknown document: ");
+    if (v->table == STORE_JOURNAL)
+        snprintf(text, sizeof(text), "%s%.20s %" PRIu64 " is damaged", owner, parts[v->table],
+                 problem.record.entry);
+    else
+        snprintf(text, sizeof(text), "%s%.40s is damaged", owner, parts[v->table]);
     v->report.records_bad++;
-    problem(v, text);
+    report_problem(v, &problem);
 }
 
 static bool visit_record(void *context, const struct store_lmdb_leaf *leaf)
@@ -89,10 +149,11 @@ static bool visit_record(void *context, const struct store_lmdb_leaf *leaf)
     v->report.records[v->table]++;
     v->report.bytes[v->table] += leaf->key.size + leaf->size;
     struct span value = {NULL, 0};
-    bool flags_good = (leaf->flags & STORE_LMDB_LEAF_TABLE) == 0;
-    if (!flags_good ||
-        !store_lmdb_unframe(&value, store_lmdb_tables[v->table].number, leaf->key, frame))
-        record_bad(v, leaf->key);
+    if (leaf->flags & STORE_LMDB_LEAF_TABLE) // LMDB would take its bytes for the root of a tree
+        store_lmdb_walk_damage(&v->walk, "table %s has an unknown kind of node",
+                               store_lmdb_tables[v->table].name);
+    if (!store_lmdb_unframe(&value, store_lmdb_tables[v->table].number, leaf->key, frame))
+        report_record(v, leaf->key, frame);
     if (v->visitor->record)
         v->visitor->record(v->visitor->context, v->table, leaf->key, value);
     return true;
@@ -129,21 +190,24 @@ static void check_table(struct verify *v, const struct store_lmdb_table_root *ro
            strcmp(root->name, store_lmdb_tables[table].name) != 0)
         table++;
     if (table == STORE_TABLE_COUNT) {
-        store_lmdb_walk_damage(&v->walk, "there is a table that is none of weft's");
+        store_lmdb_walk_damage(&v->walk, "there is a table with an unknown name");
         return;
     }
     v->table = (enum store_table)table;
+    uint64_t damages_before = v->walk.damages;
     enum weft_status status = store_lmdb_walk_tree(&v->walk, &root->tree, root->name,
                                                    format ? visit_format : visit_record, v);
     if (v->status == WEFT_OK)
         v->status = status;
+    if (!format)
+        v->report.is_complete[table] = v->status == WEFT_OK && v->walk.damages == damages_before;
 }
 
 /// Walks through everything in the pinned state.
 static void check_root(struct verify *v, const struct store_lmdb_root *root)
 {
-    v->walk =
-        (struct store_lmdb_walk){.file = &v->file, .root = root, .damage = problem, .context = v};
+    v->walk = (struct store_lmdb_walk){
+        .file = &v->file, .root = root, .damage = report_structure, .context = v};
     if (store_lmdb_walk_init(&v->walk) != WEFT_OK) {
         v->status = out_of_memory(v->error);
         return;
@@ -163,6 +227,10 @@ static void check_root(struct verify *v, const struct store_lmdb_root *root)
         store_lmdb_walk_damage(&v->walk, "there is no format record");
     if (v->status == WEFT_OK)
         v->status = store_lmdb_walk_free(&v->walk);
+    // Only free pages may be missing at the end of the file.
+    if (v->status == WEFT_OK && v->walk.damages == 0 &&
+        root->last_page >= v->file.size / v->file.page_bytes + v->walk.pages_free)
+        store_lmdb_walk_damage(&v->walk, "the meta page has an impossible last page");
     v->report.transaction = root->transaction;
     v->report.pages = v->walk.pages + 2;
     v->report.pages_free = v->walk.pages_free;
@@ -195,7 +263,7 @@ static void check_newest(struct verify *v)
 {
     MDB_env *env = NULL;
     MDB_txn *txn = NULL;
-    if (store_lmdb_dir_has_writer(v->path))
+    if (v->must_pin && store_lmdb_dir_has_writer(v->path))
         v->status = pin(v, &env, &txn);
     if (v->status == WEFT_OK) {
         struct store_lmdb_root root;
@@ -208,13 +276,13 @@ static void check_newest(struct verify *v)
     store_lmdb_env_close(env);
 }
 
-enum weft_status store_lmdb_verify(const char *path,
-                                   const struct store_lmdb_verify_visitor *visitor,
-                                   struct store_lmdb_report *report_out, char *error)
+static enum weft_status verify(const char *path, bool must_pin,
+                               const struct store_lmdb_verify_visitor *visitor,
+                               struct store_lmdb_report *report_out, char *error)
 {
     static const struct store_lmdb_verify_visitor silent;
-    struct verify v = {.path = path, .visitor = visitor ? visitor : &silent, .error = error};
-    char text[STORE_LMDB_ERROR_BYTES];
+    struct verify v = {.path = path, .visitor = visitor ? visitor : &silent, .must_pin = must_pin};
+    char text[STORE_LMDB_ERROR_BYTES] = "cannot read data.mdb";
     v.error = text;
     int share_fd = store_lmdb_dir_share(path);
     v.status = store_lmdb_file_open(&v.file, path, text);
@@ -232,14 +300,35 @@ enum weft_status store_lmdb_verify(const char *path,
     }
     if (share_fd >= 0)
         close(share_fd);
+    if (v.status == WEFT_MALFORMED) { // so badly that the walk could not begin
+        v.report.damages++;
+        report_structure(&v, text);
+    }
     *report_out = v.report;
-    if (v.status == WEFT_OK && (v.report.damages > 0 || v.report.records_bad > 0)) {
-        snprintf(error, STORE_LMDB_ERROR_BYTES,
-                 "%.300s is damaged: %" PRIu64 " bad records, %" PRIu64 " errors in the structure",
-                 path, v.report.records_bad, v.report.damages);
+    uint64_t count = v.report.damages + v.report.records_bad;
+    if (count > 0 && v.status != WEFT_UNSUPPORTED && v.status != WEFT_NO_MEMORY) {
+        char more[48] = "";
+        if (count > 1)
+            snprintf(more, sizeof(more), " (the first of %" PRIu64 " problems)", count);
+        snprintf(error, STORE_LMDB_ERROR_BYTES, "%.150s%s: %s%s", path,
+                 v.report.damages > 0 ? " has errors in the structure" : "", v.report.first, more);
         return WEFT_MALFORMED;
     }
     if (v.status != WEFT_OK)
         snprintf(error, STORE_LMDB_ERROR_BYTES, "%.*s", STORE_LMDB_ERROR_BYTES - 1, text);
     return v.status;
+}
+
+enum weft_status store_lmdb_verify(const char *path,
+                                   const struct store_lmdb_verify_visitor *visitor,
+                                   struct store_lmdb_report *report_out, char *error)
+{
+    return verify(path, true, visitor, report_out, error);
+}
+
+enum weft_status store_lmdb_verify_own(const char *path,
+                                       const struct store_lmdb_verify_visitor *visitor,
+                                       struct store_lmdb_report *report_out, char *error)
+{
+    return verify(path, false, visitor, report_out, error);
 }

@@ -16,6 +16,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -32,6 +33,7 @@ enum {
     PAGE_LEAF = 2,
     PAGE_OVERFLOW = 4,
     TRANSACTION_BYTES = 8, // key of the free tree
+    REGION_PAGES = 32,     // are read ahead together; Linux reads 128 KiB at once by default
 };
 
 struct tree_walk {
@@ -85,7 +87,7 @@ enum weft_status store_lmdb_walk_init(struct store_lmdb_walk *walk)
     walk->pages_past_end = 0;
     walk->first[0] = '\0';
     walk->page_count = walk->file->size / walk->file->page_bytes;
-    walk->seen = calloc(walk->page_count / 8 + 1, 1);
+    walk->seen = calloc(walk->page_count / REGION_PAGES + 1, REGION_PAGES / 8);
     walk->levels = malloc((size_t)STORE_LMDB_DEPTH_MAX * walk->file->page_bytes);
     if (walk->seen && walk->levels)
         return WEFT_OK;
@@ -111,6 +113,17 @@ static bool mark(struct store_lmdb_walk *walk, uint64_t number)
     return fresh;
 }
 
+/// Asks the system for the surroundings of a page, unless the walk has been there. The pages of a
+/// tree are scattered, so a disk would otherwise get one request for each of them.
+static void read_ahead(const struct store_lmdb_walk *walk, uint64_t number)
+{
+    static const uint8_t unseen[REGION_PAGES / 8];
+    uint64_t region = number / REGION_PAGES;
+    off_t size = (off_t)REGION_PAGES * walk->file->page_bytes;
+    if (memcmp(walk->seen + region * sizeof(unseen), unseen, sizeof(unseen)) == 0)
+        (void)posix_fadvise(walk->file->fd, (off_t)region * size, size, POSIX_FADV_WILLNEED);
+}
+
 /// Checks that `count` pages from `number` on exist and are not used yet, and marks them.
 static bool claim(struct tree_walk *t, uint64_t number, uint64_t count)
 {
@@ -128,6 +141,7 @@ static bool claim(struct tree_walk *t, uint64_t number, uint64_t count)
         return false;
     }
     for (uint64_t i = 0; i < count; i++) {
+        read_ahead(walk, number + i);
         if (mark(walk, number + i))
             continue;
         store_lmdb_walk_damage(walk, "page %" PRIu64 " of table %s is used twice", number + i,

@@ -18,6 +18,7 @@
 #include "node/rooms/task.h"
 #include "node/storage/journal.h"
 #include "node/sync/catch_up.h"
+#include "node/sync/rebuild.h"
 
 // --------------------------------------------------------------------------------------- receiving
 
@@ -71,6 +72,25 @@ static bool run_read(struct node *node, struct request_id id, const struct reque
     return true;
 }
 
+/// Deletes or erases a damaged document. Deleting waits for a repair, which would make the recovery
+/// copy complete.
+/// @return Whether it took the request.
+static bool remove_damaged(struct node *node, struct request *request)
+{
+    const struct request_params *params = &request->params;
+    bool deletes = params->endpoint == &endpoint_delete_document;
+    struct room *room;
+    if ((!deletes && params->endpoint != &endpoint_erase_document) || params->if_match.size > 0 ||
+        room_open(node, params->document, &room) != WEFT_MALFORMED ||
+        (deletes && !rebuild_is_hopeless(node, room)) || !rebuild_abandon(node, room, deletes))
+        return false;
+    uint64_t counter = room->head.epoch.counter;
+    request_edit(node, request, room);
+    if (room->head.epoch.counter == counter)
+        journal_fail(node); // it was refused, and the remains must not pass for the document
+    return true;
+}
+
 /// Calls the handler of a request that writes, or queues it until the journal has room; taken.
 static void run_write(struct node *node, struct request *request)
 {
@@ -101,6 +121,8 @@ static void run_write(struct node *node, struct request *request)
         request_fail_memory(node, request);
         return;
     }
+    if (remove_damaged(node, request))
+        return;
     struct room *room = request_open_document(node, request->id, request->params.document);
     request->status = 200;
     if (!room)

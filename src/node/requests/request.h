@@ -270,6 +270,10 @@ void request_review(struct node *node, bool changed);
 /// @return Whether it responded.
 bool request_read_stored_text(struct node *node, struct request_id id,
                               const struct request_params *params);
+/// Discards the damaged journal entries that no document is known to need.
+/// @return false: it does not respond.
+bool request_prepare_compaction(struct node *node, struct request_id id,
+                                const struct request_params *params);
 /// Returns the most rows that a page may have.
 uint32_t request_list_limit(const struct request_params *params);
 #define LIST_AFTER_WRONG "after must be the value of next from the page before"

@@ -83,7 +83,7 @@ static const struct {
      "this node is shutting down; retry on another node"},
     {WIRE_BEHIND, 503, "Service Unavailable", CATCH_UP_DETAIL},
     {WIRE_QUARANTINED, 503, "Service Unavailable",
-     "the document is damaged on this node; retry on another node"},
+     "the document is damaged on this node; retry on another node, or see weft check"},
     {WIRE_TOO_MANY, 503, "Service Unavailable", "this node is busy; try again"},
     // for all codes that are not listed
     {WIRE_INTERNAL, 500, "Internal Server Error", "internal error; see the log of this node"},

@@ -160,12 +160,10 @@ enum fate {
     ENTRY_RETAINED, // its document is damaged, and the entry may be all that is left of some edits
 };
 
-static enum fate fate_of(struct prune *prune, struct span name, uint64_t number)
+static enum fate fate_of(struct prune *prune, struct document *document, uint64_t number)
 {
     struct node *node = prune->node;
-    struct document *document = documents_find(node, name);
-    if (!document)
-        return ENTRY_REMOVED; // the node knows no document of this name
+    struct span name = document_name(document);
     if (document->room && document->room->health == ROOM_DAMAGED)
         return ENTRY_RETAINED;
     if (document->through == UINT64_MAX && !document->room) {
@@ -214,8 +212,9 @@ static bool prune_visit(void *context, uint64_t number, const struct record_entr
     struct record_key key = record_key_u64(number);
     if (number > prune->synced || prune->entries >= JOURNAL_PRUNE_ENTRIES)
         return false;
-    enum fate fate = entry ? fate_of(prune, entry->document, number) : ENTRY_REMOVED;
-    struct document *document = entry ? documents_find(node, entry->document) : NULL;
+    struct document *document =
+        entry ? documents_find(node, entry->document) : journal_find_owner(node, number);
+    enum fate fate = document ? fate_of(prune, document, number) : ENTRY_REMOVED;
     if (fate == ENTRY_WAITS ||
         (fate == ENTRY_REMOVED && document && journal_list_pruned(node, document)))
         return false;
@@ -280,7 +279,7 @@ static bool damaged_visit(void *context, uint64_t number, const struct record_en
     (void)value;
     if (number >= damaged->low)
         return false;
-    if (!entry)
+    if (!entry && !journal_find_owner(node, number))
         damaged->status = node->store->remove(node->store, STORE_JOURNAL, record_key_span(&key));
     return damaged->status == WEFT_OK;
 }

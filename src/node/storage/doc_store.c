@@ -70,6 +70,19 @@ static void fill_head(struct doc_store_head *head, const struct record_document 
     }
 }
 
+/// Checks that a name without a DOCUMENTS record has no snapshot either. If it has one, a damaged
+/// key hides the record.
+static enum weft_status check_unused(const struct doc_store *doc_store, struct span name)
+{
+    struct span value;
+    enum weft_status status = get(&value, doc_store, STORE_SNAPSHOTS, name);
+    if (status == WEFT_NOT_FOUND)
+        status = get(&value, doc_store, STORE_TEXTS, name);
+    if (status == WEFT_OK)
+        return WEFT_MALFORMED;
+    return status == WEFT_NOT_FOUND ? WEFT_OK : status;
+}
+
 enum weft_status doc_store_head(struct doc_store_head *head_out, const struct doc_store *doc_store,
                                 struct span name)
 {
@@ -82,12 +95,15 @@ enum weft_status doc_store_head(struct doc_store_head *head_out, const struct do
     status = get(&value, doc_store, STORE_DOCUMENTS, name);
     if (status == WEFT_OK)
         status = record_document_decode(&record, value);
-    if (status && status != WEFT_NOT_FOUND)
-        return status;
+    if (status == WEFT_OK && weft_epoch_compare(&record.epoch, &head.epoch) > 0)
+        return WEFT_MALFORMED; // a damaged key hides the record of its epoch
     if (status == WEFT_OK)
         fill_head(&head, &record);
-    *head_out = head;
-    return WEFT_OK;
+    else if (status == WEFT_NOT_FOUND)
+        status = check_unused(doc_store, name);
+    if (status == WEFT_OK)
+        *head_out = head;
+    return status;
 }
 
 // ----------------------------------------------------------------------------------------- loading
@@ -286,6 +302,42 @@ out:
     *doc_out = doc;
     *head_out = head;
     return WEFT_OK;
+}
+
+bool doc_store_needs_entry(const struct doc_store *doc_store, const struct store_damage *damage)
+{
+    struct doc_store_head head;
+    struct span name = span_of_text(damage->document);
+    return name.size > 0 && doc_store_head(&head, doc_store, name) == WEFT_OK && head.recorded &&
+           damage->entry > head.through && damage->epoch_counter >= head.epoch.counter;
+}
+
+enum weft_status doc_store_remains(struct weft_doc **doc_out, struct span *text_out,
+                                   struct doc_store_head *head_out,
+                                   const struct doc_store *doc_store, struct span name,
+                                   struct times *times_out)
+{
+    struct record_document document;
+    struct record_snapshot snapshot;
+    struct span value;
+    *doc_out = NULL;
+    *head_out = (struct doc_store_head){0};
+    if (!get(&value, doc_store, STORE_DOCUMENTS, name) &&
+        !record_document_decode(&document, value)) {
+        head_out->epoch = document.epoch;
+        fill_head(head_out, &document);
+    } else if (!get(&value, doc_store, STORE_SNAPSHOTS, name) &&
+               !record_snapshot_decode(&snapshot, value)) {
+        *head_out = (struct doc_store_head){
+            .epoch = snapshot.epoch, .current = true, .structure_size = value.size};
+    }
+    if (get(text_out, doc_store, STORE_TEXTS, name))
+        *text_out = (struct span){0};
+    times_clear(times_out);
+    enum weft_status status = head_out->structure_size > 0
+                                  ? load_snapshot(doc_out, doc_store, head_out, name, times_out)
+                                  : WEFT_OK;
+    return status == WEFT_NO_MEMORY || status == WEFT_STORAGE ? status : WEFT_OK;
 }
 
 enum weft_status doc_store_text(struct span *text_out, const struct doc_store *doc_store,

@@ -88,6 +88,18 @@ WEFT_MUST_USE enum weft_status doc_store_load(struct weft_doc **doc_out,
                                               const uint64_t *numbers, size_t number_count,
                                               struct times *times_out);
 
+/// Returns whether a damaged journal entry seems to hold edits that its document's snapshot lacks.
+bool doc_store_needs_entry(const struct doc_store *doc_store, const struct store_damage *damage);
+/// Reads what is intact of a damaged document, without its journal entries.
+/// @param doc_out Its snapshot, owned by the caller; NULL if that does not load.
+/// @param text_out The text of its snapshot, borrowed from the store's view; empty if damaged.
+/// @param head_out As far as it is known.
+/// @return WEFT_OK, WEFT_STORAGE or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status doc_store_remains(struct weft_doc **doc_out, struct span *text_out,
+                                                 struct doc_store_head *head_out,
+                                                 const struct doc_store *doc_store,
+                                                 struct span name, struct times *times_out);
+
 /// Returns the visible text of the snapshot, borrowed until release(). It is current only if
 /// nothing was journaled since (`head`).
 /// @return WEFT_OK, WEFT_NOT_FOUND, WEFT_MALFORMED or WEFT_STORAGE.

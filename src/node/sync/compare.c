@@ -8,6 +8,7 @@
 #include "node/members/members.h"
 #include "node/rooms/checkpoint.h"
 #include "node/storage/feeds.h"
+#include "node/storage/journal.h"
 #include "node/sync/catch_up.h"
 #include "node/sync/compare_checkpoint.h"
 #include "node/sync/digests.h"
@@ -168,6 +169,7 @@ static void finish(struct node *node, struct comparison *comparison, struct memb
     if (node->cluster.unsure && (!member->unsure || nobody_is_sure(node))) {
         node->cluster.unsure = false;
         checkpoint_drop_damaged(node);
+        journal_prune_all(node); // no backup can be made while it has a damaged entry
     }
     if (!member->unsure) {
         compare_checkpoint_save(node, CHECKPOINT_COMPARED, comparison->next);

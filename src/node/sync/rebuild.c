@@ -2,6 +2,7 @@
 // Implements node/sync/rebuild.h.
 #include "node/sync/rebuild.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include <weft/rich.h>
@@ -341,17 +342,12 @@ static bool would_lose_edits(struct node *node, const struct weft_doc *doc, cons
            weft_epoch_compare(&epoch, &head.epoch) == 0 && weft_doc_stats(doc).atoms < head.atoms;
 }
 
-bool rebuild_install(struct node *node, struct fetch *fetch, struct room *room,
-                     const struct member *source)
+/// Stages fetch->doc in place of the damaged records, and ends the quarantine.
+static bool replace_records(struct node *node, const struct fetch *fetch, struct room *room)
 {
     struct span name = document_name(room->document);
-    if (!fetch->doc || has_nothing(fetch->doc) || would_lose_edits(node, fetch->doc, room) ||
-        !journal_writable(node, NULL) || node->storage.pending->failed || !room_on_disk(room) ||
-        !replay(node, fetch, room, source))
-        return false; // staged edits cannot be read, and would count as part of the snapshot
     struct weft_epoch epoch = weft_doc_epoch(fetch->doc);
     uint64_t wall_ms = node->clock->wall_ms(node->clock);
-    room->head = (struct doc_store_head){0};
     // Use the number of an entry that reaches the disk together with the snapshot. Numbers of
     // failed batches are used again after a restart, and entries up to the snapshot's number are
     // not read.
@@ -370,16 +366,111 @@ bool rebuild_install(struct node *node, struct fetch *fetch, struct room *room,
     node->metrics.documents_quarantined -= !room->unsupported;
     room->unsupported = false;
     room->document->through = room->head.through;
-    checkpoint_drop_retained(node, room);
     room->changed_number = room->head.through;
-    room_replaced(node, room);
-    node_log_document(node, NODE_LOG_WARNING, "document_healed", name, NULL);
+    return true;
+}
+
+/// Moves fetch->doc into the room.
+static bool adopt(struct node *node, struct fetch *fetch, struct room *room)
+{
     struct weft_doc *doc = fetch->doc;
     fetch->doc = NULL;
     if (room_adopt(node, room, doc))
         return false;
     documents_remember(node, room->document);
     room_changed(node, room); // announces the digest, so that members with more edits are found
+    return true;
+}
+
+bool rebuild_install(struct node *node, struct fetch *fetch, struct room *room,
+                     const struct member *source)
+{
+    if (!fetch->doc || has_nothing(fetch->doc) || would_lose_edits(node, fetch->doc, room) ||
+        !journal_writable(node, NULL) || node->storage.pending->failed || !room_on_disk(room) ||
+        !replay(node, fetch, room, source))
+        return false; // staged edits cannot be read, and would count as part of the snapshot
+    room->head = (struct doc_store_head){0};
+    if (!replace_records(node, fetch, room))
+        return false;
+    checkpoint_drop_retained(node, room);
+    room_replaced(node, room);
+    node_log_document(node, NODE_LOG_WARNING, "document_healed", document_name(room->document),
+                      NULL);
+    return adopt(node, fetch, room);
+}
+
+// ------------------------------------------------------------------------------ giving up a repair
+
+/// Saves a text whose history is lost as a recovery copy. It gets an epoch of its own, because it
+/// has other ids than in the copies of other nodes.
+static bool save_text(struct node *node, const struct room *room, struct span text)
+{
+    const struct doc_store *doc_store = &node->storage.doc_store;
+    struct span name = document_name(room->document);
+    struct weft_epoch epoch = {.counter = room->head.epoch.counter};
+    struct weft_doc *doc = NULL;
+    uint64_t parts = 0;
+    node->entropy->fill(node->entropy, epoch.random, sizeof(epoch.random));
+    struct weft_doc_options options = doc_store_options(doc_store, name, &epoch);
+    bool is_saved = !weft_doc_create(&doc, &options) &&
+                    !weft_doc_insert_initial(doc, text.data, text.size) &&
+                    !doc_store_save_recovery_whole(&parts, doc_store, name, NULL, doc,
+                                                   node->clock->wall_ms(node->clock));
+    node->metrics.recoveries += parts;
+    weft_doc_destroy(doc);
+    return is_saved;
+}
+
+/// Builds fetch->doc in the document's latest epoch, from what this node can still read.
+static bool gather_remains(struct node *node, struct fetch *fetch, struct room *room, bool keeps)
+{
+    struct weft_epoch epoch;
+    struct span text;
+    bool held, missing;
+    if (!find_epoch(node, room->document, &epoch, &held) ||
+        doc_store_remains(&fetch->doc, &text, &room->head, &node->storage.doc_store,
+                          fetch_name(fetch), &room->times))
+        return false;
+    bool has_ended = weft_epoch_compare(&room->head.epoch, &epoch) < 0;
+    bool has_history = keeps && fetch->doc && !has_ended;
+    if (keeps && !has_history && text.size > 0 &&
+        room->head.epoch.counter >= erasure_before(&epoch) && !save_text(node, room, text))
+        return false;
+    if (has_ended)
+        room->head.epoch = epoch;
+    if (!has_history && begin(node, fetch, &room->head.epoch))
+        return false;
+    read_cuts(node, fetch, room);
+    return !keeps || (apply_tail(node, fetch, room, &missing) && save_rest(node, fetch, room));
+}
+
+bool rebuild_is_hopeless(const struct node *node, const struct room *room)
+{
+    return members_count(node) == 0 || node->now_ms - room->damaged_ms >= UNSURE_PATIENCE_MS;
+}
+
+bool rebuild_abandon(struct node *node, struct room *room, bool keeps)
+{
+    assert(room->health == ROOM_DAMAGED);
+    struct span name = document_name(room->document);
+    if (room->unsupported || node->storage.pending->failed || !room_on_disk(room))
+        return false;
+    struct fetch *fetch = node_alloc(node, sizeof(*fetch) + name.size);
+    if (!fetch)
+        return false;
+    memcpy(fetch->name, name.data, name.size);
+    fetch->name_size = (uint32_t)name.size;
+    stage_room(node, room);
+    bool is_done = gather_remains(node, fetch, room, keeps) && replace_records(node, fetch, room) &&
+                   adopt(node, fetch, room);
+    weft_doc_destroy(fetch->doc);
+    node_free(node, fetch, sizeof(*fetch) + name.size);
+    if (!is_done) {
+        journal_fail(node);
+        return false;
+    }
+    journal_prune_all(node); // the damaged record may be one of its entries
+    node_log_document(node, NODE_LOG_WARNING, "damage_removed", name, NULL);
     return true;
 }
 

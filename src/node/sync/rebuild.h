@@ -18,6 +18,14 @@ bool rebuild_take(struct node *node, struct fetch *fetch, const struct peer_mess
 bool rebuild_install(struct node *node, struct fetch *fetch, struct room *room,
                      const struct member *source);
 
+/// Returns whether a damaged room has no member that could repair it, or has waited long enough.
+bool rebuild_is_hopeless(const struct node *node, const struct room *room);
+/// Ends a quarantine without a repair. The room then has an incomplete document, so the caller must
+/// end its epoch in the same batch, unless it is a file.
+/// @param keeps Whether to keep what is readable, in that document or in recovery copies.
+/// @return false: not now, or the document is not damaged but newer.
+bool rebuild_abandon(struct node *node, struct room *room, bool keeps);
+
 /// Returns whether a document was renewed, and this node has the new epoch without its text. It
 /// then asks the members for that. If none of them has it, this sets ROOM_TEXT_LOST.
 bool rebuild_awaits_text(struct node *node, struct span name);

@@ -49,6 +49,8 @@ struct serve {
     bool audit_fails;    // this was logged
     struct loop loop;
     struct store_lmdb *store;
+    struct weft_buffer damages; // struct store_damage, found at start; the node borrows them
+    const char *fatal_damage;   // why they keep the node from starting, or NULL; static
     struct worker_thread worker;
     struct search_sqlite *search; // NULL: none
     struct access *access;        // NULL: everybody may do everything

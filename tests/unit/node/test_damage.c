@@ -130,6 +130,23 @@ Test(damage, pending_edits_for_a_losing_epoch_go_to_a_recovery_copy)
     }
 }
 
+Test(damage, deleting_waits_for_a_repair_but_not_forever)
+{
+    begin(2);
+    struct rig *a = all[0];
+    struct rig *b = all[1];
+    delete (b);
+    cr_assert_eq(b->response.status, 503);
+    only(NULL, NULL, UNSURE_PATIENCE_MS);
+    delete (b);
+    cr_assert_eq(b->response.status, 200);
+    cr_assert_not(is_damaged(b));
+    rig_put(b, document, "anew");
+    only(a, b, 20000);
+    cr_assert(rig_shows(a, document, "anew"));
+    cr_assert_str_eq(kept_text(a, first_epoch), "text");
+}
+
 Test(damage, pending_edits_for_a_greater_epoch_win)
 {
     begin(3);

@@ -21,6 +21,7 @@
 #include "node/storage/documents.h"
 #include "node/storage/file.h"
 #include "node/sync/catch_up.h"
+#include "node/sync/rebuild.h"
 
 #define NOT_YET "the file has not arrived at this node yet; try again"
 #define OVER_QUOTA "the document would be larger than max_document_bytes; delete some of its files"
@@ -88,11 +89,16 @@ static uint32_t stage_slice(struct node *node, struct request *request, struct r
     return 0;
 }
 
-/// Opens the file of a request. If that fails, the request is refused and destroyed.
+/// Opens the file that a request uploads or deletes; a damaged one is emptied. If that fails, the
+/// request is refused and destroyed.
 static struct room *open_file(struct node *node, struct request *request)
 {
     struct record_key name = record_key_file(request->params.document, request->params.file);
-    struct room *file = request_open_document(node, request->id, record_key_span(&name));
+    struct room *file;
+    if (room_open(node, record_key_span(&name), &file) == WEFT_MALFORMED &&
+        rebuild_abandon(node, file, false))
+        return file;
+    file = request_open_document(node, request->id, record_key_span(&name));
     if (!file)
         request_destroy(node, request);
     return file;
@@ -118,7 +124,7 @@ void handle_delete_file(struct node *node, struct request *request, struct room 
     if (!file)
         return;
     struct weft_epoch next = file_deleting_epoch(&file->head.epoch);
-    if (weft_doc_stats(file->doc).atoms == 0) {
+    if (!room_has_content(file)) {
         bool is_known = catch_up_knows(node, document_name(file->document));
         request_fail(node, request, is_known ? WIRE_NO_DOCUMENT : WIRE_BEHIND,
                      is_known ? "no such file" : NOT_YET);

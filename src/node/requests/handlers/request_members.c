@@ -7,6 +7,8 @@
 #include "node/basics/json.h"
 #include "node/members/members.h"
 #include "node/requests/request.h"
+#include "node/rooms/checkpoint.h"
+#include "node/storage/journal.h"
 #include "node/sync/catch_up.h"
 #include "node/sync/spread.h"
 
@@ -220,4 +222,17 @@ uint32_t node_unready(const struct node *node)
                     identity->is_stored && spread_ready(node);
     why |= is_ready ? 0U : NODE_UNREADY_CATCHING_UP;
     return why;
+}
+
+bool request_prepare_compaction(struct node *node, struct request_id id,
+                                const struct request_params *params)
+{
+    (void)id;
+    (void)params;
+    // With members, such an entry is the reminder to compare all documents with them.
+    if (node->storage.damaged && (!node->cluster.unsure || members_count(node) == 0)) {
+        checkpoint_drop_damaged(node);
+        journal_prune_all(node);
+    }
+    return false;
 }

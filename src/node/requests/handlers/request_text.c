@@ -176,7 +176,7 @@ enum weft_status handle_delete_document(struct node *node, const struct request_
 {
     (void)params;
     (void)agent;
-    if (weft_doc_stats(room->doc).atoms == 0)
+    if (!room_has_content(room))
         return WEFT_NOT_FOUND;
     return end_document(node, room, false);
 }
@@ -194,7 +194,7 @@ enum weft_status handle_erase_document(struct node *node, const struct request_p
                                        struct room *room, uint64_t agent)
 {
     (void)agent;
-    bool was_used = weft_doc_stats(room->doc).atoms > 0 || room->head.epoch.counter > 0;
+    bool was_used = room_has_content(room) || room->head.epoch.counter > 0;
     if (!was_used &&
         doc_store_recoveries(&node->storage.doc_store, params->document, NULL, note_copy,
                              &was_used) == WEFT_OK &&

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -15,6 +16,7 @@
 #include "programs/cli/source/source.h"
 #include "programs/cli/temporary.h"
 
+#define NOT_MADE "no backup was made; to see what to do, run: weft check"
 #define ONE_SHARD "this backup covers only shard %s; back up each of the other shards, too"
 
 /// The result of a backup. A thread of the store sets it.
@@ -32,18 +34,34 @@ static void backup_done(void *context, enum weft_status status, const char *text
     sem_post(&result->done);
 }
 
+/// Refuses to back up damage: that could replace the last backup that can be restored.
+static int check_directory(const char *path)
+{
+    struct store_lmdb_report report;
+    char error[STORE_LMDB_ERROR_BYTES];
+    struct stat info;
+    if (stat(path, &info) != 0)
+        return print_error(EXIT_REFUSED, "%s: %s; a node's URL begins with http://", path,
+                           strerror(errno));
+    if (!S_ISDIR(info.st_mode))
+        return print_error(EXIT_USAGE,
+                           "%s is not a directory; see weft backup restore, and weft copy", path);
+    enum weft_status status = store_lmdb_verify(path, NULL, &report, error);
+    if (status == WEFT_MALFORMED)
+        return print_error(EXIT_DAMAGED, "%s; " NOT_MADE " %s", error, path);
+    return status ? print_error_about(EXIT_REFUSED, path, error) : EXIT_FINE;
+}
+
 /// Copies a data directory into the directory `to` or, if that is NULL, into `file`.
 static int copy_directory(const char *from, const char *to, FILE *file)
 {
     struct backup_result result = {.status = WEFT_OK};
     struct source source;
+    int code = check_directory(from);
+    if (code != EXIT_FINE)
+        return code;
     sem_init(&result.done, 0, 0);
-    int code = source_open(&source, from);
-    if (code == EXIT_FINE && source.is_file)
-        code = print_error(EXIT_USAGE,
-                           "%s is not a directory; see weft backup restore, and weft copy", from);
-    if (code == EXIT_FINE && source.is_salvaged)
-        code = print_error(EXIT_DAMAGED, "a backup would hide the damage; use weft copy instead");
+    code = source_dir_open_checked(&source, from);
     if (code != EXIT_FINE)
         goto out;
     enum weft_status status =
@@ -76,6 +94,8 @@ static int request_backup(const char *url, const struct remote_request *request,
     if (code == EXIT_FINE)
         code = response_out ? remote_json(&remote, response_out, request)
                             : remote_expect(&remote, request);
+    if (code == EXIT_DAMAGED)
+        remark(NOT_MADE " DIR, on the node's machine");
     if (remote_is(&remote, 409, "sharded"))
         remark("each shard needs its own backup; weft shard ls shows their URLs");
     if (code == EXIT_FINE && shards_fetch(&shards, &remote, true) == EXIT_FINE && shards.count > 1)
@@ -163,7 +183,8 @@ const struct command backup_command = {
         "Back up all data to standard output, a file or a directory. The node may be running.",
     .details = "The name of a file may contain the time, as for date(1): %F is today in UTC. A "
                "directory must be new or empty; with a URL, it is on the node's machine. With "
-               "shards, a backup covers only one.",
+               "shards, a backup covers only one. If the data is damaged, nothing is written, and "
+               "the exit code is 5.",
     .examples = {"weft backup http://127.0.0.1:9338 - | aws s3 cp - s3://backups/weft.gz",
                  "weft backup ./data /backup/weft-%F.gz"},
     .positional_min = 2,

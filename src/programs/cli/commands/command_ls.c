@@ -10,12 +10,15 @@ static void list_row(void *context, const struct source_document *document)
 {
     json_t *row;
     if (document->damaged)
-        row = json_pack("{s:s, s:b}", "document", document->name, "damaged", 1);
+        row = json_pack("{s:s, s:b}", "document", document->name,
+                        document->is_newer ? "newer" : "damaged", 1);
     else
         row = json_pack("{s:s, s:I, s:s, s:s}", "document", document->name, "length",
                         (json_int_t)document->length, "digest", document->digest, "epoch",
                         document->epoch);
-    if (document->damaged)
+    if (document->is_newer)
+        remark("document \"%s\": " SOURCE_NEWER, document->name);
+    else if (document->damaged)
         print_damage("document \"%s\" is damaged", document->name);
     if (document->title[0] != '\0')
         json_object_set_new(row, "title", json_string(document->title));

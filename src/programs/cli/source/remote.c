@@ -438,7 +438,8 @@ int remote_refusal(const struct remote *remote, const struct remote_request *req
             EXIT_REFUSED,
             "%s: ask the shard at %s; use one of its data directories, WEFT_TOKEN or --token",
             subject, where);
-    int code = remote_is(remote, 503, "quarantined") ? EXIT_DAMAGED // only this document is
+    int code = strcmp(reason, "quarantined") == 0    ? EXIT_DAMAGED
+               : strcmp(reason, "newer_format") == 0 ? EXIT_REFUSED
                : status >= 502 && status <= 504      ? EXIT_UNREACHABLE
                                                      : EXIT_REFUSED;
     bool needs_token =

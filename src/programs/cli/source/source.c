@@ -116,7 +116,6 @@ enum exit_code source_code(enum weft_status status)
     case WEFT_NOT_FOUND:
         return EXIT_DIFFERENT;
     case WEFT_MALFORMED:
-    case WEFT_UNSUPPORTED:
         return EXIT_DAMAGED;
     default:
         return EXIT_REFUSED;

@@ -34,7 +34,7 @@ struct source {
     uint64_t journal_next;  // the first entry that has not been read into `journal`
     uint64_t damaged_entry; // the last one in the journal; 0: none
     bool has_reported_entry;
-    uint64_t records_bad; // as far as it was checked
+    struct store_lmdb_report report; // all zero if it was too large to check
     bool has_reported_records;
     bool is_salvaged; // its pages are damaged, and `store` has a copy of the intact records
     // A directory of a cluster with shards may have old copies of documents that have moved.
@@ -56,7 +56,8 @@ struct source_document {
     char digest[HEX_DIGEST_BYTES]; // empty if damaged
     uint64_t length;
     uint64_t changed_ms; // 0: unknown
-    bool damaged;
+    bool damaged;        // it cannot be read
+    bool is_newer;       // only because a later version of weft has written to it
     bool trashed;
     // In a directory: the document's journal entries, for doc_store_load(); borrowed.
     const uint64_t *numbers;
@@ -125,6 +126,7 @@ int source_fetch_times(struct weft_doc **doc_out, struct times *times,
 /// @param document NULL: those of all documents.
 int source_recoveries(struct source *source, const char *document, source_recovery_visitor *visit,
                       void *context);
+#define SOURCE_NEWER "a newer version of weft has written to it, and this one cannot read it"
 #define EPOCH_HELP "EPOCH is from weft recovery ls; its first digits are enough."
 /// Finds the epoch of the recovery copy that a command's first three words name: a source, a
 /// document, and an epoch or its first digits.
@@ -184,6 +186,9 @@ int source_url_times(struct source *source, const char *name, struct times *time
 int source_url_file_hashes(struct source *source, const char *name, json_t *hashes);
 
 int source_dir_open(struct source *source);
+/// Opens a directory whose pages store_lmdb_verify() has just found intact. Always call
+/// source_close() afterwards.
+int source_dir_open_checked(struct source *source, const char *path);
 /// @param fd A backup; borrowed.
 int source_backup_open(struct source *source, int fd);
 

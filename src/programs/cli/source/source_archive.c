@@ -75,6 +75,8 @@ static int archive_doc(struct source *source, const char *name, struct weft_doc 
     times_finish(&unwanted);
     if (status == WEFT_OK)
         return EXIT_FINE;
+    if (status == WEFT_UNSUPPORTED)
+        status = WEFT_MALFORMED; // the archive's header has promised a level that is known here
     return print_error(source_code(status), "%s: document \"%s\": %s", source->text, name,
                        status == WEFT_MALFORMED ? "its history is damaged"
                                                 : weft_status_text(status));

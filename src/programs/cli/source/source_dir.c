@@ -141,7 +141,8 @@ static int open_remains(struct source *source, const char *directory, int fd, co
         return code;
     enum weft_status status = store_lmdb_salvage(path, directory, fd);
     print_damage("%s%s%s; %s", directory ? "" : source->text, directory ? "" : ": ", problem,
-                 status == WEFT_OK ? "reading what is intact, so edits or documents may be missing"
+                 status == WEFT_OK
+                     ? "reading what is intact, so documents may be missing or out of date"
                  : status == WEFT_MALFORMED ? "no record is intact"
                                             : "cannot copy what is intact to TMPDIR");
     source->is_salvaged = true;
@@ -162,7 +163,6 @@ static void report_crash(int number)
 /// pages first is cheap for a small file.
 int source_dir_open(struct source *source)
 {
-    struct store_lmdb_report report = {0};
     struct stat info;
     char text[PATH_MAX + STORE_LMDB_ERROR_BYTES];
     snprintf(text, sizeof(text), "%s/data.mdb", source->text);
@@ -170,26 +170,30 @@ int source_dir_open(struct source *source)
         signal(SIGSEGV, report_crash);
         signal(SIGBUS, report_crash);
         signal(SIGABRT, report_crash);
-    } else if (store_lmdb_verify(source->text, NULL, &report, text) && report.damages > 0) {
+    } else if (store_lmdb_verify(source->text, NULL, &source->report, text) == WEFT_MALFORMED &&
+               source->report.damages > 0) {
         return open_remains(source, source->text, -1, text);
     }
-    source->records_bad = report.records_bad;
     return open_store(source, source->text);
+}
+
+int source_dir_open_checked(struct source *source, const char *path)
+{
+    *source = (struct source){.text = path};
+    weft_buffer_init(&source->records, NULL);
+    return open_store(source, path);
 }
 
 int source_backup_open(struct source *source, int fd)
 {
-    struct store_lmdb_report report = {0};
     char error[STORE_LMDB_ERROR_BYTES];
     const char *path;
     int code = temporary_directory_create(&path);
     if (code != EXIT_FINE)
         return code;
-    enum weft_status status = store_lmdb_restore(path, dup(fd), true, &report, error);
-    if (status == WEFT_OK) {
-        source->records_bad = report.records_bad;
+    enum weft_status status = store_lmdb_restore(path, dup(fd), true, &source->report, error);
+    if (status == WEFT_OK)
         code = open_store(source, path);
-    }
     temporary_directory_remove();
     if (status == WEFT_MALFORMED)
         return open_remains(source, NULL, fd, error);
@@ -199,9 +203,10 @@ int source_backup_open(struct source *source, int fd)
 /// Says so if something that a command did not find may be in a damaged record.
 static void report_records(struct source *source)
 {
-    if (source->records_bad > 0 && !source->has_reported_records)
+    if (source->report.records_bad > 0 && !source->has_reported_records)
         print_damage("%s has %" PRIu64 " damaged record%s; weft check lists the damage",
-                     source->text, source->records_bad, source->records_bad == 1 ? "" : "s");
+                     source->text, source->report.records_bad,
+                     source->report.records_bad == 1 ? "" : "s");
     source->has_reported_records = true;
 }
 
@@ -279,7 +284,7 @@ static bool is_damaged(struct source *source, enum store_table table, struct spa
 static const char *problem_of(struct source *source, struct span name, enum weft_status status)
 {
     if (status == WEFT_UNSUPPORTED)
-        return "another version of weft wrote it, and this one cannot read it";
+        return SOURCE_NEWER;
     if (status != WEFT_MALFORMED)
         return weft_status_text(status);
     if (is_damaged(source, STORE_DOCUMENTS, name) || is_damaged(source, STORE_EPOCHS, name))
@@ -408,14 +413,17 @@ static int dir_digest(struct source *source, const char *name, char digest_out[H
     enum weft_status status = load(&doc, NULL, source, key);
     if (status == WEFT_OK)
         status = weft_doc_digest(&digest, doc);
-    if (status)
+    int code = EXIT_FINE;
+    if (status == WEFT_UNSUPPORTED)
+        code = print_error(EXIT_REFUSED, "%s: document \"%s\": " SOURCE_NEWER, source->text, name);
+    else if (status)
         print_damage("%s: document \"%s\": %s", source->text, name,
                      problem_of(source, key, status));
     if (status == WEFT_OK && weft_doc_stats(doc).atoms > 0)
         hex_format(digest_out, digest.bytes, sizeof(digest.bytes));
     weft_doc_destroy(doc);
     release(source);
-    return EXIT_FINE;
+    return code;
 }
 
 // ------------------------------------------------------------------------------------------- lists
@@ -436,9 +444,10 @@ static bool look_at(struct source_document *row, const struct listing *listing, 
 {
     struct doc_store_head head;
     struct weft_doc *doc = NULL;
-    row->damaged =
-        doc_store_load(&doc, &head, &listing->source->doc_store, name, numbers, count, NULL) ||
-        source_describe(row, doc);
+    enum weft_status status =
+        doc_store_load(&doc, &head, &listing->source->doc_store, name, numbers, count, NULL);
+    row->is_newer = status == WEFT_UNSUPPORTED;
+    row->damaged = status || source_describe(row, doc);
     bool exists = row->damaged || weft_doc_stats(doc).atoms > 0;
     weft_doc_destroy(doc);
     return exists;
@@ -461,7 +470,7 @@ static bool list_one(void *context, struct span name, const struct doc_store_hea
     if (!record_name_valid(name) && !listing->files) // its key is damaged
         for (char *at = row.name; *at != '\0'; at++)
             *at = *at >= ' ' && *at <= '~' ? *at : '?';
-    bool is_suspect = listing->source->records_bad > 0 || listing->source->is_salvaged;
+    bool is_suspect = listing->source->report.records_bad > 0 || listing->source->is_salvaged;
     bool merged =
         !is_suspect && head && head->current && (count == 0 || numbers[count - 1] <= head->through);
     if (merged) {

@@ -28,8 +28,10 @@ static int complete(struct source *source, struct source_document *document)
     json_t *state = NULL;
     struct remote_request request = {.path = {"/v1/docs/", document->name, "/digest"}};
     int code = remote_json(&source->remote, &state, &request);
+    document->is_newer = remote_is(&source->remote, 503, "newer_format");
+    document->damaged = code == EXIT_DAMAGED || document->is_newer;
     if (code != EXIT_FINE)
-        return code;
+        return document->damaged ? EXIT_FINE : code; // the rest of the list is still of use
     copy_text(document->digest, sizeof(document->digest), json_object_get(state, "digest"));
     copy_text(document->epoch, sizeof(document->epoch), json_object_get(state, "epoch"));
     document->length = number_of(state, "length");
