@@ -10,6 +10,7 @@ import pathlib
 import random
 
 from support import archive
+from support.client import Editor
 from support.cluster import Cluster, Failed, weft
 from support.tap import rounds, run
 
@@ -78,6 +79,34 @@ def every_source():
         weft("copy", places[2], "first", other, "edited")
         code, table, _ = outcome("verify", "--all", "--nodes", f"{places[1]},{other}")
         expect((code, b"there is none at" in table, b"operation" in table), (1, True, True), table)
+
+
+def overviews():
+    """weft dump without a document counts what a replica has"""
+    with replicas() as folder:
+        for place, node, copies in (("directory", "node-1", 2), ("backup.gz", "node-1", 2), ("all.weft", None, 0)):
+            found = json.loads(weft("dump", folder / place, "-o", "json").stdout)
+            expect([found.get(key) for key in ("node", "documents", "characters", "files", "recovery_copies")],
+                   [node, 3, sum(map(len, TEXTS.values())), 1, copies], place)
+            expect([row["document"] for row in found["largest"]], ["first", "renewed", "edited"], "by length")
+        expect(outcome("dump", folder / "directory", "--runs")[0], 2, "--runs without a document")
+
+
+def deleted_text():
+    """weft log shows who deleted which text, also if that was done with Backspace"""
+    with Cluster(1).start() as cluster:
+        node, start, sentence = cluster[0], "é" * 250 + "\n", "Zoë pays 100 €.\n"
+        weft("put", node.url, "a", stdin=(start + sentence + "The end").encode())
+        weft("put", node.url, "a", "--author", "Ben", stdin=(start + "The end").encode())
+        editor = Editor("a").connect(node.address)
+        editor.wait(lambda: editor.points, 10, "the document")
+        for index in (257, 256, 255):
+            editor.delete(index, 1)
+        editor.wait_acked()
+        rows = [row for row in json.loads(weft("log", node.data, "a", "-o", "json").stdout) if row["kind"] == "delete"]
+        expect([(row["text"], row["backward"]) for row in rows], [(sentence, False), ("end", True)], "the deletes")
+        lines = weft("log", node.url, "a").stdout.decode().splitlines()
+        expect(["Ben" in line for line in lines if "pays 100" in line], [True], lines)
 
 
 def flipped_bits():
@@ -276,4 +305,4 @@ def rights_and_shards():
 
 
 run(every_source, flipped_bits, damaged_pages, damaged_archives, trees_and_epochs, verify_names_damage,
-    verify_names_damaged_files, damaged_tree_flags, quarantined_documents, rights_and_shards)
+    verify_names_damaged_files, damaged_tree_flags, quarantined_documents, rights_and_shards, overviews, deleted_text)

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
-// weft dump: prints the contents of a document. All replicas with the same operations give the same
-// result, over the network and from a directory.
+// weft dump: prints an overview of a replica, or the contents of a document. All replicas with the
+// same operations show a document alike, over the network and from a directory.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/moment.h"
 #include "node/basics/epoch_hex.h"
 #include "programs/cli/history.h"
 #include "programs/cli/notes.h"
@@ -163,8 +164,156 @@ static void dump_remains(const struct arguments *arguments, const struct source 
     remark("these are the figures of its snapshot; weft cat prints its text if that is intact");
 }
 
+// --------------------------------------------------------------------------------- a whole replica
+
+#define LARGEST_COUNT 10
+
+struct overview {
+    json_int_t documents, length, files, copies, damaged, newer, entries, entry_bytes;
+    uint64_t edited_ms;
+    json_t *largest; // rows of documents, by descending length
+};
+
+static void count_unreadable(struct overview *overview, const struct source_document *row)
+{
+    overview->newer += row->is_newer;
+    overview->damaged += row->damaged && !row->is_newer;
+}
+
+static void count_document(void *context, const struct source_document *document)
+{
+    struct overview *overview = context;
+    json_int_t length = (json_int_t)document->length;
+    size_t index = json_array_size(overview->largest);
+    overview->documents++;
+    overview->length += length;
+    if (document->changed_ms > overview->edited_ms)
+        overview->edited_ms = document->changed_ms;
+    count_unreadable(overview, document);
+    while (index > 0 && json_integer_value(json_object_get(
+                            json_array_get(overview->largest, index - 1), "length")) < length)
+        index--;
+    if (index == LARGEST_COUNT || document->damaged)
+        return;
+    json_array_insert_new(overview->largest, index,
+                          json_pack("{s:s, s:I, s:s}", "document", document->name, "length", length,
+                                    "digest", document->digest));
+    json_array_remove(overview->largest, LARGEST_COUNT);
+}
+
+static void count_file(void *context, const struct source_document *file)
+{
+    struct overview *overview = context;
+    overview->files++;
+    count_unreadable(overview, file);
+}
+
+static void count_copy(void *context, const struct source_recovery *copy)
+{
+    struct overview *overview = context;
+    (void)copy;
+    overview->copies++;
+}
+
+static bool count_entry(void *context, uint64_t number, const struct record_entry *entry,
+                        struct span value)
+{
+    struct overview *overview = context;
+    (void)number;
+    if (entry && entry->wall_ms > overview->edited_ms)
+        overview->edited_ms = entry->wall_ms;
+    overview->entries++;
+    overview->entry_bytes += (json_int_t)value.size;
+    return true;
+}
+
+static bool read_meta(struct span *value_out, const struct source *source, const char *key)
+{
+    struct store *store = source->doc_store.store;
+    return store->get(store, value_out, STORE_META, span_of_text(key)) == WEFT_OK;
+}
+
+/// Adds what only a directory or a backup can tell.
+static void describe_store(json_t *head, const struct source *source, struct overview *overview)
+{
+    struct span value, name;
+    struct record_cluster cluster;
+    char id[2 * CLUSTER_ID_SIZE + 1];
+    if (read_meta(&value, source, RECORD_META_NAME) && !record_text_decode(&name, value))
+        json_object_set_new(head, "node", output_text(name));
+    if (read_meta(&value, source, RECORD_META_CLUSTER) && !record_cluster_decode(&cluster, value) &&
+        cluster.ids.count > 0) {
+        hex_format(id, cluster.ids.items[0], CLUSTER_ID_SIZE);
+        json_object_set_new(head, "cluster", json_string(id));
+    }
+    if (source->map)
+        json_object_set_new(head, "shard", json_string(source->shard));
+    if (!source->is_file)
+        json_object_set_new(head, "running", json_boolean(source_is_running(source->text)));
+    if (!source->is_salvaged && read_meta(&value, source, STORE_META_LEVEL))
+        json_object_set_new(head, "format_level", json_integer(value.data[0]));
+    if (doc_store_journal(&source->doc_store, 0, count_entry, overview) == WEFT_OK) {
+        json_object_set_new(head, "journal_entries", json_integer(overview->entries));
+        json_object_set_new(head, "journal_bytes", json_integer(overview->entry_bytes));
+    }
+}
+
+static int print_overview(const struct arguments *arguments, const struct source *source,
+                          struct overview *overview)
+{
+    static const char *const columns[] = {"document", "length", "digest", NULL};
+    struct output output;
+    char time[TIME_BYTES];
+    json_t *head = json_object();
+    if (source->store)
+        describe_store(head, source, overview);
+    time_format(time, overview->edited_ms);
+    json_object_update_new(
+        head, json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:s*}", "documents", overview->documents,
+                        "characters", overview->length, "files", overview->files, "recovery_copies",
+                        overview->copies, "damaged", overview->damaged, "newer", overview->newer,
+                        "last_change", overview->edited_ms ? time : NULL));
+    if (arguments->format != FORMAT_TABLE)
+        json_object_set(head, "largest", overview->largest);
+    int code = output_object(arguments, head);
+    if (arguments->format != FORMAT_TABLE || json_array_size(overview->largest) == 0)
+        return code;
+    printf("\nThe largest documents:\n");
+    output_begin(&output, arguments, columns);
+    for (size_t i = 0; i < json_array_size(overview->largest); i++)
+        output_row(&output, json_incref(json_array_get(overview->largest, i)));
+    return output_end(&output, code);
+}
+
+static int dump_replica(const struct arguments *arguments)
+{
+    if (arguments_has(arguments, "runs") || arguments_has(arguments, "notes") ||
+        arguments_has(arguments, "files"))
+        return print_error(EXIT_USAGE, "--runs, --notes and --files need a document");
+    struct overview overview = {.largest = json_array()};
+    struct source source;
+    int code = source_open(&source, arguments_word(arguments, 0));
+    if (code == EXIT_FINE)
+        code = source_list(&source, "", count_document, &overview);
+    if (code == EXIT_FINE)
+        code = source_files(&source, "", count_file, &overview);
+    if (code == EXIT_FINE && source.kind->recoveries)
+        code = source_recoveries(&source, NULL, count_copy, &overview);
+    if (code == EXIT_FINE)
+        code = print_overview(arguments, &source, &overview);
+    if (overview.damaged > 0)
+        print_damage("%s has damaged documents or files; weft check lists them", source.text);
+    source_close(&source);
+    json_decref(overview.largest);
+    return code;
+}
+
+// ----------------------------------------------------------------------------------------- command
+
 static int run_dump(const struct arguments *arguments)
 {
+    if (!arguments_word(arguments, 1))
+        return dump_replica(arguments);
     struct weft_doc *doc = NULL;
     struct source source;
     int code = source_open(&source, arguments_word(arguments, 0));
@@ -193,13 +342,13 @@ static const struct command_option dump_options[] = {
 
 const struct command dump_command = {
     .name = "dump",
-    .arguments = "URL|DIR|FILE DOC [--runs] [--notes] [--files]",
-    .summary = "Show the internals of a document: epoch, digest, counts, version vector.",
+    .arguments = "URL|DIR|FILE [DOC] [--runs] [--notes] [--files]",
+    .summary = "Show an overview of a replica, or the internals of one document.",
     .details = "A rich document is also shown as a tree, with its comments. Ids have the form "
                "AGENT:SEQ, with the agent in hexadecimal.",
     .options = dump_options,
-    .examples = {"weft dump http://127.0.0.1:9338 notes", "weft dump ./data notes --runs"},
-    .positional_min = 2,
+    .examples = {"weft dump ./data", "weft dump http://127.0.0.1:9338 notes --runs"},
+    .positional_min = 1,
     .positional_max = 2,
     .formatted = true,
     .run = run_dump,
