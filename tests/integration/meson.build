@@ -72,6 +72,7 @@ scenarios = [
   ['why', 'why.py', {}, {}],
   ['travel', 'travel.py', {}, {}],
   ['inspect_damage', 'inspect_damage.py', {}, {'WEFT_ROUNDS': '1000'}],
+  ['after_damage', 'after_damage.py', {}, {'WEFT_ROUNDS': '3000'}],
   ['command_line', 'command_line.py', {}, {}],
   ['times', 'times.py', {}, {}],
   ['http_edits', 'http_edits.py', {}, {}],
@@ -97,6 +98,9 @@ foreach scenario : scenarios
       suite: 'torture', timeout: 3600, protocol: 'tap', is_parallel: false)
   endif
 endforeach
+test('seeded_damages', python, args: [files('after_damage.py'), 'seeded'],
+  env: scenario_env + {'WEFT_ROUNDS': sanitized ? '75' : '300'},
+  depends: weft_binary, suite: ['integration', 'full'], timeout: 600, protocol: 'tap')
 # It measures time, so malloc and free must not fill every block, as meson would have them do. It has a suite of
 # its own, because it alone needs a machine that does nothing else.
 test('attack', python, args: files('attack.py'), env: scenario_env + {'MALLOC_PERTURB_': '0'},
