@@ -61,7 +61,7 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} has a damaged record of a document, and no other node could replace it"
       runbook: >-
-        Search the log for `quarantined`. Start the nodes that are down, or restore the document from a backup.
+        Start the nodes that are down. If that does not help, run `weft check DIR`, and the commands that it prints.
         Check the disk and the memory of this machine.
   - alert: WeftHistoryLarge
     expr: weft_history_usage_ratio >= 0.5
