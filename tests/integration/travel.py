@@ -459,6 +459,18 @@ def unchanged_documents():
         expect(b"fingerprint" in home.get("/v1/docs?fingerprints=1", headers=viewer).body, False, "for a viewer")
 
 
+def files_after_a_renewal():
+    """a renewed document's files are copied and compared although its text does not mention them"""
+    with two_clusters() as (_, home, ship):
+        put(home, "a/album", "Album")
+        call(home, "PUT", "a/album", file_path(IMAGE), IMAGE)
+        weft("renew", home.data, "a/album")
+        copy(home.data, "a/album", ship.url, "b/album")
+        expect(call(ship, "GET", "b/album", file_path(IMAGE)) == IMAGE, True, "the file from the directory")
+        here, there = (json.loads(node.get("/v1/docs?fingerprints=1").body)["documents"][0] for node in (home, ship))
+        expect(here["fingerprint"], there["fingerprint"], "the fingerprint")
+
+
 def a_link_sets_no_times():
     """whoever only has a link for writing cannot hide an import among old versions"""
     with two_clusters(guarded=True) as (_, node, _):
@@ -530,4 +542,5 @@ def with_shards():
 
 run(whole_documents, both_ways, interrupted, drafts, conflicts,
     refusals, too_large, archives_merge, with_access_control,
-    names_are_used_again, unchanged_documents, hostile_imports, a_link_sets_no_times, with_shards)
+    names_are_used_again, unchanged_documents, files_after_a_renewal,
+    hostile_imports, a_link_sets_no_times, with_shards)

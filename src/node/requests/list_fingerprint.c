@@ -36,7 +36,7 @@ static bool add_file(void *context, struct span name, const struct doc_store_hea
         return false;
     uint64_t length = room ? weft_doc_length(room->doc, WEFT_SCALARS) : head->length;
     uint64_t counter = room ? room->head.epoch.counter : head->epoch.counter;
-    bool is_older = counter < epoch.counter;
+    bool is_older = counter < erasure_origin(&epoch);
     state->spent_bytes += FILE_COST_BYTES + (is_older ? state->doc_bytes : 0);
     if (length > 0 && counter >= erasure_before(&epoch) &&
         (!is_older || file_is_mentioned(state->doc, hash)))

@@ -374,7 +374,7 @@ static bool is_owned(struct source *source, struct span name, const struct weft_
     uint64_t counter = weft_doc_epoch(file).counter;
     if (doc_store_epoch(&epoch, &source->doc_store, name) || counter < erasure_before(&epoch))
         return false;
-    bool owns = counter >= epoch.counter ||
+    bool owns = counter >= erasure_origin(&epoch) ||
                 (load(&doc, NULL, source, name) == WEFT_OK && file_is_mentioned(doc, hash));
     weft_doc_destroy(doc);
     return owns;
