@@ -149,6 +149,11 @@ async function restoringACopyAfterARenewalAddsOnlyWhatIsMissing() {
     await restoreCopy(doc, copy);
     assert.equal(doc.text.toString(), "The Budget:\nTravel");
   }
+  const again = await comeBack("again", () => {}, ({ text }) => text.insert(7, "Budget"));
+  for (let click = 0; click < 2; click++) {
+    await restoreCopy(again.doc, again.recovery);
+    assert.equal(again.doc.text.toString(), "The Budget:\nBudget", "a word that the text has elsewhere");
+  }
 }
 
 async function filesSurviveRenewalsButNotADeletion() {

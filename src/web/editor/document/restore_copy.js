@@ -93,8 +93,12 @@ export const isRenewed = (doc, copy) => copy.reason === "epoch" && continues(doc
 function appendMissing(doc, copy) {
   const present = doc.text.toString();
   const lines = (copy.unsent ?? copy.text).replaceAll("\ufffc", "").split("\n");
-  const missing = lines.filter((line) => !present.includes(line.trim()));
-  if (missing.length === 0) return 0;
+  const count = (text, piece) => text.split(piece).length - 1;
+  // An unsent word may also occur in the older text.
+  const isMissing = (piece) =>
+    !present.includes(piece) || (copy.unsent && piece && count(present, piece) < count(copy.text, piece));
+  const missing = lines.filter((line) => isMissing(line.trim()));
+  if (missing.length === 0 || present.endsWith(`\n${missing.join("\n")}`)) return 0;
   if (kindOf(doc) === "rich") {
     const added = missing.map((text) => ({ type: "paragraph", content: [{ type: "text", text }] }));
     doc.undo.stop();
