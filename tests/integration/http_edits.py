@@ -313,7 +313,19 @@ def documents_are_compressed_for_clients_that_accept_it():
                     expect(body == text, f"{lines} lines: another text")
 
 
-run(documents_are_compressed_for_clients_that_accept_it,
+def restoring_too_many_lines():
+    """a version with too many lines for a rich document is refused with that reason"""
+    with Cluster(1).start() as cluster:
+        node = cluster[0]
+        version = node.request("PUT", node.document("a"), "\n" * 200_001).headers["X-Weft-Version"]
+        node.request("PUT", node.document("a"), "a")
+        node.request("PUT", node.document("a", "?rich=1"), "**a**", {"Content-Type": "text/markdown"})
+        response = node.request("POST", node.document("a", "/restore"), version)
+        expect(response.status == 413 and b"200,000 lines" in response.body, response.body)
+
+
+run(restoring_too_many_lines,
+    documents_are_compressed_for_clients_that_accept_it,
     large_texts_are_sent_in_pieces, many_requests_at_once, the_example_finds_what_was_just_written,
     the_node_serves_the_page_and_all_its_assets, editors_at_two_nodes_agree,
     an_unanswered_edit_is_retried_on_another_node)

@@ -53,7 +53,7 @@ void request_refuse_version(struct node *node, struct request_id id, enum weft_s
         break;
     case WEFT_NOT_FOUND:
     case WEFT_LIMIT:
-        request_refuse(node, id, request_code_of(status), NULL);
+        request_refuse(node, id, request_code_of(status), node->requests.outcome.problem);
         break;
     default:
         request_refuse_memory(node, id);
@@ -145,6 +145,7 @@ static enum weft_status respond_past(struct node *node, struct request_id id,
 void handle_get_past_text(struct node *node, struct request_id id,
                           const struct request_params *params, struct room *room)
 {
+    node->requests.outcome = (struct request_outcome){0};
     enum weft_status status = respond_past(node, id, params, room);
     if (status == WEFT_RANGE) {
         request_refuse(node, id, WIRE_NO_DOCUMENT,
