@@ -48,6 +48,25 @@ bench_search() {
   exec node bench/web/search.mjs "$@"
 }
 
+# Installs the other servers. Hocuspocus's SQLite is compiled here, because its package would download a binary.
+prepare_peers() {
+  local headers
+  modules bench/serve/peers --omit=dev
+  [ ! -e bench/serve/peers/node_modules/better-sqlite3/build/Release/better_sqlite3.node ] || return 0
+  headers=$(node -p 'path.resolve(process.execPath, "../..")')
+  need g++ make
+  [ -e "$headers/include/node/node.h" ] || need libnode-dev
+  say "compiling SQLite for Hocuspocus"
+  npm_here rebuild --prefix bench/serve/peers better-sqlite3 --build-from-source --nodedir="$headers" >&2
+}
+
+bench_morning() {
+  build
+  modules src/web # its WebSocket client
+  prepare_peers
+  exec node bench/morning/morning.mjs "$@"
+}
+
 # Runs all benchmarks, and updates the docs from their results.
 bench_all() {
   [[ " $* " != *" -h "* && " $* " != *" --help "* ]] || exec python3 -B bench/run.py --help
@@ -56,13 +75,13 @@ bench_all() {
   ninja_in build weft src/web/core/weft_core.wasm bench/bench_worst bench/bench_crowd bench/libslow_disk.so \
     tests/sim/sim_cost
   modules bench/compare --omit=dev
-  modules bench/serve/peers --omit=dev
+  prepare_peers
   exec python3 -B bench/run.py "$@"
 }
 
 bench() {
   case ${1:-} in
-  all | compare | search | serve | web) "bench_$1" "${@:2}" ;;
+  all | compare | morning | search | serve | web) "bench_$1" "${@:2}" ;;
   esac
   build
   exec build/weft bench "$@"

@@ -48,12 +48,12 @@ NODE = {
     "durable_edits_per_s": "100 people: most edits a second that reach the disk",
     "opening_ms": "first opening of a document after a restart, ms",
     "slow_s": "opening a document over the slow link, s",
-    "tls_s": "1,500 people connect over TLS: until all are served, s",
-    "tls_wait_ms": "1,500 people connect over TLS: a request of somebody else, ms",
+    "tls_s": "1,500 people connect over TLS with X25519: until all are served, s",
+    "tls_wait_ms": "1,500 people connect over TLS with X25519: a request of somebody else, ms",
     "hold_connections": "many connections: open at once",
     "hold_s": "many connections: until all can edit, s",
     "hold_bytes": "many connections: memory for each, bytes",
-    "hold_delivery_ms": "many connections, 520 edits a second: delivery, ms",
+    "hold_delivery_ms": "many connections without TLS, 520 edits a second: delivery, ms",
     "store_documents": "a large store: documents",
     "store_import_per_s": "a large store: documents imported a second",
     "store_list_ms": "a large store: listing the latest 30, ms",
@@ -64,27 +64,38 @@ GOALS = {"storm_s": 0.8, "storm_cpu_us": 60, "idle_bytes": 1700, "steady_written
          "documents_delivery_ms": 5, "nodes_cpu_unread_us": 30, "tls_wait_ms": 20, "hold_s": 90, "hold_delivery_ms": 50}
 # A row of the summary: (label, part, figure, what the part's rows must match).
 PAPER, PARAGRAPHS = {"trace": "automerge-paper"}, {"shape": "paragraphs"}
+SOCKETS = {"run": "sockets"}
 SUMMARY = [
+    ("the morning's sockets, with TLS and logins: CPU for each person, ms", "morning", "cpu_ms", SOCKETS),
+    ("the morning's sockets: memory for each person, KB", "morning", "memory_kb", SOCKETS),
     ("1,000 documents, 1,000 edits a second: delivery, ms", "steady", "steady_delivery_ms.p50", {}),
     ("the same on a slow disk, ms", "slow_disk", "steady_delivery_ms.p50", {}),
     ("delivery at a second node, ms", "nodes", "nodes_delivery_ms.p50", {}),
+    ("CPU at a second node for an edit that nobody there reads, us", "nodes", "nodes_cpu_unread_us", {}),
     ("1,000 documents of 5 people: most edits a second", "documents", "documents_edits_per_s", {}),
     ("1,000 readers of one document: most deliveries a second", "readers", "readers_deliveries_per_s", {}),
-    ("12,000 people connect at once: until all can edit, s", "storm", "storm_s", {}),
-    ("memory for an idle connection, bytes", "idle", "idle_bytes", {}),
-    ("500,000 connections: 99 % of deliveries, ms", "hold", "hold_delivery_ms.p99", {}),
+    ("12,000 sockets at once, without TLS or logins: until all can edit, s", "storm", "storm_s", {}),
+    ("memory for an idle connection without TLS, bytes", "idle", "idle_bytes", {}),
+    ("500,000 connections without TLS, 520 edits a second in all: 99 % of deliveries, ms", "hold",
+     "hold_delivery_ms.p99", {}),
     ("a history of 260,000 edits: opening it in a page, ms", "compare", "first.ms", PAPER),
     ("a history of 260,000 edits: compressed, bytes", "compare", "encode.deflated_bytes", PAPER),
     ("ProseMirror with 1,000 paragraphs: a key, ms", "editors", "key.author_ms", PARAGRAPHS),
     ("ProseMirror with 1,000 paragraphs: opening, ms", "editors", "open_ms", PARAGRAPHS),
+    ("ProseMirror with 1,000 paragraphs: Enter, ms", "editors", "enter.author_ms", PARAGRAPHS),
+    ("ProseMirror with 1,000 paragraphs: pasting them all, ms", "editors", "paste", {"size": "1000"}),
 ]
-IN_README = ("steady", "nodes", "storm", "hold")
+IN_README = ("morning", "steady", "nodes", "hold", "editors")
+# The rows of the sizing table: (people, clusters, nodes in each).
+DEPLOYMENTS = [(2000, 1, 3), (12000, 1, 3), (50000, 1, 11), (500000, 10, 11)]
+KEYS_PER_PERSON = 5 / 20  # each second, in bench/morning
 CRDT = {"local.ms": "local, ms", "update.ms": "update, ms", "encode.ms": "encode, ms", "load.ms": "load, ms",
         "first.ms": "first load, ms", "encode.bytes": "bytes", "encode.deflated_bytes": "compressed",
         "memory.bytes": "memory, bytes"}
 RICH = {"key.author_ms": "a key, ms", "enter.author_ms": "Enter, ms", "mark.author_ms": "a mark, ms",
         "key.reader_ms": "a key at a reader, ms", "open_ms": "open, ms", "enter.bytes": "Enter, bytes",
         "mark.bytes": "a mark, bytes"}
+LONG = {"key": "a key", "enter": "Enter", "open": "open", "addRow": "add a row", "paste": "paste all"}
 
 results = {}  # by the name of the part
 used = set()  # the parts that the current block has read
@@ -172,13 +183,18 @@ def comparison(part, key, wanted):
     first = rows_of(part, **wanted)
     runs = [figures_of(matching(rows, wanted), key) for rows in [first, *results.get(part, {}).get("repeats", [])]]
     peer = best_peer(runs[0], key)
-    theirs, ours = ([float(run[name]) for run in runs if name in run] for name in (peer, "weft"))
+    theirs, ours = ([float(quantile(run[name])) for run in runs if name in run] for name in (peer, "weft"))
     return (BINDINGS if part == "editors" else NAMES).get(peer), theirs, ours
 
 
 def leads(theirs, ours, key):
     """Returns how many times better weft was in each run."""
     return [cost(their, key) / cost(our, key) for their, our in zip(theirs, ours)]
+
+
+def lead(theirs, ours, key):
+    """Returns how many times better weft's median is."""
+    return cost(median(theirs), key) / cost(median(ours), key)
 
 
 def spread(figures):
@@ -189,21 +205,61 @@ def spread(figures):
 # ---------------------------------------------------------------------------------------------------------- blocks
 
 
-def verdict(factors):
-    times = max(median(factors), 1 / median(factors))
-    if times < LEVEL or min(factors) < 1 < max(factors):
-        return "level"
-    return f"**{'ahead' if median(factors) > 1 else 'behind'}**, {show(times)} times"
+def verdict(factor):
+    times = max(factor, 1 / factor)
+    return "level" if times < LEVEL else f"**{'ahead' if factor > 1 else 'behind'}**, {show(times)} times"
+
+
+def judged(label, part, key, wanted):
+    peer, theirs, ours = comparison(part, key, wanted)
+    return [label, spread(ours) if ours else MISSING,
+            *([spread(theirs), peer, verdict(lead(theirs, ours, key))] if ours and peer else [""] * 3)]
+
+
+def judged_table(rows):
+    return table(["work", "weft", "best peer", "which is", "weft is"], rows, 5)
 
 
 def summary(parts=None):
-    rows = []
-    for label, part, key, wanted in SUMMARY:
-        if not parts or part in parts:
-            peer, theirs, ours = comparison(part, key, wanted)
-            rows.append([label, spread(ours) if ours else MISSING])
-            rows[-1] += [spread(theirs), peer, verdict(leads(theirs, ours, key))] if ours and peer else [""] * 3
-    return table(["work", "weft", "best peer", "which is", "weft is"], rows, 5)
+    return judged_table([judged(*row) for row in SUMMARY if not parts or row[1] in parts])
+
+
+def behind():
+    """Judges every figure that has a peer, and lists all in which weft is behind."""
+    def values(part, key):
+        return dict.fromkeys(row[key] for row in rows_of(part) if key in row)
+
+    figures = [row for row in SUMMARY if row[1] in ("morning", "slow_disk")]
+    figures += [(label, key.split("_")[0], key, {}) for key, label in NODE.items() if best_peer(served(key), key)]
+    figures += [(f"the trace {trace}: {label}", "compare", key, {"trace": trace})
+                for trace in values("compare", "trace") for key, label in CRDT.items()]
+    figures += [(f"ProseMirror, {shape}: {label}", "editors", key, {"shape": shape})
+                for shape in values("editors", "shape") for key, label in RICH.items()]
+    figures += [(f"ProseMirror, {int(size):,} paragraphs and a table: {label}, ms", "editors", key, {"size": size})
+                for size in values("editors", "size") for key, label in LONG.items()]
+    rows = [judged(*figure) for figure in figures]
+    ahead, level, losses = ([row for row in rows if word in row[-1]] for word in ("ahead", "level", "behind"))
+    used.clear()  # the other tables say where these figures come from
+    return (f"Of all figures that have a peer, weft is ahead in {len(ahead)}, level in {len(level)}, and behind in "
+            f"these {len(losses)}:\n\n{judged_table(losses)}")
+
+
+def morning_run(name):
+    return next(iter(rows_of("morning", run=name, server="weft")), None)
+
+
+def morning():
+    runs = {title: row for name, title in [("third", "one node"), ("kill", "three nodes, one is killed"),
+                                           ("everybody", "everybody at one node")] if (row := morning_run(name))}
+    lines = {"people": "people", "seconds": "who arrive within, s", "failed": "people who failed",
+             "ready_at_failure": "people who were in before the first failed",
+             "ready_ms": "from the first request until they can edit, ms", "key_ms": "until others have a key, ms",
+             "list_ms": "refreshing the list, ms", "reconnect_ms": "until they can edit at another node, ms",
+             "acked": "keys that were acked", "lost": "of those, lost", "cpu_ms": "CPU for each person, ms",
+             "memory_kb": "memory for each person, KB", "arriving_percent.main": "the main thread is busy, %",
+             "descriptors": "file descriptors in use", "descriptors_max": "of the machine's limit of"}
+    rows = [[label, *(get(row, key) for row in runs.values())] for key, label in lines.items()]
+    return table(["latencies: median / 99 %", *runs], [row for row in rows if row.count(None) < len(runs)])
 
 
 def node():
@@ -221,9 +277,25 @@ def readme():
 
 
 def sizing():
-    return table(["what", "costs"], [[label, show(served(key).get("weft"), MISSING)] for label, key in [
-        ("a connected person: memory, bytes", "idle_bytes"), ("a person who connects: CPU, us", "storm_cpu_us"),
-        ("an edit, for each of the four others in a document: CPU, us", "documents_cpu_us")]])
+    """Scales one node's morning. In a cluster, a node also applies the keys of the people at the other nodes."""
+    run, edit_us = morning_run("third"), served("nodes_cpu_unread_us").get("weft")
+    if not run or not edit_us:
+        return table([], [])
+
+    def needs(own, others):
+        scale, applying = own / run["people"], others * KEYS_PER_PERSON * edit_us / 1e4
+        busiest = {key: scale * max(run["arriving_percent"][key], run["working_percent"][key]) + applying
+                   for key in ("all", "main")}
+        return [own, own * run["memory_kb"] / 1e6, busiest["all"] / 100, f"{busiest['main']:.0f} %"]
+
+    rows = [[run["people"], "1", "measured", *needs(run["people"], 0)]]
+    for people, clusters, nodes in DEPLOYMENTS:
+        own = math.ceil(people / clusters / (nodes - 1))
+        rows.append([people, f"{clusters} clusters of {nodes}" if clusters > 1 else nodes, "computed",
+                     *needs(own, people / clusters - own)])
+    return (f"A person takes about {show(float(run['memory_kb']))} KB of a node's memory, with their documents.\n\n"
+            + table(["people at once", "nodes", "figures are", "people at a node", "its memory, GB", "its busy cores",
+                     "its main thread is busy"], rows, 3))
 
 
 def shards():
@@ -266,7 +338,8 @@ def compare():
     return "\n".join(table([trace, *CRDT.values()],
                            [[f"{LIBRARIES[row['peer']]} {row['version']}".strip(),
                              *(show(get(row, key), "-" if "stopped_after_s" in row else "") for key in CRDT)]
-                            for row in rows_of("compare", trace=trace)]) for trace in traces) or table([], [])
+                            for row in rows_of("compare", trace=trace) if any(get(row, key) for key in CRDT)])
+                     for trace in traces) or table([], [])
 
 
 def editors():
@@ -276,9 +349,8 @@ def editors():
 
 
 def bindings():
-    columns = {"key": "a key", "enter": "Enter", "open": "open", "addRow": "add a row", "paste": "paste all"}
-    return table(["ms", "paragraphs", *columns.values()],
-                 [[BINDINGS[row["peer"]], int(row["size"]), *(row[key] for key in columns)]
+    return table(["ms", "paragraphs", *LONG.values()],
+                 [[BINDINGS[row["peer"]], int(row["size"]), *(row[key] for key in LONG)]
                   for row in rows_of("editors") if "size" in row])
 
 
@@ -322,7 +394,8 @@ def search():
 
 
 BLOCKS = {block.__name__: block for block in [summary, node, readme, sizing, shards, model, gossip, scaling, compare,
-                                              editors, bindings, aging, core, worst, crowd, web, search]}
+                                              editors, bindings, aging, core, worst, crowd, web, search, morning,
+                                              behind]}
 
 # ----------------------------------------------------------------------------------------------------------- files
 
@@ -355,8 +428,8 @@ def plot():
         if not (factors := leads(theirs, ours, key)):
             continue
         y += 26
-        left, right = sorted([x_of(1), x_of(median(factors))])
-        color = "#0f766e" if median(factors) > 1 else "#c2410c"
+        left, right = sorted([x_of(1), x_of(lead(theirs, ours, key))])
+        color = "#0f766e" if lead(theirs, ours, key) > 1 else "#c2410c"
         lines += [f'<text x="10" y="{y}">{label.rpartition(", ")[0] if label.count(", ") else label}</text>',
                   f'<text x="970" y="{y}" text-anchor="end" fill="#64748b">{peer}</text>',
                   f'<rect x="{left}" y="{y - 12}" width="{max(right - left, 1)}" height="15" fill="{color}"/>',

@@ -15,11 +15,12 @@ const PEERS = ["weft", "diamond_types", "json_joy", "yjs", "ywasm", "loro", "aut
 const PACKAGES = { yjs: "yjs", ywasm: "ywasm", loro: "loro-crdt", automerge: "@automerge/automerge",
   json_joy: "json-joy", diamond_types: "diamond-types-node" };
 const DEFAULT_TRACES = ["automerge-paper", "rustcode", "friendsforever", "node_nodecc"];
+const WEFT = process.env.WEFT ?? fileURLToPath(new URL("../../build/weft", import.meta.url));
 const TASKS = ["local", "update", "encode", "load"];
 const USAGE = `usage: compare [options] [TRACE...]
 
 Measures weft and other libraries on the same editing traces. TRACE is a part of a trace's name in $WEFT_TRACES;
-without one: automerge-paper, rustcode, friendsforever, node_nodecc.
+without one: automerge-paper, rustcode, friendsforever, node_nodecc. Without $WEFT_TRACES, it makes one up.
   -o FORMAT      table (the default, Markdown), or ndjson: one object a library and trace
   -s SECONDS     for each task of each library, once at least; default 2
   -l SECONDS     limit of one library on one trace, after which its other tasks are left out; default 300
@@ -84,8 +85,7 @@ async function measure(peer, file) {
 
 // Measures the same trace with `weft bench core`, which names its figures differently.
 function measureNative(file) {
-  const program = process.env.WEFT ?? fileURLToPath(new URL("../../build/weft", import.meta.url));
-  const line = execFileSync(program, ["bench", "core", "-o", "ndjson", "--seconds", options.seconds, file],
+  const line = execFileSync(WEFT, ["bench", "core", "-o", "ndjson", "--seconds", options.seconds, file],
     { stdio: ["ignore", "pipe", "ignore"] }).toString();
   const figures = JSON.parse(line);
   const task = (name) => {
@@ -179,9 +179,18 @@ function compareMerges() {
   fs.writeFileSync(page, fs.readFileSync(page, "utf8").replace(/(^\|.*\n)+/m, () => rows));
 }
 
+function generateTrace() {
+  const folder = fs.mkdtempSync(`${os.tmpdir()}/weft-compare-`), file = `${folder}/made-up.json.gz`;
+  process.on("exit", () => fs.rmSync(folder, { recursive: true }));
+  process.stderr.write("compare: no traces in $WEFT_TRACES, so this uses a made-up one\n");
+  execFileSync(WEFT, ["trace", "generate", file]);
+  return file;
+}
+
 function filesOf(words) {
   try {
-    return find(words);
+    if (words.length > 0) return find(words);
+    return fs.existsSync(process.env.WEFT_TRACES ?? "") ? find(DEFAULT_TRACES) : [generateTrace()];
   } catch (error) {
     return fail(error.message);
   }
@@ -201,7 +210,7 @@ if (options.help) {
     if (options.output === "ndjson") console.log(JSON.stringify(result));
     else process.stderr.write(`${result.trace} ${result.peer}${result.failed ? `: ${result.failed}` : ""}\n`);
   };
-  for (const file of filesOf(positionals.length > 0 ? positionals : DEFAULT_TRACES)) {
+  for (const file of filesOf(positionals)) {
     measureNative(file).forEach(report);
     for (const peer of peers) report(await measure(peer, file));
   }

@@ -128,4 +128,18 @@ def advice():
                 shell(step)
 
 
-run(advice, haproxy, nginx, nginx_with_shards, metrics)
+def limits():
+    """the proxies and the systemd unit allow as many connections as the sizing table needs"""
+    def setting(name, key):
+        return int(re.search(rf"^ *{key}[ =](\d+)", read(name), re.MULTILINE)[1])
+
+    guide = read("../../../docs/deploy/README.md").replace(",", "")
+    people, at_node = map(int, re.findall(r"^\| (\d+) \| \d+ \| computed \| (\d+)", guide, re.MULTILINE)[-1])
+    for kind in ("", "-shards"):  # each person has a WebSocket, and a connection for the page
+        assert setting(f"haproxy{kind}.cfg", "maxconn") >= 2 * people
+        assert setting(f"nginx{kind}.conf", "worker_connections") >= 3 * people
+        assert setting(f"nginx{kind}.conf", "worker_rlimit_nofile") >= 3 * people
+    assert setting("../debian/weft.service", "LimitNOFILE") >= 2 * 3 * at_node
+
+
+run(limits, advice, haproxy, nginx, nginx_with_shards, metrics)
