@@ -300,6 +300,8 @@ static bool update_document(struct node *node, struct round *round, struct span 
     const struct document *document = documents_find(node, name);
     struct room *room = document && document->room && document->room->doc ? document->room : NULL;
     uint32_t stamp = find_stamp(node, name);
+    if (stamp && round->query && !is_needed(node, round, name, TURN_URGENT))
+        return false; // a query does no work for other people's documents
     enum turn turn = room && stamp ? find_turn(node, round, room, stamp) : TURN_URGENT;
     if (turn == TURN_LATER)
         return false;
@@ -398,6 +400,8 @@ static struct round run_round(struct node *node, uint64_t refresh_ms,
     }
     if (feed->log.count > 0)
         update_documents(node, &round);
+    if (query && feed->lag != SEARCH_CURRENT && round.lag == SEARCH_CURRENT)
+        round.lag = SEARCH_LACKS_EDITS; // it has not looked at all documents
     feed->late_count = round.late_count;
     feed->lag = feed->log.through < journal_synced(node) ? SEARCH_LACKS_NAMES : round.lag;
     if (round.put_count > 0)

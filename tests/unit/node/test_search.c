@@ -152,3 +152,18 @@ Test(search, typing_leaves_mentions_complete_and_new_tags_do_not_wait_for_it_to_
         type_as(rig, "ben write:*", 5); // a new colleague
     cr_assert_eq(indexed_characters / NOTE_CHARACTERS, 5);
 }
+
+Test(search, a_query_indexes_no_documents_of_other_people)
+{
+    const struct request_params words = {.endpoint = &endpoint_list_documents,
+                                         .search = rig_text("word")};
+    struct rig *rig = rig_start_guarded("a", NULL);
+    rig->search = &counter;
+    rig_restart(rig);
+    type_as(rig, MANAGER, 3);
+    indexed_characters = 0;
+    for (int second = 0; second < 5; second++)
+        type_as(rig, MANAGER, 3);
+    cr_assert(is_complete(rig, "ben read:note1", words));
+    cr_assert_eq(indexed_characters, strlen(text));
+}
