@@ -2,7 +2,7 @@
 // The document that a program holds: its API, events, transactions and undo. Replication stores it and syncs it.
 import { difference } from "./difference.js";
 import { Emitter, hold } from "./emitter.js";
-import { FIRST_EPOCH } from "./epochs.js";
+import { continues, FIRST_EPOCH } from "./epochs.js";
 import { History } from "./history/history.js";
 import { inTime } from "./storage/persistence.js";
 import { Ledger } from "./storage/ledger.js";
@@ -289,6 +289,14 @@ export class WeftDocument extends Emitter {
    */
   async copies() {
     return (await this.#savedCopies()).filter((copy) => !this.#replication.isErased(copy));
+  }
+
+  /**
+   * Whether the document was only renewed since a copy was made, so that it has the copy's saved text already.
+   * @param {Copy} copy
+   */
+  continues(copy) {
+    return copy.reason === "epoch" && continues(this.epoch, copy.epoch);
   }
 
   async #savedCopies() {

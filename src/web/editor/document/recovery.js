@@ -9,7 +9,6 @@ import { notice, removeNotice } from "../shell/notices.js";
 import { personOf } from "./people.js";
 import { moment, plural } from "../shell/words.js";
 import { isUnwritten } from "./kinds.js";
-import { isRenewed } from "./restore_copy.js";
 import { updateMemory } from "./memory.js";
 
 /** @import { Copy, WeftDocument } from "../../client/index.js" */
@@ -84,7 +83,7 @@ export class Recovery {
       check(synced);
       return;
     }
-    if (text.length === 0 && recovery.text !== "" && !presence.state?.deletes && !isRenewed(this.doc, recovery))
+    if (text.length === 0 && recovery.text !== "" && !presence.state?.deletes && !this.doc.continues(recovery))
       this.showDeleted(recovery);
   }
 
@@ -113,7 +112,7 @@ export class Recovery {
     if (!isNew()) return;
     const copies = doc.persisted ? await doc.copies().catch(() => []) : [];
     const copy = copies.filter(({ reason }) => reason !== "refused").at(-1);
-    if (copy?.text && !isRenewed(doc, copy) && isNew()) this.onEpoch(copy);
+    if (copy?.text && !doc.continues(copy) && isNew()) this.onEpoch(copy);
   }
 
   // The document was deleted, and nobody has written in it since.
@@ -156,7 +155,7 @@ export class Recovery {
       text.length === 0
         ? `This server doesn't have “${name}”.`
         : `This server has a different document named “${name}”.`;
-    const ended = isRenewed(this.doc, recovery)
+    const ended = this.doc.continues(recovery)
       ? "Your latest edits couldn't be merged, because this document's history was cleared."
       : "This document was deleted or replaced.";
     const what = recovery.reason === "cluster" ? missing : ended;
@@ -191,7 +190,7 @@ export class Recovery {
           button("Restore", () => {
             hide($("copies_card"), { elsewhere: true });
             if (doc.text.toString().includes(copy.text)) notice("there", "This text is already in the document.");
-            else if (isRenewed(doc, copy))
+            else if (doc.continues(copy))
               notice(
                 "there",
                 "This is an earlier state of the document, so only missing text is added. Download it to see the rest.",

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Restores a recovery copy from this device. A node restores the original operations, with authors and history, and
 // only once however many people ask. Without a node, the text is inserted as a new edit.
-import { continues } from "../../client/epochs.js";
 import { kindOf } from "./kinds.js";
 
 /** @import { Copy, WeftDocument } from "../../client/index.js" */
@@ -83,12 +82,6 @@ function append(doc, copy) {
   else doc.rich.replace({ type: "doc", content: [...doc.rich.toJSON().content, ...json.content] });
 }
 
-/**
- * Whether the document has gone on with a copy's text, without its history.
- * @type {(doc: WeftDocument, copy: Copy) => boolean}
- */
-export const isRenewed = (doc, copy) => copy.reason === "epoch" && continues(doc.epoch, copy.epoch);
-
 // A renewed document has most of the copy already. This adds the rest at the end, and returns where it starts.
 function appendMissing(doc, copy) {
   const present = doc.text.toString();
@@ -115,7 +108,7 @@ function appendMissing(doc, copy) {
 export async function restoreCopy(doc, copy) {
   const place = () => doc.text.toString().indexOf(copy.text);
   if (place() >= 0) return place();
-  if (isRenewed(doc, copy)) return appendMissing(doc, copy);
+  if (doc.continues(copy)) return appendMissing(doc, copy);
   const isThere = () => doc.destroyed || place() >= 0;
   // The text may arrive before the answer. Don't wait then, or the caret would jump after the user has resumed typing.
   const requested = doc.status === "connected" && requestRestore(doc, copy);
