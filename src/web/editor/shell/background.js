@@ -63,7 +63,8 @@ async function send(name, user) {
       .catch((error) => (isRefusal(error) ? { right: "none" } : {}));
     if (!["comment", "write", "manage"].includes(right)) return right !== undefined;
   }
-  return sync(name, user);
+  await sync(name, user);
+  return (await readUnsent()).some((each) => each.name === name); // a node or the storage has refused
 }
 
 async function keep(name, stamp) {
