@@ -4,13 +4,12 @@ import { inflateSync } from "node:zlib";
 import { randomName } from "../../src/web/editor/shell/titles.js";
 import { BROWSER, withInputMethod } from "./support/browser.mjs";
 import { until } from "./support/cluster.mjs";
-import { diagnostic, expect } from "./support/tap.mjs";
+import { expect } from "./support/tap.mjs";
 import {
   becomes, colleague, inspect, IS_PHONE, leave, node, openFromBar, PHONE, request, runWithTeam, setOffline, visit, weft,
 } from "./support/team.mjs";
 
 const TEXT = "#paper .text[contenteditable=true]";
-const PAGE_BYTES_MAX = 330 * 1024; // with Brotli, until a rich document can be edited
 const SAMPLE = `From March, members book rooms **online** instead of on the paper list. In \
 [the survey](https://example.org/survey), two out of three asked for this.
 
@@ -567,13 +566,12 @@ async function readingWritesNothingAndNoLineMoves() {
   expect(await tag() === before, "reading has changed the document");
 }
 
-async function thePageIsSmallAndLoadsOneEditor() {
+async function thePageLoadsOneEditor() {
   const page = await write(await create(SAMPLE), "Anna", { serviceWorkers: "block" });
-  const files = await page.evaluate(() => performance.getEntries().filter(({ encodedBodySize }) => encodedBodySize > 0)
-    .map(({ name, encodedBodySize }) => [name, encodedBodySize]));
-  const size = files.reduce((sum, [, each]) => sum + each, 0);
-  expect(size <= PAGE_BYTES_MAX && !/plain-|markdown-/.test(files), `${size} bytes:\n${files.join("\n")}`);
-  diagnostic(`${size} bytes`);
+  // Later, fetch() puts the other parts into the cache.
+  const files = await page.evaluate(() => performance.getEntriesByType("resource")
+    .filter(({ initiatorType }) => initiatorType !== "fetch").map(({ name }) => name).join("\n"));
+  expect(/\/editor-/.test(files) && !/plain-|markdown-/.test(files), files);
   await leave(page);
 }
 
@@ -608,6 +606,6 @@ await runWithTeam([
   everyViewIsAccessible,
   allHeadingsAreInTheOutlineAndTheAccessibilityTree,
   readingWritesNothingAndNoLineMoves,
-  thePageIsSmallAndLoadsOneEditor,
+  thePageLoadsOneEditor,
   codeCanBeCopied,
 ]);

@@ -518,6 +518,7 @@ def examples_of_the_specification():
                     or re.search(r'href="(?!https?:|mailto:)[^"/?#]*:', html, re.I)):
                 continue
             compared += 1
+            html = html.replace('href="#', 'href="#user-content-')  # like the ids that they lead to
             put(node, name + "-copy", MARKDOWN, written)
             if Marked(ours).content != Marked(html).content:
                 wrong.append((markdown, ours))
