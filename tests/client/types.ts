@@ -6,7 +6,7 @@ import {
   type Meta, type Moment, type Options, type Other, type Pending, type PresenceState, type Row, type Selection,
   type Status, type Storage, type Text, type Version, type WeftDocument,
   type Comments, type Data, type Json, type JsonArray, type JsonObject, type Reply, type Rich, type RichNode,
-  type Author, type Thread, type Token,
+  type Author, type Conflict, type Thread, type Token,
 } from "weft-client";
 
 export async function review(document: WeftDocument): Promise<JsonArray> {
@@ -94,4 +94,9 @@ export async function main(title: HTMLElement): Promise<string[]> {
   if (await forget("17") > 0) document.refused.forEach(keep);
   const others: Other[] = document.presence.others;
   return [...others.map(({ name }) => name ?? "?"), ...versions.versions.map(({ author }) => author)];
+}
+
+export function watchConflicts(document: WeftDocument, show: (at: number, ours: string, moved: boolean) => void) {
+  const showOne = ({ ranges, ours, theirs }: Conflict) => show(ranges[0].index, ours.text, theirs.moved);
+  return document.on("conflict", ({ conflicts }) => conflicts.forEach(showOne));
 }

@@ -120,7 +120,7 @@ def the_node_serves_the_page_and_all_its_assets():
         loads = re.findall(r"""<(?:link|script)[^>]*(?:src|href)="([^"]*)\"""", page)
         expect(len(loads) >= 2 and not any(load.startswith("/") for load in loads), f"not all relative: {loads}")
         for load in [*loads, "sw.js"]:
-            expect(cluster[0].get("/" + load).status == 200, load)
+            expect(cluster[0].get("/" + load.removeprefix("./")).status == 200, load)
         modules = set(re.findall(r'"\.(/editor/[\w-]+\.js)"', page))  # their names contain a hash
         pinned = set(re.findall(r'"\.(/[\w.]+\?v=\w+)"', page))
         expect(len(modules) >= 2 and pinned, (modules, pinned))

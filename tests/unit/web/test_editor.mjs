@@ -159,7 +159,7 @@ async function restoreInto(text, answer) {
   let changed = () => {};
   const insert = (at, more) => (text = text.slice(0, at) + more + text.slice(at)) && changed();
   const doc = { name: "notes", status: "connected", synced: true, http: () => "http://node/v1/docs/notes",
-    undo: { stop() {} }, rich: { isRich: false },
+    undo: { stop() {} }, rich: { isRich: false }, continues: () => false,
     on: (_, listener) => (changed = listener) && (() => (changed = () => {})),
     text: { insert, toString: () => text, get length() { return text.length; } } };
   const copy = { epoch: new Uint8Array(24), delta: new Uint8Array(1), text: "All of it" }, { fetch } = globalThis;
