@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """The files of src/packages with real proxies in front of three nodes, and with the metrics of a real node."""
+import http.client
 import json
 import os
 import pathlib
@@ -45,6 +46,26 @@ def haproxy():
 def nginx():
     """nobody loses an edit behind nginx when nodes are restarted or die"""
     behind(proxies.nginx, "nginx.conf")
+
+
+def reused_connections():
+    """a WebSocket opens at the first try behind a proxy that reuses its connections to the nodes"""
+    with Cluster(1, ["--insecure", "--public-url", "https://docs.example.org"]) as cluster:
+        node = cluster.start()[0]
+        proxy = proxies.nginx(cluster.folder, node.address.rsplit(".", 1)[0] + ".250", "nginx.conf", [node.listen] * 3)
+        config = pathlib.Path(proxy.command[-1])
+        text = proxies.changed(config.read_text("utf-8"), (r"(upstream \w+ \{[^}]*)", r"\1keepalive 8;"))
+        config.write_text(text, "utf-8")
+        upgrade = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
+                   "Sec-WebSocket-Protocol": "weft.v1", "Sec-WebSocket-Key": "A" * 22 + "=="}
+        with proxy:
+            connection = http.client.HTTPSConnection(proxy.address, proxies.PORT, context=proxy.tls, timeout=60)
+            for path, headers, status in (("/v1/docs", {}, 200), ("/", upgrade, 101)):
+                connection.request("GET", path, headers={"Host": "docs.example.org", **headers})
+                response = connection.getresponse()
+                assert response.status == status, response.read()
+                response.read()
+            connection.close()
 
 
 def nginx_with_shards():
@@ -142,4 +163,4 @@ def limits():
     assert setting("../debian/weft.service", "LimitNOFILE") >= 2 * 3 * at_node
 
 
-run(limits, advice, haproxy, nginx, nginx_with_shards, metrics)
+run(limits, advice, haproxy, nginx, reused_connections, nginx_with_shards, metrics)

@@ -50,6 +50,7 @@ struct http_connection {
     bool feeding;     // http_feed() is running and will continue by itself
     bool stopped;     // reading is stopped
     bool responded;   // the head of a response was written
+    bool is_reused;   // it has had a request
     bool keep_alive;  // after this answer
     bool bodiless;    // answers HEAD
     bool chunked;     // the stream is sent in chunks

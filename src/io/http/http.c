@@ -372,6 +372,13 @@ static void begin(struct http_connection *connection)
 {
     struct http *http = connection->http;
     const struct http_head *head = &connection->head;
+    // Only a new connection can become a WebSocket (io/clients/front.c). A proxy that reuses its
+    // connections retries when one is closed, but it would pass an error on to the browser.
+    if (head->websocket && connection->is_reused) {
+        http_close(connection);
+        return;
+    }
+    connection->is_reused = true;
     http->counts.requests++;
     change_owner(connection);
     connection->keep_alive = head->keep_alive && !http->draining;
