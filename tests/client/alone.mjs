@@ -301,8 +301,10 @@ const shapingBlocks = () => rounds(IN_BLOCKS);
 const editingTables = () => rounds(WITH_TABLES);
 const suggesting = () => rounds(SUGGESTING);
 const takingTurnsAndReloading = () => rounds(IN_TURNS);
+const suggestingPastedCode = () => rounds(SUGGESTING, 5107, 1);
+const suggestingADraggedBlock = () => rounds(SUGGESTING, 5216, 1);
 
-await run([writingProse, shapingBlocks, editingTables, suggesting, takingTurnsAndReloading],
-  { eachMs: ROUNDS * 60000 });
+await run([writingProse, shapingBlocks, editingTables, suggesting, takingTurnsAndReloading, suggestingPastedCode,
+  suggestingADraggedBlock], { eachMs: ROUNDS * 60000 });
 await cluster.stop();
 process.exit(); // the page's notices have timers

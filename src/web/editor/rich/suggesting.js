@@ -107,7 +107,8 @@ const handlers = {
     const target = view.posAtCoords({ left: event.clientX, top: event.clientY });
     const place = target && textRange(tr.doc, target.pos, target.pos);
     if (!place || lines.flat().length === 0 || (moved && hasSeveralCells(view))) return refuse();
-    if (moved) suggest(tr, selection.from, selection.to, [], fresh());
+    const source = moved ? textRange(tr.doc, selection.from, selection.to) : null;
+    if (source) suggest(tr, source.from, source.to, [], fresh());
     const pos = tr.mapping.map(place.from);
     const end = suggest(tr, pos, pos, lines, fresh());
     view.dispatch(tr.setSelection(TextSelection.create(tr.doc, end)).setMeta(ALLOWED, true));

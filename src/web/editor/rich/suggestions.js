@@ -162,7 +162,13 @@ export function linesOf({ content }) {
   content.descendants((node) => {
     if (node.isTextblock || (node.isInline && lines.length === 0)) lines.push([]);
     const isDeleted = node.marks.some(({ type }) => type.name === "deletion");
-    if ((node.isText || node.type.name === "hardBreak") && !isDeleted) lines.at(-1).push(node);
+    if (isDeleted) return;
+    if (node.type.name === "hardBreak") lines.at(-1).push(node);
+    // The text of a code block has line breaks of its own.
+    node.text?.split("\n").forEach((text, index) => {
+      if (index > 0) lines.push([]);
+      if (text !== "") lines.at(-1).push(node.type.schema.text(text, node.marks));
+    });
   });
   return lines;
 }
