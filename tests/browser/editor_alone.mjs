@@ -98,4 +98,18 @@ async function keysDoTheSameWithAndWithoutWeft() {
   await leave(...pages);
 }
 
-await runWithTeam([keysDoTheSameWithAndWithoutWeft], { eachMs: ROUNDS * 240000 });
+async function aColleaguesCaretDoesNotStopTheEndKey() {
+  await create("caret", PROSE);
+  const [ada, ben] = await Promise.all(["Ada", "Ben"].map((name) => colleague(name, "write", "caret").then(ready)));
+  for (const page of [ben, ada]) {
+    await page.click(`${TEXT} p`);
+    await page.keyboard.press("Control+Home");
+  }
+  await ada.waitForFunction((text) => document.querySelector(`${text} p`).firstChild.className, TEXT);
+  await ada.keyboard.press("End");
+  await ada.keyboard.type("!");
+  await becomes(() => ada.$eval(TEXT, ({ editor }) => editor.state.doc.firstChild.textContent), "Call the bank.!");
+  await leave(ada, ben);
+}
+
+await runWithTeam([keysDoTheSameWithAndWithoutWeft, aColleaguesCaretDoesNotStopTheEndKey], { eachMs: ROUNDS * 240000 });

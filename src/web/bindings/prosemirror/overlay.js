@@ -128,17 +128,20 @@ export class Overlay {
     }
     return people.flatMap((person) => {
       const { id, color, anchor, head } = person;
+      const { nodeBefore, nodeAfter } = this.#binding.view.state.doc.resolve(head);
+      // In Chromium, End does nothing at the start of a line that begins with a widget without text.
+      const filler = !nodeBefore && nodeAfter ? "\u2060" : "";
       const place = () => {
         const element = document.createElement("span");
         element.className = "weft-place";
         element.setAttribute("aria-hidden", "true");
         if (!this.#carets.has(id)) this.#carets.set(id, new Caret());
         this.#carets.get(id).show(person);
-        element.append(this.#carets.get(id).element);
+        element.append(filler, this.#carets.get(id).element);
         return element;
       };
       this.#carets.get(id)?.show(person);
-      const caret = Decoration.widget(head, place, { key: `weft ${id}`, side: 1, ignoreSelection: true });
+      const caret = Decoration.widget(head, place, { key: `weft ${id}${filler}`, side: 1, ignoreSelection: true });
       return anchor === head
         ? [caret]
         : [
