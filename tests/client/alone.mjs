@@ -303,8 +303,9 @@ const suggesting = () => rounds(SUGGESTING);
 const takingTurnsAndReloading = () => rounds(IN_TURNS);
 const suggestingPastedCode = () => rounds(SUGGESTING, 5107, 1);
 const suggestingADraggedBlock = () => rounds(SUGGESTING, 5216, 1);
+const pastingCodeBehindAMark = () => rounds(IN_TURNS, 5074, 1);
 
 await run([writingProse, shapingBlocks, editingTables, suggesting, takingTurnsAndReloading, suggestingPastedCode,
-  suggestingADraggedBlock], { eachMs: ROUNDS * 60000 });
+  suggestingADraggedBlock, pastingCodeBehindAMark], { eachMs: ROUNDS * 60000 });
 await cluster.stop();
 process.exit(); // the page's notices have timers

@@ -346,7 +346,7 @@ export class Binding {
         if (adopt(this.#currentShadow(), doc)) return;
         ({ mapping } = patch(new Transform(this.#currentShadow().node), doc));
       }
-      notes.edit(() => write(notes, this.#currentShadow(), doc, mapping));
+      write(notes, this.#currentShadow(), doc, mapping);
     });
   }
 

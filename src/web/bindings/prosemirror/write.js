@@ -70,6 +70,17 @@ export function writeText(notes, shadow, step) {
  * @param {Mapping} mapping of the steps between them
  */
 export function write(notes, shadow, doc, mapping) {
+  let written = { spans: /** @type {unknown[]} */ ([]), isKey: false };
+  try {
+    notes.edit(() => (written = writeContent(notes, shadow, doc, mapping)));
+  } finally {
+    // How far the stored marks reach depends on the lines, so their notes come first. One may have been refused.
+    notes.edit(() => writeMarks(notes, doc.type.schema, written.spans, written.isKey));
+  }
+}
+
+// Writes everything but the marks, and returns what writeMarks() needs.
+function writeContent(notes, shadow, doc, mapping) {
   const { root, olds, boxes } = pair(notes, shadow, doc, mapping);
   const writer = new Writer(notes, shadow);
   writer.prepare(root);
@@ -83,7 +94,7 @@ export function write(notes, shadow, doc, mapping) {
   } of boxes)
     if (source?.values.$shape === "table" && !writer.used.has(source.id)) hideTable(notes, source.id);
   if (!doc.sameMarkup(shadow.node)) notes.set("root", attrChanges(notes.values("root"), doc, shadow.node));
-  writeMarks(notes, doc.type.schema, writer.spans(), writer.inserted === 1);
+  return { spans: writer.spans(), isKey: writer.inserted === 1 };
 }
 
 // The attributes to store. Defaults are stored too, because nodes have no schema, but null is not unless it has to be.
