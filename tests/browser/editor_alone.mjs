@@ -95,6 +95,8 @@ async function keysDoTheSameWithAndWithoutWeft() {
       .catch(({ message }) => failures.push(`seed ${seed}: ${JSON.stringify(steps)}\n${message}`));
   }
   assert(failures.length === 0, failures.join("\n"));
+  // Tiptap's commands throw in odd places, with or without weft.
+  assert.deepEqual(...pages.map(({ errors }) => errors.splice(0).map((stack) => stack.split("\n")[0])));
   await leave(...pages);
 }
 
