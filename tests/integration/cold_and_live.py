@@ -122,6 +122,9 @@ def every_command_reads_every_source():
         for title in ("Zürich", "Genève"):  # the second is in the journal while the snapshot has the first
             set_data("plan", title=title)
             wait_until(lambda word=title: b"plan" in weft("search", node.url, word, check=False).stdout, 20, title)
+            # After a kill, the node brings its lists up to date in the background.
+            wait_until(lambda: all(b"trashed" in weft(*words, "-o", "json", check=False).stdout
+                                   for words in (("ls", node.url), ("search", node.url, "discarded"))), 20, "the trash")
             network = ask(node.url)
             if title.encode() not in network["ls {}"] or b"trashed" not in network["ls {} -o json"]:
                 raise Failed(f"the list: {network['ls {} -o json']}")
