@@ -88,6 +88,7 @@ const handlers = {
   handleKeyDown(view, { key, shiftKey, ctrlKey, metaKey }) {
     if (key === "Backspace" || key === "Delete") return erase(view, key === "Delete" ? 1 : -1);
     if (key !== "Enter" || ctrlKey || metaKey) return false;
+    if (shiftKey && view.state.selection.$head.parent.type.spec.code) return refuse(); // it would leave the block
     return replaceSelection(view, shiftKey ? [[view.state.schema.nodes.hardBreak.create()]] : [[], []]);
   },
 
