@@ -54,8 +54,8 @@ WEFT_API void weft_undo_destroy(struct weft_undo *undo);
 WEFT_API struct weft_undo_steps weft_undo_steps(const struct weft_undo *undo);
 
 /// Records the agent's latest edit. Call it after each one. The edit joins the previous step if it
-/// continues at the same place without a pause. Steps that were undone can then no longer be
-/// redone. Does nothing if the agent has made no new operations.
+/// has the same time, or continues at the same place without a pause. Steps that were undone can
+/// then no longer be redone. Does nothing if the agent has made no new operations.
 /// @param now_ms The time of any clock that never goes back.
 /// @return WEFT_OK or WEFT_NO_MEMORY. Cost: O(log n).
 WEFT_API WEFT_MUST_USE enum weft_status weft_undo_note(struct weft_undo *undo,

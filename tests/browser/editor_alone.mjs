@@ -114,4 +114,22 @@ async function aColleaguesCaretDoesNotStopTheEndKey() {
   await leave(ada, ben);
 }
 
-await runWithTeam([keysDoTheSameWithAndWithoutWeft, aColleaguesCaretDoesNotStopTheEndKey], { eachMs: ROUNDS * 240000 });
+// Here, Tiptap's Backspace first lifts the item out of its list, and then joins it with the task above.
+async function oneKeyIsOneStepOfUndo() {
+  await create("steps", "- [ ] wash\n\n1. dry\n2. fold\n");
+  const ada = await colleague("Ada", "write", "steps").then(ready);
+  await open(ada, "steps");
+  const start = await docOf(ada);
+  await ada.evaluate(() => {
+    globalThis.edits = 0;
+    editor.on("update", () => edits++);
+  });
+  await press(ada, { key: "Backspace", range: { from: 13, to: 13 } });
+  assert.equal(await ada.evaluate(() => edits), 2);
+  await ada.keyboard.press("Control+z");
+  assert.equal(await docOf(ada), start);
+  await leave(ada);
+}
+
+await runWithTeam([keysDoTheSameWithAndWithoutWeft, aColleaguesCaretDoesNotStopTheEndKey, oneKeyIsOneStepOfUndo],
+  { eachMs: ROUNDS * 240000 });

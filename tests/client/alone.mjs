@@ -304,8 +304,11 @@ const takingTurnsAndReloading = () => rounds(IN_TURNS);
 const suggestingPastedCode = () => rounds(SUGGESTING, 5107, 1);
 const suggestingADraggedBlock = () => rounds(SUGGESTING, 5216, 1);
 const pastingCodeBehindAMark = () => rounds(IN_TURNS, 5074, 1);
+const undoingAKeyThatMadeTwoEdits = () => rounds(IN_BLOCKS, 30177, 1);
+const leavingCodeWhileSuggesting = () => rounds(SUGGESTING, 30289, 1);
 
 await run([writingProse, shapingBlocks, editingTables, suggesting, takingTurnsAndReloading, suggestingPastedCode,
-  suggestingADraggedBlock, pastingCodeBehindAMark], { eachMs: ROUNDS * 60000 });
+  suggestingADraggedBlock, pastingCodeBehindAMark, undoingAKeyThatMadeTwoEdits, leavingCodeWhileSuggesting],
+{ eachMs: ROUNDS * 60000 });
 await cluster.stop();
 process.exit(); // the page's notices have timers

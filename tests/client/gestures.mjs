@@ -42,8 +42,9 @@ function resolve(doc, pos) {
 function selectionOf(doc, kind, anchor, head = anchor) {
   if (kind === "all") return new AllSelection(doc);
   const [$anchor, $head] = [anchor, head].map((pos) => resolve(doc, pos));
-  if (kind === "node" && $anchor.nodeAfter && NodeSelection.isSelectable($anchor.nodeAfter))
-    return new NodeSelection($anchor);
+  const node = kind === "node" && $anchor.nodeAfter;
+  const isCoveredRow = node?.type?.name === "tableRow" && node.childCount === 0; // there is nothing to click on
+  if (node && NodeSelection.isSelectable(node) && !isCoveredRow) return new NodeSelection($anchor);
   const [$first, $last] = [$anchor, $head].map(cellAround);
   const hasCells = $first && $last && inSameTable($first, $last) && (kind === "cells" || $first.pos !== $last.pos);
   return hasCells ? new CellSelection($first, $last) : TextSelection.between($anchor, $head);

@@ -20,6 +20,7 @@ struct weft_undo {
     uint64_t noted;        // operations before this seq are in `steps`
     bool open;             // the last step may still grow
     uint64_t time_ms;      // of the last edit
+    bool has_anchor;       // it has changed the text
     struct weft_id anchor; // the element where it ended
 };
 
@@ -117,6 +118,15 @@ static bool is_near(const struct weft_undo *undo, const struct weft_doc *doc, st
     return start == before + visible || (!visible && end + last_visible == before);
 }
 
+static bool continues_step(const struct weft_undo *undo, const struct weft_doc *doc,
+                           const struct extent *extent, uint64_t now_ms)
+{
+    if (!undo->open || now_ms - undo->time_ms > undo->pause_ms)
+        return false;
+    return now_ms == undo->time_ms ||
+           (undo->has_anchor && extent->text && is_near(undo, doc, extent->first, extent->last));
+}
+
 static struct weft_undo_step *step_at(const struct weft_undo *undo, size_t index)
 {
     return (struct weft_undo_step *)(void *)undo->steps.data + index;
@@ -150,10 +160,7 @@ enum weft_status weft_undo_note(struct weft_undo *undo, const struct weft_doc *d
         undo->noted = step.end;
         return WEFT_OK;
     }
-    bool on = undo->open && extent.text && undo->done > 0 &&
-              now_ms - undo->time_ms <= undo->pause_ms &&
-              is_near(undo, doc, extent.first, extent.last);
-    if (!on) {
+    if (!continues_step(undo, doc, &extent, now_ms)) {
         enum weft_status status = weft_buffer_reserve(&undo->steps, sizeof(step));
         if (status != WEFT_OK)
             return status;
@@ -164,7 +171,8 @@ enum weft_status weft_undo_note(struct weft_undo *undo, const struct weft_doc *d
     if (undo->done > undo->steps_max)
         forget_step(undo, 0);
     undo->noted = step.end;
-    undo->open = extent.text;
+    undo->open = true;
+    undo->has_anchor = extent.text;
     undo->time_ms = now_ms;
     undo->anchor = extent.last;
     return WEFT_OK;
@@ -212,6 +220,7 @@ enum weft_status weft_undo_undo(struct weft_buffer *delta_out, struct weft_undo 
 enum weft_status weft_undo_redo(struct weft_buffer *delta_out, struct weft_undo *undo,
                                 struct weft_doc *doc)
 {
+    undo->open = false;
     enum weft_status status = weft_undo_note(undo, doc, undo->time_ms);
     return status != WEFT_OK ? status : invert_step(delta_out, undo, doc, true);
 }

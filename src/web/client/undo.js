@@ -10,6 +10,9 @@ export class UndoManager extends Unwrapped {
   #step;
   #notify;
   #ahead = 0;
+  #time = 0;
+  /** @type {Event | null} the key that made the last edit */
+  #key = null;
   #can = { undo: false, redo: false };
   /** @internal */
   ignoring = false;
@@ -47,6 +50,7 @@ export class UndoManager extends Unwrapped {
   /** Makes the next edit start a new step, however soon it comes. */
   stop() {
     this.#ahead += APART_MS;
+    this.#key = null;
   }
 
   /**
@@ -68,11 +72,15 @@ export class UndoManager extends Unwrapped {
   }
 
   /**
-   * Milliseconds for grouping.
+   * Returns the time of an edit, in milliseconds. Edits with the same time are one step, so only those of one key get
+   * it: in a list, Tiptap's Backspace makes two.
    * @internal
    */
   clock() {
-    return Math.floor(performance.now()) + this.#ahead;
+    const key = globalThis.event?.type === "keydown" ? globalThis.event : null;
+    if (key === null || key !== this.#key) this.#time = Math.floor(performance.now()) + ++this.#ahead;
+    this.#key = key;
+    return this.#time;
   }
 
   /**

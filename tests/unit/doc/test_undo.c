@@ -93,6 +93,18 @@ static void undo_to(struct editor *editor, bool redo, const char *expected)
     weft_buffer_finish(&delta);
 }
 
+Test(undo, edits_with_the_same_time_are_one_step)
+{
+    struct editor a = editor_make(1);
+    insert(&a, 0, "one", 0);
+    insert(&a, 3, ")", 1000);
+    insert(&a, 0, "(", 1000);
+    undo_to(&a, false, "one");
+    insert(&a, 0, ">", 1000);
+    undo_to(&a, false, "one");
+    editor_finish(&a);
+}
+
 Test(undo, a_pause_or_a_change_of_position_ends_a_step)
 {
     struct editor a = editor_make(1);
