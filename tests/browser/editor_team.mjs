@@ -344,14 +344,16 @@ async function theCaretBeginsAtTheTopAndEnterRestylesOnlyItsSurroundings() {
   await page.$eval(TEXT, ({ editor }) => editor.view.focus());
   await page.keyboard.type("x");
   await page.waitForSelector(`${TEXT} > hr + p:text-is('xA rule.')`);
-  if (BROWSER === "chromium") {
+  for (const width of BROWSER === "chromium" ? [1280, 390] : []) {
     const browser = page.context().browser();
+    await page.setViewportSize({ width, height: 800 });
+    await page.evaluate(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))));
     await browser.startTracing(page, { categories: ["devtools.timeline"] });
     await page.keyboard.press("Enter");
     await page.evaluate(() => document.body.offsetHeight);
     const { traceEvents } = JSON.parse(await browser.stopTracing());
     const counts = traceEvents.flatMap(({ args }) => args?.elementCount ?? []);
-    expect(counts.length > 0 && Math.max(...counts) < 150, `elements that were restyled: ${counts}`);
+    expect(counts.length > 0 && Math.max(...counts) < 150, `elements that were restyled at ${width} px: ${counts}`);
   }
   await leave(page);
 }
