@@ -338,6 +338,17 @@ async function linksToDocumentsOpenInTheSameTabAndShareOffersTheAddress() {
   await leave(page, viewer);
 }
 
+async function aViewerKeepsTheTitleWhenTheEditorLoadsLate() {
+  await create("Notice", "Closed today.\n");
+  const page = await visit("about:blank"), text = page.waitForSelector("#paper .ProseMirror p");
+  await page.route(/\/plain[^/]*\.js/, (route) => text.then(() => route.continue()));
+  await page.goto(`${node.origin}/?doc=Notice#k=${weft("link", "*", "view").split("#k=")[1]}`, { waitUntil: "commit" });
+  await text;
+  await page.waitForSelector(".cm-editor", { state: "attached" });
+  expect(await page.isVisible("#headline"), "the title is gone");
+  await leave(page);
+}
+
 async function theCaretBeginsAtTheTopAndEnterRestylesOnlyItsSurroundings() {
   await create("Rules", `***\n\n${"A rule.\n\n".repeat(300)}`);
   const page = await open("Ada", "Rules");
@@ -363,5 +374,6 @@ await runWithTeam([aMentionAndItsReplyAppearUnderForMe, editingACommentChangesWh
   aReloadKeepsTheModeTheDraftsAndThePlace, anInputMethodReplacesASelectionWhileSuggesting,
   slashKnowsCommonNamesAndOnlyCodeLoadsGrammars, tablesFitTheirContentAlsoInPrint,
   findHasOptionsAndDrawsOnlyWhatIsNearTheScreen, linksToDocumentsOpenInTheSameTabAndShareOffersTheAddress,
-  theCaretBeginsAtTheTopAndEnterRestylesOnlyItsSurroundings],
+  theCaretBeginsAtTheTopAndEnterRestylesOnlyItsSurroundings,
+  aViewerKeepsTheTitleWhenTheEditorLoadsLate],
 { nodes: 2 });

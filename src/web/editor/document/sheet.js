@@ -216,7 +216,6 @@ export class Sheet {
     this.editor?.destroy();
     const editor = (this.editor = new Editor(this));
     editor.dom.addEventListener("click", () => this.promptForName());
-    $("sheet").dataset.kind = kind;
     this.updateAccess();
     if (writes) editor.focus();
     await null; // the rich editor fills itself in a microtask
@@ -311,6 +310,7 @@ export class Sheet {
       this.showPast(false);
     }
     if (editor !== null) Object.assign(editor, { hidden: shut || this.past !== null, locked: this.locked });
+    if (editor !== null && !this.viewer?.reader) $("sheet").dataset.kind = editor.kind; // a viewer's replica is empty
     const isViewer = shut || (this.expectsView && isEmpty); // even before the node says so
     showAccess(isViewer ? "view" : access, shut && views === false, this.heading.trashed);
     this.heading.update(shut);
