@@ -668,6 +668,31 @@ def one_branch():
         sync(node, folder)
 
 
+def set_back_by_git():
+    """an older text that git puts back undoes nobody else's edits, unless a person saves it"""
+    with node_and_folder() as (node, folder):
+        def git_writes(text):
+            write(folder, {"a": text, ".git/HEAD": "ref: refs/heads/main\n", ".git/index": "index"})
+
+        for text in ("one\n", "one\nmine\n", "one\n", "one\ntwo\n"):
+            git_writes(text)
+            sync(node, folder)
+            same(node.text("a"), text)
+        put(node, "a", "one\ntwo\ntheirs\n")
+        sync(node, folder)
+        for text in ("one\n", "one\ntwo\n"):
+            git_writes(text)
+            same("older text" in sync(node, folder, code=1), True)
+            same((node.text("a"), (folder / "a").read_text()), ("one\ntwo\ntheirs\n", text))
+        git_writes("one\ntwo\ntheirs\nstashed\n")
+        sync(node, folder)
+        same(node.text("a"), "one\ntwo\ntheirs\nstashed\n")
+        write(folder, {"a": "one\n"})
+        os.utime(folder / ".git/index", (1, 1))
+        sync(node, folder)
+        same(node.text("a"), "one\n")
+
+
 def many_files_twice_at_once():
     """two runs at once import a folder once, and a terminal shows the progress of a slow run"""
     with node_and_folder() as (node, folder):
@@ -779,5 +804,5 @@ run(merging, nodes_that_lost_edits, an_upload_during_a_renewal, lost_responses_a
     markdown_that_does_not_fit, names_and_links, rich_documents, deleting, deleting_most, erasing,
     one_cluster_and_one_prefix, gitignore, inside_a_repository, moving, images, images_of_a_wiki,
     secrets_and_packages, renumbering_and_swapping, moving_during_a_pass, addresses_of_images, writers_choose_no_file,
-    writers_replace_no_image, writers_fetch_no_image, no_common_past, one_branch,
+    writers_replace_no_image, writers_fetch_no_image, no_common_past, one_branch, set_back_by_git,
     a_first_sync_of_copies, many_files_twice_at_once, watching, watching_from_offline, watching_costs_one_file, rights)

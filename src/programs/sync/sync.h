@@ -115,6 +115,8 @@ int sync_pass(struct sync *sync);
 bool sync_branch_check(struct sync *sync);
 /// Does the same, but binds a folder that has no branch yet. Only for the main thread.
 bool sync_branch_bind(struct sync *sync);
+/// Returns whether git may have been the last to write a file, by its path in the folder.
+bool sync_branch_may_have_written(const struct sync *sync, const char *path);
 
 // ------------------------------------------------------------------------------------ sync_pairs.c
 

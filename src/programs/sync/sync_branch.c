@@ -3,6 +3,7 @@
 // everybody's documents.
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "programs/sync/sync.h"
@@ -82,6 +83,22 @@ bool sync_branch_check(struct sync *sync)
              "switch back, or pass --new-branch to upload the differences as edits",
              sync->branch, branch);
     return stop(sync, message);
+}
+
+// git writes its index after the files.
+bool sync_branch_may_have_written(const struct sync *sync, const char *path)
+{
+    char index_path[GIT_PATH_BYTES];
+    struct stat index;
+    struct stat file;
+    if (sync->scan.repository[0] == '\0')
+        return false;
+    find_git_file(index_path, sync->scan.repository, "index");
+    if (stat(index_path, &index) != 0 || fstatat(sync->folder.root, path, &file, 0) != 0)
+        return false;
+    return index.st_mtim.tv_sec == file.st_mtim.tv_sec
+               ? index.st_mtim.tv_nsec >= file.st_mtim.tv_nsec
+               : index.st_mtim.tv_sec > file.st_mtim.tv_sec;
 }
 
 bool sync_branch_bind(struct sync *sync)

@@ -48,11 +48,12 @@ static json_int_t short_hash(const json_t *text)
 }
 
 /// Returns whether the file has had a text, and was synced then.
-static bool has_had(const struct sync_job *job, const json_t *text)
+/// @param skipped How many of the latest texts do not count.
+static bool has_had(const struct sync_job *job, const json_t *text, size_t skipped)
 {
     const json_t *earlier = get(job, "earlier");
     json_int_t hash = short_hash(text);
-    for (size_t i = 0; i < json_array_size(earlier); i++)
+    for (size_t i = 0; i + skipped < json_array_size(earlier); i++)
         if (json_integer_value(json_array_get(earlier, i)) == hash)
             return true;
     return false;
@@ -62,12 +63,14 @@ static bool has_had(const struct sync_job *job, const json_t *text)
 /// @param text NULL: none.
 static void set_text(struct sync_job *job, json_t *text)
 {
-    if (get(job, "text") && !has_had(job, get(job, "text"))) {
+    if (get(job, "text") && !has_had(job, get(job, "text"), 0)) {
         json_t *earlier = get(job, "earlier") ? json_copy(get(job, "earlier")) : json_array();
         json_array_append_new(earlier, json_integer(short_hash(get(job, "text"))));
         if (json_array_size(earlier) > EARLIER_MAX)
             json_array_remove(earlier, 0);
         json_object_set_new(job->record, "earlier", earlier);
+        json_object_set_new(job->record, "own",
+                            json_integer(json_integer_value(get(job, "own")) + 1));
     }
     if (json_object_set(job->record, "text", text) != 0)
         json_object_del(job->record, "text");
@@ -442,6 +445,8 @@ static enum outcome accept_text(struct sync_job *job, json_t *text, json_t *sour
     set_string(job, "digest", sync_string(source, "digest"));
     bool changes = !json_equal(merged, job->file);
     bool is_ahead = !json_equal(merged, text);
+    if (changes)
+        json_object_del(job->record, "own");
     int error = changes ? sync_folder_replace(&job->sync->folder, job->record, job->file, merged)
                         : sync_folder_save(&job->sync->folder, job->record);
     json_decref(merged);
@@ -464,7 +469,7 @@ static enum outcome accept_text(struct sync_job *job, json_t *text, json_t *sour
 /// newer one, unless the file has had the document's text before.
 static enum outcome accept_first_text(struct sync_job *job, json_t *text, json_t *source)
 {
-    if (json_equal(job->file, text) || has_had(job, text))
+    if (json_equal(job->file, text) || has_had(job, text, 0))
         return accept_text(job, text, source);
     if (job->pair->is_rich && sync_merge_is_import(job->file, text)) {
         if (sync_merge_has_own_words(span_of_json(job->file), span_of_json(text),
@@ -550,6 +555,14 @@ static enum outcome read_file(struct sync_job *job)
     return CONTINUE;
 }
 
+/// Returns whether git has put back a text from before others' edits, as "git stash" does.
+static bool is_set_back(const struct sync_job *job)
+{
+    return job->file && get(job, "text") && !json_equal(job->file, get(job, "text")) &&
+           has_had(job, job->file, (size_t)json_integer_value(get(job, "own"))) &&
+           sync_branch_may_have_written(job->sync, job->pair->path);
+}
+
 static enum outcome run_round(struct sync_job *job)
 {
     const struct sync_pair *pair = job->pair;
@@ -567,6 +580,12 @@ static enum outcome run_round(struct sync_job *job)
         return follow_deletion(job, "skipped: its document is in the trash");
     if (!job->file && !job->exists)
         return forget(job);
+    if (job->exists && is_set_back(job))
+        return finish(
+            job, EXIT_DIFFERENT,
+            "not synced: git seems to have put back an older text, which would undo other "
+            "people's edits; run \"git stash pop\", or remove the file and sync without "
+            "--delete to get the document, or save the file again to upload it");
     if (job->file && pair->is_rich && get(job, "version") && !get(job, "hash"))
         sync_images_upload(job);
     if (!job->file) {

@@ -10,6 +10,7 @@
 //   previous     `text` before the last upload, in case a renewal at another node has missed that
 //   uploaded     when that was, in Unix seconds
 //   earlier      short hashes of the latest values of `text`, in case the cluster loses versions
+//   own          how many of them were added since the file last got edits by others
 //   pending      {agent, text, body}: an edit of `version` that the node may or may not have
 //                received. `body` is the text as it is sent, if that differs
 //   crlf         whether the file's lines end with CRLF; only if the document's end the other way
