@@ -346,12 +346,14 @@ static const struct pack_field recovery_fields[] = {
     PACK_FIELD(record_recovery, delta, pack_kind_bin),
     {&branch, 0},
     PACK_FIELD(record_recovery, cuts, pack_kind_bin),
+    PACK_FIELD(record_recovery, kept, pack_kind_later_bin),
     {NULL, 0}};
 
 enum weft_status record_recovery_encode(struct weft_buffer *out,
                                         const struct record_recovery *recovery)
 {
-    return pack_encode_struct(out, recovery, recovery_fields, recovery->cuts.size > 0 ? 4 : 3);
+    uint32_t count = recovery->kept.size > 0 ? 5 : recovery->cuts.size > 0 ? 4 : 3;
+    return pack_encode_struct(out, recovery, recovery_fields, count);
 }
 
 enum weft_status record_recovery_decode(struct record_recovery *recovery_out, struct span value)

@@ -205,6 +205,7 @@ struct record_recovery {
     bool branch;
     struct weft_epoch epoch;
     struct span cuts; // beside the times: those that the epoch had when it ended
+    struct span kept; // beside the times: the version whose text `epoch` began with; empty: unknown
 };
 WEFT_MUST_USE enum weft_status record_recovery_encode(struct weft_buffer *out,
                                                       const struct record_recovery *recovery);

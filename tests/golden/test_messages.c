@@ -205,6 +205,8 @@ static void say_wire_field(struct golden *golden, char field, const struct wire_
         break;
     case 't':
         golden_say_text(golden, "detail", message->detail);
+        if (message->vector.size > 0)
+            golden_say_hex(golden, "version", message->vector);
         break;
     case 'L':
         say_limits(golden, &message->limits);

@@ -111,6 +111,8 @@ static enum weft_status recovery(struct golden *golden, struct weft_buffer *out,
         golden_say_epoch(golden, "of", &r.epoch);
     if (r.cuts.size > 0)
         golden_say_hex(golden, "cuts", r.cuts);
+    if (r.kept.size > 0)
+        golden_say_hex(golden, "kept", r.kept);
     return record_recovery_encode(out, &r);
 }
 

@@ -279,6 +279,7 @@ void client_error(struct node *node, struct client_id id, const struct client_er
     message.code = error->code;
     message.reason = span_of_text(wire_code_reason(error->code));
     message.detail = span_of_text(error->detail ? error->detail : "");
+    message.vector = error->left_out;
     node->metrics.client_errors++;
     client_send(node, id, &message);
 }
@@ -286,7 +287,7 @@ void client_error(struct node *node, struct client_id id, const struct client_er
 void client_refuse(struct node *node, struct client_id id, uint32_t room, uint32_t number,
                    uint32_t code, const char *detail)
 {
-    client_error(node, id, &(struct client_error){room, WIRE_NONE, number, code, detail});
+    client_error(node, id, &(struct client_error){room, WIRE_NONE, number, code, detail, {0}});
 }
 
 void client_resume(struct node *node, uint32_t slot)

@@ -11,7 +11,8 @@ struct client_error {
     uint32_t ref;
     uint32_t number;
     uint32_t code;
-    const char *detail; // NULL: none
+    const char *detail;   // NULL: none
+    struct span left_out; // of a JOIN's version, by a renewal; empty: unknown
 };
 
 /// Adds a client.

@@ -105,9 +105,10 @@ void epoch_erase_copies(struct node *node, struct room *room)
 }
 
 /// Copies the document to its recovery copy.
-/// @param renewed The epoch that continues with its text, or NULL.
+/// @param renewed The epoch that continues with the text of the version `from`, or NULL.
 static enum weft_status save_whole(struct node *node, struct room *room,
-                                   const struct weft_epoch *renewed, uint64_t wall_ms)
+                                   const struct weft_epoch *renewed, struct span from,
+                                   uint64_t wall_ms)
 {
     uint64_t parts = 0;
     if (weft_doc_stats(room->doc).atoms == 0)
@@ -117,9 +118,14 @@ static enum weft_status save_whole(struct node *node, struct room *room,
     node->metrics.recoveries += parts;
     if (status == WEFT_OK && (renewed || times_count(&room->times) > 0 || room->cuts.size > 0)) {
         struct weft_epoch epoch = weft_doc_epoch(room->doc);
-        status = doc_store_save_recovery_times(&node->storage.doc_store,
-                                               document_name(room->document), &epoch, &room->times,
-                                               span_of_buffer(&room->cuts), renewed, wall_ms);
+        struct weft_buffer kept;
+        weft_buffer_init(&kept, &node->allocator);
+        if (renewed)
+            renewal_expand(&kept, from, room->doc);
+        status = doc_store_save_recovery_times(
+            &node->storage.doc_store, document_name(room->document), &epoch, &room->times,
+            span_of_buffer(&room->cuts), renewed, span_of_buffer(&kept), wall_ms);
+        weft_buffer_finish(&kept);
     }
     if (room->cuts.size > 0) // the epoch may end at other nodes before they hear of the fork
         recovery_announce(node, document_name(room->document));
@@ -177,7 +183,7 @@ enum weft_status epoch_begin_at(struct node *node, struct room *room,
                                 : before.counter < erasure_before(epoch);
     stage_room(node, room);
     enum weft_status status =
-        erased ? WEFT_OK : save_whole(node, room, renewed ? epoch : NULL, wall_ms);
+        erased ? WEFT_OK : save_whole(node, room, renewed ? epoch : NULL, from, wall_ms);
     if (status)
         goto fail;
     status = doc_store_save_epoch(&node->storage.doc_store, name, &room->head, epoch,

@@ -44,8 +44,9 @@ static enum weft_status save_whole(struct node *node, struct room *room, struct 
     enum weft_status status =
         doc_store_save_recovery_whole(&parts, doc_store, name, copy, doc, wall_ms);
     if (status == WEFT_OK && cuts->size > 0)
-        status = doc_store_save_recovery_times(doc_store, name, &copy->name, &(struct times){0},
-                                               span_of_buffer(cuts), NULL, wall_ms);
+        status =
+            doc_store_save_recovery_times(doc_store, name, &copy->name, &(struct times){0},
+                                          span_of_buffer(cuts), NULL, (struct span){0}, wall_ms);
     recovery_announce(node, name);
     node->metrics.recoveries += parts;
     stage_room(node, room);

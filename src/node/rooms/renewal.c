@@ -48,6 +48,16 @@ static void complete(struct weft_buffer *from, const struct weft_doc *doc)
     *from = whole;
 }
 
+void renewal_expand(struct weft_buffer *out, struct span from, const struct weft_doc *doc)
+{
+    if (weft_buffer_append(out, from.data, from.size))
+        return;
+    if (is_short(out))
+        complete(out, doc);
+    if (is_short(out) || out->size > RECOVERY_PART_BYTES)
+        out->size = 0;
+}
+
 /// Appends the part of a version that the document began with. Its agents never edit afterwards.
 static enum weft_status append_beginning(struct weft_buffer *out, struct span version)
 {

@@ -22,6 +22,9 @@
 /// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status renewal_describe(struct weft_buffer *out,
                                                 const struct weft_doc *doc);
+/// Writes the whole vector of such a description into an empty buffer. Writes nothing if the old
+/// document lacks some of a short one, or if the vector is too long for a recovery copy.
+void renewal_expand(struct weft_buffer *out, struct span from, const struct weft_doc *doc);
 /// Notes that an epoch began.
 /// @param former The document before it (taken), for the clients that are still in it.
 /// @param from From renewal_describe(), untrusted; empty: unknown.

@@ -235,10 +235,12 @@ doc_store_save_recovery_whole(uint64_t *parts_out, const struct doc_store *doc_s
 
 /// Stages the times when the operations in an epoch's copy arrived, and the epoch's cuts.
 /// @param renewed The epoch that continues with the copy's text; NULL: none.
+/// @param kept The version whose text that epoch began with; empty: unknown.
 WEFT_MUST_USE enum weft_status
 doc_store_save_recovery_times(const struct doc_store *doc_store, struct span name,
                               const struct weft_epoch *epoch, const struct times *times,
-                              struct span cuts, const struct weft_epoch *renewed, uint64_t wall_ms);
+                              struct span cuts, const struct weft_epoch *renewed, struct span kept,
+                              uint64_t wall_ms);
 /// Appends the cuts that a copy was saved with, if there were any.
 /// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status doc_store_recovery_cuts(struct weft_buffer *out,
@@ -250,9 +252,18 @@ WEFT_MUST_USE enum weft_status doc_store_recovery_cuts(struct weft_buffer *out,
 WEFT_MUST_USE enum weft_status doc_store_all_recovery_cuts(struct weft_buffer *out,
                                                            const struct doc_store *doc_store,
                                                            struct span name);
-/// Returns whether an epoch is known to continue with the text of this epoch's copy.
-bool doc_store_was_renewed(struct weft_epoch *renewed_out, const struct doc_store *doc_store,
-                           struct span name, const struct weft_epoch *epoch);
+/// Returns whether the copies record that renewals alone lead from `epoch` to `later`.
+/// @param kept_out The version of `epoch` whose text was kept, unchecked; empty: unknown. It is
+/// borrowed from the store.
+bool doc_store_was_renewed(struct span *kept_out, const struct doc_store *doc_store,
+                           struct span name, const struct weft_epoch *epoch,
+                           const struct weft_epoch *later);
+/// Adds the times of a copy's operations, if it has any.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status doc_store_recovery_times(struct times *times,
+                                                        const struct doc_store *doc_store,
+                                                        struct span name,
+                                                        const struct weft_epoch *epoch);
 
 /// Stages the deletion of all recovery copies of a document whose epoch counters are below
 /// `before`.

@@ -13,8 +13,8 @@
 #include "node/limits.h"
 
 #define LATE_PART (UINT64_C(1) << 63) // parts that arrived after the epoch ended
-// Not a delta: when the operations of the other parts arrived, which epoch continues the text, and
-// which agents have heirs.
+// Not a delta: when the operations of the other parts arrived, which epoch continues the text of
+// which version, and which agents have heirs.
 #define TIMES_PART (LATE_PART - 1)
 
 // Each node divides a document into parts 0, 1, ... by itself, so equal numbers may stand for
@@ -130,9 +130,11 @@ enum weft_status doc_store_save_recovery_whole(uint64_t *parts_out,
 enum weft_status doc_store_save_recovery_times(const struct doc_store *doc_store, struct span name,
                                                const struct weft_epoch *epoch,
                                                const struct times *times, struct span cuts,
-                                               const struct weft_epoch *renewed, uint64_t wall_ms)
+                                               const struct weft_epoch *renewed, struct span kept,
+                                               uint64_t wall_ms)
 {
-    struct record_recovery record = {.wall_ms = wall_ms, .branch = renewed != NULL, .cuts = cuts};
+    struct record_recovery record = {
+        .wall_ms = wall_ms, .branch = renewed != NULL, .cuts = cuts, .kept = kept};
     struct weft_buffer bytes;
     if (renewed)
         record.epoch = *renewed;
@@ -145,14 +147,31 @@ enum weft_status doc_store_save_recovery_times(const struct doc_store *doc_store
     return status;
 }
 
-bool doc_store_was_renewed(struct weft_epoch *renewed_out, const struct doc_store *doc_store,
-                           struct span name, const struct weft_epoch *epoch)
+bool doc_store_was_renewed(struct span *kept_out, const struct doc_store *doc_store,
+                           struct span name, const struct weft_epoch *epoch,
+                           const struct weft_epoch *later)
 {
     struct record_recovery record;
-    if (!find_part(&record, doc_store, name, epoch, TIMES_PART) || !record.branch)
+    struct weft_epoch at = *epoch;
+    do {
+        if (!find_part(&record, doc_store, name, &at, TIMES_PART) || !record.branch ||
+            record.epoch.counter <= at.counter)
+            return false;
+        at = record.epoch;
+    } while (weft_epoch_compare(&at, later) != 0);
+    if (!find_part(&record, doc_store, name, epoch, TIMES_PART))
         return false;
-    *renewed_out = record.epoch;
+    *kept_out = record.kept;
     return true;
+}
+
+enum weft_status doc_store_recovery_times(struct times *times, const struct doc_store *doc_store,
+                                          struct span name, const struct weft_epoch *epoch)
+{
+    struct record_recovery record;
+    if (!find_part(&record, doc_store, name, epoch, TIMES_PART))
+        return WEFT_OK;
+    return times_merge(times, record.delta) == WEFT_NO_MEMORY ? WEFT_NO_MEMORY : WEFT_OK;
 }
 
 enum weft_status doc_store_recovery_cuts(struct weft_buffer *out, const struct doc_store *doc_store,
@@ -650,6 +669,10 @@ static enum weft_status merge_times_part(const struct doc_store *doc_store, stru
     bool changed =
         other->branch == own->branch ? other->delta.size > own->delta.size : other->branch;
     struct record_recovery merged = changed ? *other : *own;
+    if (merged.kept.size == 0 && weft_epoch_compare(&own->epoch, &other->epoch) == 0) {
+        merged.kept = changed ? own->kept : other->kept;
+        changed |= merged.kept.size > 0;
+    }
     struct weft_buffer cuts;
     weft_buffer_init(&cuts, &doc_store->allocator);
     enum weft_status status =

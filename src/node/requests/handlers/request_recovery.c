@@ -133,6 +133,7 @@ void handle_get_copy(struct node *node, struct request_id id, const struct reque
 struct copy {
     struct weft_doc *doc;
     struct times times; // when the operations arrived
+    bool was_renewed;   // its epoch began with a renewal
 };
 
 /// Adds edits of the copy's epoch that the requester sent.
@@ -220,6 +221,7 @@ static enum weft_status read_copy(struct copy *copy_out, struct node *node, stru
     struct weft_doc *kept = NULL;
     struct times times;
     copy_out->doc = NULL;
+    copy_out->was_renewed = erasure_is_renewed(epoch);
     times_init(&copy_out->times, &node->allocator);
     times_init(&times, &node->allocator);
     // A requester may still have a copy that was erased. It must not bring that back.
@@ -342,6 +344,55 @@ static enum weft_status check_heirs(struct node *node, struct room *room,
     return status;
 }
 
+/// The search for text that a document has from an earlier epoch, and a copy lacks by its ids.
+struct old_text {
+    const struct doc_store *doc_store;
+    const struct weft_doc *copy;
+    struct times times; // of the operations of all earlier epochs
+    bool was_renewed;
+    enum weft_status status;
+};
+
+static bool note_epoch(void *context, const struct doc_store_recovery *copy)
+{
+    struct old_text *old = context;
+    old->was_renewed |= erasure_is_renewed(&copy->epoch);
+    old->status =
+        doc_store_recovery_times(&old->times, old->doc_store, copy->document, &copy->epoch);
+    return old->status == WEFT_OK;
+}
+
+static bool check_span(void *context, const struct weft_span *span)
+{
+    struct old_text *old = context;
+    bool is_blank = span->text_size == 1 && span->text[0] == '\n'; // as a new rich document is
+    if (span->visible && !is_blank && weft_doc_next_seq(old->copy, span->id.agent) == 0 &&
+        (span->id.agent & WEFT_AGENT_RESERVED_BIT ||
+         times_of(&old->times, span->id.agent, span->id.seq)))
+        old->status = WEFT_INVALID;
+    return old->status == WEFT_OK;
+}
+
+/// Checks that the document cannot have a copy's text under other ids, which a renewal has given
+/// it. Once a name was renewed, only newly typed text is sure to be different (docs/decisions/0266).
+static enum weft_status check_old_text(struct node *node, struct room *room,
+                                       const struct copy *copy)
+{
+    struct old_text old = {.doc_store = &node->storage.doc_store,
+                           .copy = copy->doc,
+                           .was_renewed =
+                               copy->was_renewed || erasure_is_renewed(&room->head.epoch)};
+    if (weft_doc_length(room->doc, WEFT_SCALARS) == 0)
+        return WEFT_OK;
+    times_init(&old.times, &node->allocator);
+    enum weft_status status =
+        doc_store_recoveries(old.doc_store, document_name(room->document), NULL, note_epoch, &old);
+    if (status == WEFT_OK && old.status == WEFT_OK && old.was_renewed)
+        weft_doc_visit_spans(room->doc, check_span, &old);
+    times_finish(&old.times);
+    return status ? status : old.status;
+}
+
 /// Checks whether the document may grow by this much.
 static enum weft_status check_size(struct node *node, struct room *room, const struct weft_doc *doc,
                                    struct span missing)
@@ -373,6 +424,9 @@ static enum weft_status apply_copy(struct node *node, struct room *room,
     status = check_heirs(node, room, copy->doc);
     if (status)
         goto out;
+    status = check_old_text(node, room, copy);
+    if (status)
+        goto out;
     status = check_size(node, room, copy->doc, span_of_buffer(&delta));
     if (status)
         goto out;
@@ -392,22 +446,14 @@ out:
 /// The texts may still differ, since late edits are only in the copy.
 static bool was_renewed(struct node *node, const struct room *room, struct weft_epoch epoch)
 {
-    struct span name = document_name(room->document);
-    struct weft_epoch next;
     // Not every epoch counts its renewals, so the copies also record which epoch followed them.
-    while (!erasure_continues(&room->head.epoch, &epoch)) {
-        if (!doc_store_was_renewed(&next, &node->storage.doc_store, name, &epoch) ||
-            next.counter <= epoch.counter)
-            return false;
-        if (weft_epoch_compare(&next, &room->head.epoch) == 0)
-            break;
-        epoch = next;
-    }
-    return true;
+    return erasure_continues(&room->head.epoch, &epoch) ||
+           doc_store_was_renewed(&(struct span){0}, &node->storage.doc_store,
+                                 document_name(room->document), &epoch, &room->head.epoch);
 }
 
 /// @return WEFT_OK, even if the document had everything. Otherwise the document is unchanged:
-/// WEFT_RANGE (no such copy), WEFT_INVALID (the document already continues with the copy's text),
+/// WEFT_RANGE (no such copy), WEFT_INVALID (the document may already have the copy's text),
 /// WEFT_CONFLICT (an author's history has two branches), WEFT_LIMIT, or another error.
 enum weft_status handle_restore_copy(struct node *node, const struct request_params *params,
                                      struct room *room, uint64_t agent)
@@ -436,7 +482,8 @@ void request_refuse_recovery(struct node *node, struct request_id id, enum weft_
         break;
     case WEFT_INVALID:
         request_refuse_condition(node, id, "exists",
-                                 "the renewed document already contains this text");
+                                 "the document was renewed, and restoring could double its text; "
+                                 "read the copy, or delete the document first");
         break;
     case WEFT_CONFLICT:
         request_refuse(node, id, WIRE_AGENT_CONFLICT,
