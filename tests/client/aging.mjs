@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: MIT
 // Documents that many visits have edited, or that were renewed, work like new ones.
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import fs from "node:fs";
 
 import { MemoryStore } from "../../src/web/client/storage/store_memory.js";
 import { Core } from "../../src/web/core/core.js";
 import { restoreCopy } from "../../src/web/editor/document/restore_copy.js";
-import { until } from "../browser/support/cluster.mjs";
+import { env, until } from "../browser/support/cluster.mjs";
 import { run } from "../browser/support/tap.mjs";
 import { modules, next, sameText, synced, twoNodes, WebSocket } from "./support.mjs";
 
-const { first, second, device, stop } = await twoNodes();
+const { pair, first, second, device, stop } = await twoNodes();
 const core = await Core.load(fs.readFileSync(modules));
 const request = (method, path, body) => fetch(`${first.origin}/v1/${path}`, { method, body });
 const read = async (path) => (await request("GET", `docs/${path}`)).text();
@@ -139,7 +140,7 @@ async function onlyThoseWhoLostSomethingAreOfferedACopy() {
   assert.equal((await comeBack("once", () => {})).recovery, null);
   assert.equal((await comeBack("twice", () => renew("twice"))).recovery, null);
   assert.equal((await comeBack("deleted", () => request("DELETE", "docs/deleted"))).recovery.text, "Budget\n");
-  assert.deepEqual([await restoreFirst("twice"), await restoreFirst("deleted")], [412, 200]);
+  assert.deepEqual([await restoreFirst("twice"), await restoreFirst("deleted")], [412, 412]);
 }
 
 async function restoringACopyAfterARenewalAddsOnlyWhatIsMissing() {
@@ -154,6 +155,140 @@ async function restoringACopyAfterARenewalAddsOnlyWhatIsMissing() {
     await restoreCopy(again.doc, again.recovery);
     assert.equal(again.doc.text.toString(), "The Budget:\nBudget", "a word that the text has elsewhere");
   }
+}
+
+// Visits a document, and closes it once the node has saved the edit. Then makes an unsent edit, if there is one.
+async function visit(laptop, name, edit, editOffline = () => {}) {
+  const doc = await laptop.open(name, { rich: true });
+  await synced(doc);
+  edit(doc);
+  await doc.flush();
+  doc.disconnect();
+  editOffline(doc);
+  await laptop.close(doc);
+}
+
+async function returnTo(laptop, name) {
+  const doc = await laptop.open(name, { connect: false, rich: true }), event = next(doc, "epoch");
+  doc.connect();
+  const { recovery } = await event;
+  await synced(doc);
+  return { doc, recovery };
+}
+
+async function aSavedEditThatARenewalLacksIsReportedOnlyToItsAuthor() {
+  const type = ({ text }) => text.insert(6, "Travel");
+  const edits = { young: type, old: type, repeated: type, unrecorded: type, early: type,
+    removed: ({ text }) => text.delete(3, 3),
+    data: ({ data }) => data.set("due", "May"),
+    merged: (doc) => { // so long that the saved rows are merged
+      type(doc);
+      doc.text.insert(0, "x".repeat(70000));
+      doc.text.delete(0, 70000);
+    } };
+  const all = Object.entries(edits).map(([kind, edit]) =>
+    ({ kind, edit, name: `cut-${kind}`, ada: device([second, first]), ben: device([second]) }));
+  const each = (call) => Promise.all(all.map(call));
+  await each(async ({ kind, name, ben }) => {
+    await createOld(name, kind === "old" ? 8000 : 1);
+    await visit(ben, name, ({ text }) => text.insert(6, "\n"));
+    await pair.equal(name);
+  });
+  await first.kill();
+  await each(async ({ name, edit, ada, ben }) => {
+    await visit(ada, name, edit);
+    for (const laptop of [ada, ben]) await visit(laptop, name, () => {});
+  });
+  await second.kill();
+  await first.start();
+  await each(({ name }) => renew(name));
+  await renew("cut-repeated");
+  const early = await returnTo(all.find(({ kind }) => kind === "early").ada, "cut-early"); // before the nodes meet
+  await second.start();
+  await each(({ name }) => pair.equal(name));
+  for (const node of pair.nodes)
+    execFileSync(node.binary, ["recovery", "rm", node.data, "cut-unrecorded", "0".repeat(48)], { env });
+  await each(async ({ kind, name, ada, ben }) => {
+    const { doc, recovery } = kind === "early" ? early : await returnTo(ada, name);
+    const unsent = ["removed", "data", "unrecorded"].includes(kind) ? "" : "Travel";
+    assert.deepEqual([kind, recovery?.unsent, (await returnTo(ben, name)).recovery], [kind, unsent, null]);
+    for (let click = 0; click < 2; click++) await restoreCopy(doc, recovery);
+    assert.equal(doc.text.toString(), `Budget\n${unsent}`);
+  });
+}
+
+// Every sequence of so many steps in which each can have an effect. "oldest" and "latest" restore that copy.
+function histories(length) {
+  if (length === 1) return [["renew"], ["delete"]];
+  return histories(length - 1).flatMap((steps) => ["renew", "delete", "oldest", "latest"]
+    .filter((step) => steps.at(-1) !== "delete" || !["renew", "delete"].includes(step))
+    .filter((step) => step !== "oldest" || steps.includes("delete"))
+    .filter((step) => step !== "latest" || (steps.includes("delete") && steps.length > 1))
+    .map((step) => [...steps, step]));
+}
+
+// A device is offline during the steps, and a colleague adds a word after each. No word is written twice.
+async function liveThrough(steps, isRich, hasUnsent) {
+  const name = [...steps, isRich, hasUnsent].join("-"), laptop = device();
+  const epochs = async () => (await (await request("GET", `recovery?prefix=${name}`)).json()).recovery;
+  const words = async () => {
+    const response = await request("GET", `docs/${name}`);
+    const found = response.ok ? (await response.text()).match(/\w+/g) : [];
+    assert.deepEqual(found, [...new Set(found)], `${name}: ${found}`);
+    return found;
+  };
+  const restore = async ({ epoch }) => {
+    const before = await words(), { status } = await request("POST", `recovery/${name}?epoch=${epoch}`);
+    if (status === 412 && before.length > 0) assert.deepEqual(await words(), before);
+    else assert(status < 300 && (await words()).includes("Budget"), `${name}: ${status}`);
+  };
+  const heading = { type: "heading", attrs: { level: 1 }, content: [{ type: "text", text: " Budget plan " }] };
+  await visit(laptop, name,
+    ({ rich, text }) => (isRich ? rich.replace({ type: "doc", content: [heading] }) : text.insert(0, " Budget plan ")),
+    ({ text }) => hasUnsent && text.insert(text.length, " Travel "));
+  for (const [index, step] of steps.entries()) {
+    if (step === "delete") {
+      await request("DELETE", `docs/${name}`);
+      continue;
+    }
+    await (step === "renew" ? renew(name) : restore((await epochs()).at(step === "oldest" ? 0 : -1)));
+    const body = JSON.stringify([[isRich ? 9 : 8, 0, `word${index} `]]);
+    const response = await fetch(`${first.origin}/v1/docs/${name}`,
+      { method: "PATCH", body, headers: { "Content-Type": "application/json" } });
+    assert(response.ok, await response.text());
+  }
+  const { doc, recovery } = await returnTo(laptop, name);
+  if (hasUnsent || !steps.includes("delete")) assert.equal(recovery !== null, hasUnsent, name);
+  else assert(recovery !== null || (await words()).includes("Budget"), name);
+  for (let click = 0; recovery && click < 2; click++) {
+    const isRefused = await restoreCopy(doc, recovery) === null;
+    await doc.flush();
+    assert(!isRefused || (steps.includes("renew") && steps.includes("delete")), name);
+    assert.equal((await words()).includes("Travel"), hasUnsent && !isRefused, name);
+  }
+  for (const copy of await epochs()) await restore(copy);
+  await laptop.stop();
+}
+
+async function restoringNeverDoublesInAnyHistory() {
+  const variants = [[false, false], [false, true], [true, false], [true, true]];
+  await Promise.all(histories(4).flatMap((steps) => variants.map((variant) => liveThrough(steps, ...variant))));
+}
+
+async function anOpenPageDoesNotRepeatEditsThatWereRestored() {
+  await first.put("back", "Budget");
+  await renew("back");
+  const doc = await device().open("back");
+  await synced(doc);
+  doc.text.insert(6, ": 150");
+  await doc.flush();
+  doc.disconnect();
+  await request("DELETE", "docs/back");
+  assert((await request("POST", `recovery/back?epoch=${Buffer.from(doc.epoch).toString("hex")}`)).ok);
+  const event = next(doc, "epoch");
+  doc.connect();
+  await event;
+  assert.equal(doc.text.toString(), "Budget: 150");
 }
 
 async function filesSurviveRenewalsButNotADeletion() {
@@ -193,7 +328,10 @@ await run([
   typingContinuesThroughTheRenewalOfAnOldDocument,
   onlyThoseWhoLostSomethingAreOfferedACopy,
   restoringACopyAfterARenewalAddsOnlyWhatIsMissing,
+  restoringNeverDoublesInAnyHistory,
+  anOpenPageDoesNotRepeatEditsThatWereRestored,
   filesSurviveRenewalsButNotADeletion,
   everyFormOfAVersionWorksEverywhere,
+  aSavedEditThatARenewalLacksIsReportedOnlyToItsAuthor,
 ]);
 await stop();

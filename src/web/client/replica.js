@@ -36,6 +36,8 @@ export class Replica {
   tabEdits = []; // edits from other tabs that a node may lack
   /** @type {"waiting" | "due" | null} */
   repair = null; // saved rows are damaged: they wait until a node has sent what it has, and are then due to be replaced
+  /** @type {Set<bigint>} */
+  #agents = new Set(); // of this device that have written here, oldest first
   #options;
   #takenSeq = 0n; // the storage, the tabs and the room have the agent's atoms below this seq
   #edits = 0; // the number of edits that they do not have yet
@@ -87,6 +89,7 @@ export class Replica {
       if (fault) faults.add(fault);
       else first ??= this.doc.version();
     }
+    this.noteAgents(rows);
     if (faults.has("damaged")) this.repair = "waiting";
     for (const edits of rows.flatMap(({ own }) => own)) {
       if ((seen.get(edits.agent) ?? 0n) >= edits.end || !this.#holds(edits)) continue;
@@ -94,6 +97,24 @@ export class Replica {
       seen.set(edits.agent, edits.end);
     }
     return { first, faults };
+  }
+
+  /**
+   * Notes which agents of this device have written in some rows.
+   * @param {Pick<Row, "agents" | "own">[]} rows
+   */
+  noteAgents(rows) {
+    for (const { agents = [], own } of rows)
+      for (const agent of [...agents, ...own.map((edits) => edits.agent)]) this.#agents.add(agent);
+  }
+
+  /**
+   * The entries of this device's agents in the version, oldest first.
+   * @returns {Vector}
+   */
+  written() {
+    const agents = [...this.#agents].filter((agent) => this.doc.nextSeq(agent) > 0n);
+    return new Map(agents.map((agent) => [agent, this.doc.nextSeq(agent)]));
   }
 
   /**
@@ -151,6 +172,7 @@ export class Replica {
   /** Counts an edit that the agent has just made. */
   edited() {
     this.#edits++;
+    this.#agents.add(this.agent);
     this.ledger.add({ agent: this.agent, end: this.doc.nextSeq(this.agent), at: Date.now(), edits: 1 });
   }
 

@@ -27,7 +27,7 @@ import {
 import { inTime, Persistence } from "./storage/persistence.js";
 import { Replica } from "./replica.js";
 import { Merged } from "./merged.js";
-import { copyOfReplica, copyOfRows, LOST, REFUSED, unsentAtRenewal } from "./storage/recovery.js";
+import { copyOfReplica, copyOfRows, leftOutOf, LOST, REFUSED, textOf, unsentOf } from "./storage/recovery.js";
 import { checkedSaved, faultOf } from "./storage/damage.js";
 import { applyBeginning, changesUpon, makeChanges } from "./renewal.js";
 import { Room } from "./connection/room.js";
@@ -76,7 +76,7 @@ import { DURABLE, mayWrite, NONE, READ, UNKNOWN } from "./connection/wire.js";
 
 /**
  * Why a replica has ended, as given to giveUp(). Nothing is known about the version in another cluster.
- * @typedef {{ reason: string, version?: Vector, left?: Vector }} Ending
+ * @typedef {{ reason: string, version?: Vector, left?: Vector, kept?: Vector }} Ending
  */
 
 const ABSENCE_MS = 30000; // after a longer one, the "merged" event says what others wrote meanwhile
@@ -109,6 +109,7 @@ export class Replication {
   refusedCopies = [];
   /** @type {Tabs | null} */
   #tabs = null;
+  holdsBack = false; // the room sends nothing; see adopt()
   scheduled = false; // flush() runs at the end of this turn
   /** @type {Row[]} */
   #foreignRows = []; // saved rows of other clusters' documents, until a node says which cluster this is
@@ -144,7 +145,7 @@ export class Replication {
 
   // For Persistence and the room.
   version = () => this.replica.doc.version();
-  changed = () => this.#document.emit("pending", this.#document.pending);
+  written = () => this.replica.written();
   failed = (error) => this.#on.failed({ reason: "not_saved", detail: String(error) });
   gone = (replica) => this.#document.destroyed || this.#tabs?.over(replica);
   /** @type {<T extends { cluster?: string, at?: string }>(rows: T[], replica?: { clusters: string[] }) => T[]} */
@@ -161,6 +162,14 @@ export class Replication {
   loading = (loading) => this.#document.emit("loading", loading);
   refused = () => this.#next === null && this.replica.ledger.summary().count > 0;
   presence = (entries, own, all) => this.#document.presence.receive(entries, own, all);
+
+  changed() {
+    if (this.holdsBack && !this.persistence.isSavingEpoch) {
+      this.holdsBack = false;
+      this.room.edited();
+    }
+    this.#document.emit("pending", this.#document.pending);
+  }
 
   // ------------------------------------------------------------------------------------------------------- loading
 
@@ -292,24 +301,49 @@ export class Replication {
 
   // Finds this page's edits that a renewed text lacks: { changes, late }. `changes` is null if they can't be reapplied.
   // `late` is the LateNotes, or null if no notes are missing. begun: a document with the initial text.
-  #lateInText(begun, given) {
+  #lateInText(begun, { given, epoch }) {
     const { doc, agent } = this.replica;
     const known = given.left?.get(agent) ?? given.version.get(agent) ?? 0n;
     const rich = this.#on.rich();
     const late = rich && doc.nextSeq(agent) > known ? new rich.LateNotes(doc, begun, agent, known) : null;
     const changes = changesUpon(begun.text(), doc, agent, given, late);
-    return { changes, late: changes !== null && late?.prepare() ? late : null };
+    const hasNotes = changes !== null && late?.prepare();
+    // After a deletion, the same text may come from a restored copy, which brings these edits too.
+    if (!renews(epoch) && (hasNotes || changes?.length)) return { changes: null, late: null };
+    return { changes, late: hasNotes ? late : null };
   }
 
-  // Returns whether edits of this device may be missing from the next replica. Sets `unsent` in the copy.
-  #losesEdits(next, copy) {
-    const { epoch } = this.replica;
-    if (copy?.reason !== "epoch" || !continues(next.epoch, epoch) || areRivals(next.epoch, epoch)) return true;
+  // Returns the text in a copy that some agents wrote after a version.
+  #textIn({ epoch, delta }, agents, version) {
     const scratch = this.#core.create({ name: this.#document.name, epoch });
-    const unsent = unsentAtRenewal(this.replica, next.given, copy.delta, scratch);
-    scratch.destroy();
-    copy.unsent = unsent ?? "";
-    return unsent !== null;
+    try {
+      scratch.apply(delta, { patches: false });
+      return textOf(scratch, agents, version);
+    } finally {
+      scratch.destroy();
+    }
+  }
+
+  // Returns whether edits of this device may be missing from the next replica. Sets `unsent` in the copy. leftOut: from
+  // leftOutOf(). isReapplied: the new text is the old one without those edits, and this page makes its own again.
+  #losesEdits(next, copy, leftOut, isReapplied) {
+    const { replica } = this;
+    if (copy?.reason !== "epoch" || !continues(next.epoch, replica.epoch)) return !isReapplied;
+    const allWritten = () => this.#textIn(copy, replica.written().keys(), new Map());
+    if (!isReapplied && areRivals(next.epoch, replica.epoch)) {
+      copy.unsent = allWritten();
+      return true;
+    }
+    const isKnown = isReapplied || next.given.kept !== undefined;
+    const missing = new Map([...(isKnown ? [] : unsentOf(replica, next.given)), ...leftOut]);
+    if (isReapplied) missing.delete(replica.agent);
+    copy.unsent = missing.size > 0 ? this.#textIn(copy, missing.keys(), missing) : "";
+    if (isKnown || missing.size > 0) return missing.size > 0;
+    // Saved text that is gone was either left out, or changed by somebody. Only its author can tell.
+    const text = next.doc.text();
+    return allWritten()
+      .split("\n")
+      .some((piece) => !text.includes(piece));
   }
 
   // Swaps the replicas and keeps a recovery copy of the old one. A renewed document starts with the old text; edits
@@ -331,10 +365,10 @@ export class Replication {
     const isSame = sameEpoch(epoch, next.epoch);
     const deleted = reason === "epoch" && !isSame && isEmpty;
     const renewed = !(elsewhere || erased || reason === REFUSED || isEmpty || isSame);
-    const { changes = null, late = null } = renewed ? this.#lateInText(begun, next.given) : {};
+    const leftOut = leftOutOf(replica, next.given); // before #lateInText() adds operations
+    const { changes = null, late = null } = renewed ? this.#lateInText(begun, next) : {};
     const reapplies = changes !== null && (late !== null || changes.length > 0);
-    const loses = changes === null && this.#losesEdits(next, copy);
-    if (copy !== null && changes !== null && continues(next.epoch, epoch)) Object.assign(copy, { unsent: "" });
+    const loses = this.#losesEdits(next, copy, leftOut, changes !== null);
     this.#next = null;
     this.#begin(next);
     this.#checkFormat();
@@ -471,6 +505,7 @@ export class Replication {
     const { replica } = this;
     const others = rows.filter(({ by, damaged }) => by !== replica.agent && !damaged);
     let isNew = false;
+    replica.noteAgents(others);
     const faults = this.#gather(() => others.map(({ delta }) => faultOf(() => (isNew = this.#apply(delta) || isNew))));
     const reported = rows.filter(({ damaged }) => damaged);
     if (isNew) this.room.widened();
@@ -545,6 +580,7 @@ export class Replication {
       next.doc.apply(delta, { patches: false });
       return false;
     }
+    this.replica.noteAgents([{ own }]);
     if (!this.#apply(delta)) return false;
     this.replica.tabEdits.push(...own);
     if (own.length > 0) this.replica.ledger.reached = 0; // only the other tab hears how far they get
@@ -582,13 +618,14 @@ export class Replication {
   }
 
   // The epoch is now known, and everything written so far belongs to it. Rewrite the rows to record that, or they would
-  // count as part of whichever epoch comes next.
+  // count as part of whichever epoch comes next. Send nothing until then, or a renewed text could get them twice.
   adopt(epoch) {
     if (compareEpochs(epoch, FIRST_EPOCH) !== 0) this.replica.move(this.#core, epoch);
     this.replica.epoch = epoch;
     this.#forgetErased();
     if (this.syncTarget().empty) return;
-    this.persistence.invalidate(true);
+    this.persistence.saveEpoch();
+    this.holdsBack = this.persistence.isSavingEpoch;
     this.#tabs?.hello(this.version()); // other tabs may have the same edits
   }
 
@@ -713,8 +750,8 @@ export class Replication {
     document.emit("synced", synced);
   }
 
-  giveUp(reason, epoch, version, left) {
-    this.#prepare(epoch ?? FIRST_EPOCH, { reason, version: readVersion(version), left });
+  giveUp(reason, epoch, version, renewal) {
+    this.#prepare(epoch ?? FIRST_EPOCH, { reason, version: readVersion(version), ...renewal });
   }
 
   // A user who may no longer read keeps only their own edits that no node has.

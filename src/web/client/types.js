@@ -175,6 +175,7 @@
  * @property {Uint8Array} delta
  * @property {{ agent: bigint, end: bigint, at: number, edits: number }[]} own This device's edits at the end of the
  *   delta: their agent, the seq after them, when they were made (ms) and how many they are.
+ * @property {bigint[]} [agents] This device's latest agents in the rows that this one has replaced.
  * @property {Uint8Array} [confirmed] A part of the version in a meta that is `partial`.
  * @property {bigint} by The agent of the replica that saved the row.
  * @property {string} [cluster] The id of the document's cluster; absent until a node has reported it.

@@ -181,7 +181,9 @@ export class Node {
       received(bytes) {
         if (page.gone || this.readyState !== OPEN) return;
         world.log(`${page.name} receives ${TYPES[bytes[1]]}`);
+        page.isReceiving = true;
         this.onmessage?.({ data: bytes.buffer });
+        page.isReceiving = false;
       }
 
       closed(code, reason = "") {

@@ -60,6 +60,10 @@ class Editor {
     on("change", ({ changes }) => {
       for (const { index, deleted, text } of changes)
         this.#shown = this.#shown.slice(0, index) + text + this.#shown.slice(index + deleted);
+      // The node may be faster than the tab that typed a character. It then looks like anybody else's.
+      if (this.page.isReceiving)
+        for (const character of changes.flatMap(({ text }) => [...text]))
+          if (!this.notDurable.has(character)) this.#scenario.typedOn.delete(character);
       world.log(`${label} shows ${this.#shown}`);
       this.#checkDoubles();
     });
@@ -215,8 +219,8 @@ export class Scenario {
     this.editors.push(new Editor(this, editor.page, editor.name));
   }
 
-  // Edits from before the first connection are saved without an epoch. If they are sent, but the document is closed
-  // before it can save the epoch, nothing says that a renewal has included them (docs/reference/guarantees.md).
+  // Edits from before the first connection are saved without an epoch. If the storage fails, and they are sent before
+  // it has saved the epoch, nothing says that a renewal has included them (docs/reference/guarantees.md).
   #close(editor) {
     const { name, page, undated } = editor;
     if (!page.datedRecords.delete(name)) for (const character of undated) this.mayDouble.add(character);

@@ -58,6 +58,9 @@ async function editsThatAnotherTabHasSentAreNotDoubledByARenewal(scenario) {
 
 // The first edit is saved before any node has named an epoch. Then the storage is slow while the document is renewed.
 async function renewWhileTheStorageHangs(scenario) {
+  const other = await openOffline(scenario, scenario.addDevice("phone"));
+  other.type();
+  other.document.connect();
   const editor = await openOffline(scenario, scenario.addDevice("laptop"));
   editor.type();
   await scenario.wait(1000);
@@ -80,6 +83,14 @@ async function aReloadDoesNotCarryEditsIntoTheNextEpoch(scenario) {
   scenario.leave(page, { crashed: false });
   await scenario.wait(5000);
   scenario.mayDouble.clear(); // the page's last writes had the epoch
+  scenario.open(page.device);
+}
+
+async function aCrashDoesNotCarryEditsIntoTheNextEpoch(scenario) {
+  const { page } = await renewWhileTheStorageHangs(scenario);
+  scenario.leave(page, { crashed: true });
+  await scenario.wait(5000);
+  scenario.mayDouble.clear(); // the page has sent nothing
   scenario.open(page.device);
 }
 
@@ -127,4 +138,5 @@ export const scripts = [
   editsThatAnotherTabHasSentAreNotDoubledByARenewal,
   aSlowStorageDoesNotCarryEditsIntoTheNextEpoch,
   aReloadDoesNotCarryEditsIntoTheNextEpoch,
+  aCrashDoesNotCarryEditsIntoTheNextEpoch,
 ];

@@ -179,9 +179,9 @@ async function aRestoreWhoseAnswerWasLostIsNotAppliedTwice() {
   }), "All of it");
 }
 
-async function textFromACopyThatARenewedDocumentLacksIsAddedAtOnce() {
+async function aCopyThatTheNodeRefusesToDoubleChangesNothing() {
   const before = Date.now();
-  assert.equal(await restoreInto("All of", () => ({ ok: false, status: 412 })), "All of\n\nAll of it");
+  assert.equal(await restoreInto("All of", () => ({ ok: false, status: 412 })), "All of");
   expect(Date.now() - before < 2000, "it waits for what does not come");
 }
 
@@ -226,6 +226,6 @@ await run([theStatusShowsHowManyNodesConfirmedTheEdits, theStatusNeverClaimsASav
   pastDatesAreWordedNaturally,
   changesAreMarkedAsAPersonWouldMakeThem, guestsShareTheColoursEvenly,
   anAuthorHasTheSameColourForEverybody, aRestoreWhoseAnswerWasLostIsNotAppliedTwice,
-  textFromACopyThatARenewedDocumentLacksIsAddedAtOnce,
+  aCopyThatTheNodeRefusesToDoubleChangesNothing,
   aPageLoadsEvenIfTheWorkerCannotReadItsCache,
   linksFromAStrangerDoNotPushOutThePassesOfABrowser]);

@@ -26,11 +26,15 @@
 //     loading(loading)        whether the node is sending history
 //     synced(equal)           whether the node held exactly what is here, at a SYNC_POINT
 //     save()                  token and tokenVersion of the room changed: save them for the next JOIN
-//     giveUp(reason, epoch, version, left)  the replica's epoch or branch has ended, or it has edits that the user may
+//     giveUp(reason, epoch, version, { left, kept })
+//                             the replica's epoch or branch has ended, or it has edits that the user may
 //                             not make ("refused"): keep a copy and start over, empty, in this epoch (null: not known
 //                             yet). version: what a node had of the replica at the last SYNC_POINT. left: for authors
 //                             with edits that the new epoch's initial text lacks, the seq up to which it has them;
-//                             undefined if this page was not in the room at that moment
+//                             undefined if this page was not in the room at that moment. kept: in that case, the
+//                             same for all of this device's agents; undefined if the node does not know
+//     written()               the entries of this device's agents in the replica's version
+//     holdsBack               whether nothing may be sent yet; the host calls edited() afterwards
 //     allowed(right)          what the user may do from now on; NONE: not even read, so nothing may stay here
 //     refused()               whether there are own edits that no node has, now that the user may not write
 //     presence(entries, own, all)  who is there; own: the number of this client; all: the list is complete
@@ -130,6 +134,8 @@ export class Room {
   orphans = new Map(); // ORPHANS that no node has acked yet, by ref; each with the link that it was sent on
   /** @type {number | undefined} */
   ref; // of the last JOIN
+  /** @type {Uint8Array} */
+  #listed = EMPTY; // its version
 
   // reset() sets the rest.
   /** @type {"out" | "joining" | "in" | "ended"} */
@@ -156,6 +162,7 @@ export class Room {
   #syncPending = false; // SYNC was sent: its SYNC_POINT says what the node lacks
   #gaps = 0; // SYNC_POINTs in a row that named edits which are missing here
   #refused = false; // nothing is sent before a SYNC_POINT says what the node lacks
+  #hasListedOwn = false; // the JOIN was repeated with this device's agents; see #onMismatch()
   #missed = false; // the last delta was refused for missing dependencies; until one is accepted
   #full = false; // nothing more is sent on this connection: the document would be too large
 
@@ -201,7 +208,7 @@ export class Room {
     this.#sentSeq = 0n;
     this.#earlierLevel = -1;
     this.#whole = Infinity;
-    this.#syncPending = this.#refused = this.#missed = this.#full = false;
+    this.#syncPending = this.#refused = this.#missed = this.#full = this.#hasListedOwn = false;
     for (const name of [...this.#cancel.keys()]) this.#stop(name);
   }
 
@@ -322,16 +329,17 @@ export class Room {
     const last = sharedVersion(this.#tokenVersion);
     this.#reset("joining");
     if (mayUseBase && this.#tokenVersion.length > this.#connected.versionBytes && covers(held, last)) this.#base = last;
-    this.ref = this.#connected.ref();
-    this.#connected.send({
-      type: "JOIN",
-      ref: this.ref,
-      document: this.name,
+    this.#sendJoin(beyond(held, this.#base), {
       epoch: held.size === 0 ? null : epoch,
-      version: this.#fitted(beyond(held, this.#base)),
       token: empty ? null : this.#token,
       ...this.#joinOptions(mayUseBase && (empty || this.#base.size > 0)),
     });
+  }
+
+  #sendJoin(version, fields) {
+    this.ref = this.#connected.ref();
+    this.#listed = this.#fitted(version);
+    this.#connected.send({ type: "JOIN", ref: this.ref, document: this.name, version: this.#listed, ...fields });
   }
 
   /** @param {() => void} join */
@@ -424,7 +432,7 @@ export class Room {
   }
 
   #pump() {
-    if (this.#refused || this.#full || !mayComment(this.right)) return;
+    if (this.#refused || this.#full || this.host.holdsBack || !mayComment(this.right)) return;
     const window = Math.min(WINDOW_BYTES, this.#connected.gatherBytes / 2);
     while (this.#inFlightBytes === 0 || this.#inFlightBytes < window) {
       const delta = this.#piece();
@@ -643,7 +651,7 @@ export class Room {
 
   // The node closed the room.
   onEpoch({ epoch, version }) {
-    this.#lose("epoch", this.#nodeVersion, epoch.slice(), readVersion(version));
+    this.#lose("epoch", this.#nodeVersion, epoch.slice(), { left: readVersion(version) });
   }
 
   // --------------------------------------------------------------------------------------------------------- rights
@@ -684,7 +692,7 @@ export class Room {
   }
 
   // Hands in whatever the node may lack, and starts over with an empty replica in the epoch `next`.
-  #lose(reason, version, next, left) {
+  #lose(reason, version, next, renewal = {}) {
     const { doc, epoch, empty } = this.host.syncTarget();
     const last = this.#tokenVersion;
     if (!empty && mayWrite(this.right))
@@ -699,7 +707,7 @@ export class Room {
     this.#forget();
     this.#unsubscribe();
     this.#reset("out");
-    this.host.giveUp(reason, next, last, left);
+    this.host.giveUp(reason, next, last, renewal);
     this.#join();
   }
 
@@ -711,14 +719,14 @@ export class Room {
 
   // -------------------------------------------------------------------------------------------------------- errors
 
-  #onError({ ref, number, code, reason, detail }) {
+  #onError({ ref, number, code, reason, detail, version }) {
     const ofJoin = ref !== null && ref === this.ref && this.state === "joining";
     const error = { code, reason, detail };
     if (!ofJoin && (ref !== null || this.state !== "in")) return undefined; // about an abandoned request, or ORPHANS
     if (code === CODE.MOVED) return this.#onMoved(detail);
     this.#setRedirects(0);
     if (code === CODE.PRESENCE_REFUSED) return this.host.error({ ...error, permanent: true }); // nothing else to do
-    if (code === CODE.EPOCH_MISMATCH) return this.#onMismatch(detail, ofJoin);
+    if (code === CODE.EPOCH_MISMATCH) return this.#onMismatch(detail, ofJoin, version);
     if (ofJoin && code === CODE.MISSING && this.#base.size > 0) return this.#join(false);
     if (code === CODE.AGENT_CONFLICT || code === CODE.INVALID_EDIT) return this.giveUpBranch(reason);
     if (code === CODE.FORBIDDEN && !ofJoin && this.right === COMMENT) return this.#giveUpRefused();
@@ -748,16 +756,23 @@ export class Room {
     else this.host.moved(url);
   }
 
-  #onMismatch(detail, ofJoin) {
+  // leftOut: where a renewal has cut off agents that the JOIN has listed, if the node knows that.
+  #onMismatch(detail, ofJoin, leftOut) {
     const { epoch, empty } = this.host.syncTarget();
     this.history = [];
     if (empty) return this.#joinLater();
+    const listed = readVersion(this.#listed);
+    if (leftOut && !this.#hasListedOwn && !covers(listed, this.host.written())) {
+      this.#hasListedOwn = true; // a long version is listed only in part
+      return this.#sendJoin(this.host.written(), { epoch, token: null, ...this.#joinOptions(false) });
+    }
+    const kept = leftOut ? new Map([...listed, ...readVersion(leftOut)]) : undefined;
     const named = bytesOfHex(detail);
     const same = epoch !== null && equalBytes(named, epoch);
     const next = named.length === FIRST_EPOCH.length ? named : null;
     // A renewed document needs no second upload of its whole history from everybody who has ever opened it.
     const known = continues(next, epoch) ? sharedVersion(this.#tokenVersion) : new Map();
-    return this.#lose("epoch", ofJoin || same ? known : this.#nodeVersion, next);
+    return this.#lose("epoch", ofJoin || same ? known : this.#nodeVersion, next, { kept });
   }
 
   // The node refused a DELTA. Edits that would make the document too large stay here, since a retry would fail too.

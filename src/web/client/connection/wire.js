@@ -110,6 +110,7 @@ const INCOMING = {
     ["code", u32],
     ["reason", str],
     ["detail", str],
+    ["version", (value) => (value instanceof Uint8Array && value.length > 0 ? value : null)],
   ],
   72: ["PONG", ["n", u64]],
   73: ["RESYNC", ["room", u32]],

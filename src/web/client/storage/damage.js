@@ -15,9 +15,16 @@ const isEdits = (edits) => typeof edits?.agent === "bigint" && typeof edits.end 
 /** @type {(row: Row) => Row} */
 function checkedRow(row) {
   const own = Array.isArray(row.own) ? row.own.filter(isEdits) : [];
+  const agents = Array.isArray(row.agents) ? row.agents.filter((agent) => typeof agent === "bigint") : [];
   const hasEpoch = row.epoch === null || (isBytes(row.epoch) && row.epoch.length === FIRST_EPOCH.length);
   const isWhole = hasEpoch && (isBytes(row.delta) || row.blob);
-  return { ...row, own, ...(!hasEpoch && { epoch: null }), ...(!isWhole && { delta: NO_DELTA }) };
+  return {
+    ...row,
+    own,
+    ...("agents" in row && { agents }),
+    ...(!hasEpoch && { epoch: null }),
+    ...(!isWhole && { delta: NO_DELTA }),
+  };
 }
 
 /** @type {(meta: Meta | null) => Meta | null} */

@@ -14,6 +14,7 @@
 //     version()            the current version
 //     take(rows)           applies rows that another tab may have saved; returns those that must stay as they are
 //     waiting(rows)        own edits, also those in rows, that no node is known to have: [{ agent, end, at, edits }]
+//     written()            the entries of this device's agents in the version, oldest first
 //     meta()               the document's Meta
 //     copy(rows, lost, copies)  a recovery copy of one epoch's rows and the lost text; copies: the existing ones
 //     changed()            a write succeeded or failed
@@ -30,6 +31,7 @@ import { checkedSaved } from "./damage.js";
 /** @import { Row, Storage } from "../types.js" */
 
 const ROWS_MAX = 400; // above this many stored rows, they are merged into one
+const AGENTS_MAX = 64; // of this device that merged rows remember: a renewal leaves out only recent edits
 const SINCE_BYTES_MAX = 4096; // above this version size, rows are stored unmerged: the delta is slow to compute
 const TAIL_BYTES_MAX = 65536; // also merge when the rows after the first exceed this, and half the size of the first
 const OWN_MS = 250; // between transactions with own edits
@@ -77,6 +79,7 @@ export class Persistence {
   #broken = false; // the last write failed, so the storage may be incomplete
   #reported = false; // the failure has been reported
   #stale = false; // another tab removed rows that future rows depend on
+  #lacksEpoch = false; // the epoch is known, but saved rows may not have it yet
   #due = false; // a write is due now
   #written = -OWN_MS; // when own edits were last written
   #edited = 0; // when the latest own edit was made
@@ -118,6 +121,17 @@ export class Persistence {
   /** Whether the last write failed. */
   get broken() {
     return this.#broken;
+  }
+
+  /** Whether saveEpoch() has neither finished nor failed. */
+  get isSavingEpoch() {
+    return this.#lacksEpoch && !this.#broken;
+  }
+
+  /** The epoch has become known. Saves the whole document again with it. */
+  saveEpoch() {
+    this.#lacksEpoch = true;
+    this.invalidate(true);
   }
 
   /** Records the rows that were loaded. version: the document's version after the first of them. */
@@ -323,6 +337,7 @@ export class Persistence {
   async #rewrite() {
     /** @type {Row[]} */
     let made = [];
+    let hasEpoch = false;
     await inTime(
       this.#store.replace(this.#name, (saved) =>
         hold(() => {
@@ -336,7 +351,9 @@ export class Persistence {
           const own = this.#document.waiting(mine);
           const row = this.#document.row(first && this.#first?.version);
           made = (first ? [{ ...first, own: [] }, row] : [row]).filter(({ delta }) => delta.length > 0);
-          if (made.length > 0) made[made.length - 1].own = own;
+          const agents = [...this.#document.written().keys()].slice(-AGENTS_MAX);
+          if (made.length > 0) Object.assign(made[made.length - 1], { own, agents });
+          hasEpoch = epoch !== null;
           this.#since = this.#document.version();
           if (first === null) this.#startsWith(row, this.#since);
           this.#rows = []; // the new row includes them
@@ -351,7 +368,8 @@ export class Persistence {
     );
     if (this.#lost.length > 0) return;
     this.#broken = false;
-    this.#stale = false;
+    this.#lacksEpoch &&= !hasEpoch;
+    this.#stale = this.#lacksEpoch;
     this.#count = 0;
     this.#tailBytes = 0;
     for (const row of made) this.#counted(row);

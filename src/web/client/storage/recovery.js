@@ -5,6 +5,8 @@ import { Merged } from "../merged.js";
 import { writeVersion } from "../versions.js";
 import { faultOf } from "./damage.js";
 
+/** @import { Vector } from "../versions.js" */
+
 export const LOST = "lost"; // a replica starts over without a copy: it has only shown edits that no node has
 export const REFUSED = "refused"; // the reason of a copy with edits that the user may not make
 
@@ -20,7 +22,8 @@ export function copyOfReplica(replica, { reason, version }) {
   if (reason === LOST) return null;
   if (reason === REFUSED) {
     const delta = doc.deltaSince(writeVersion(version));
-    const text = textOf(doc, replica.waiting([], version), version);
+    const agents = replica.waiting([], version).map(({ agent }) => agent);
+    const text = textOf(doc, agents, version);
     return text === "" ? null : { epoch, text, delta, at, reason };
   }
   const text = doc.text();
@@ -28,21 +31,28 @@ export function copyOfReplica(replica, { reason, version }) {
 }
 
 /**
- * Returns the text that this device wrote and a renewal may have left out. That is "" if it only deleted or formatted,
- * and null if nothing is left out. delta: the replica's history. scratch: an empty document.
+ * Finds this device's agents whose edits a renewal has left out, and the seq at which those begin. The second argument
+ * says why the replica ends.
+ * @returns {Vector}
  */
-export function unsentAtRenewal(replica, { version, left }, delta, scratch) {
-  const { doc, agent, ledger } = replica;
-  const known = new Map([...version, ...ledger.beyond(version), ...(left ?? [])]);
-  const edits = replica.waiting([], version);
-  // A page that was in the room has seen all of the new text. If that differs, its acked edits may be what is missing.
-  if (left && doc.nextSeq(agent) > 0n) {
-    edits.push({ agent });
-    known.set(agent, left.get(agent) ?? 0n);
+export function leftOutOf(replica, { left, kept }) {
+  const leftOut = new Map();
+  for (const [agent, end] of replica.written()) {
+    const seq = kept ? (kept.get(agent) ?? 0n) : (left?.get(agent) ?? end);
+    if (seq < end) leftOut.set(agent, seq);
   }
-  if (edits.length === 0) return null;
-  scratch.apply(delta, { patches: false });
-  return textOf(scratch, edits, known);
+  return leftOut;
+}
+
+/**
+ * Like leftOutOf(), for edits that are likely to be missing if no node says what the renewal has kept.
+ * @returns {Vector}
+ */
+export function unsentOf(replica, { version, left }) {
+  const known = new Map([...version, ...replica.ledger.beyond(version)]);
+  const unsent = new Map(replica.waiting([], version).map(({ agent }) => [agent, known.get(agent) ?? 0n]));
+  // A page that was in the room has seen all of the new text. If that differs, its acked edits may be what is missing.
+  return left && replica.doc.nextSeq(replica.agent) > 0n ? unsent.set(replica.agent, 0n) : unsent;
 }
 
 /**
@@ -67,13 +77,16 @@ export function copyOfRows(doc, rows, { epoch, delta = null, at = Date.now(), re
   };
 }
 
-// Returns the text that some edits wrote after a version, one piece per line, or the whole text if that cannot be
-// determined. Modifies the document, which must not be used afterwards. edits: [{ agent, ... }].
-function textOf(doc, edits, version) {
+/**
+ * Returns the text that some agents wrote after a version, one piece per line, or the whole text if that cannot be
+ * determined. Modifies the document, which must not be used afterwards.
+ * @returns {string}
+ */
+export function textOf(doc, agents, version) {
   const whole = doc.text();
   const wrote = new Merged(0);
   try {
-    const undos = [...new Set(edits.map(({ agent }) => agent))].map((agent) => {
+    const undos = [...new Set(agents)].map((agent) => {
       const all = new Uint8Array(BigUint64Array.of(agent, version.get(agent) ?? 0n, doc.nextSeq(agent)).buffer);
       return doc.undo(agent, { steps: { all, done: 1 } });
     });

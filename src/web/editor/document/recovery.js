@@ -66,7 +66,8 @@ export class Recovery {
     let notified = false;
     const check = (synced) => {
       if (!synced || this.gone !== null) return;
-      if (this.doc.text.toString().includes(recovery.text)) this.endOffer();
+      // The text does not show whether deletions or formatting are missing.
+      if (recovery.unsent !== "" && this.doc.text.toString().includes(recovery.text)) this.endOffer();
       else if (!notified) this.offer(recovery, stop);
       notified = true;
     };
@@ -156,7 +157,7 @@ export class Recovery {
         ? `This server doesn't have “${name}”.`
         : `This server has a different document named “${name}”.`;
     const ended = this.doc.continues(recovery)
-      ? "Your latest edits couldn't be merged, because this document's history was cleared."
+      ? "Your latest edits may be missing, because this document's history was cleared."
       : "This document was deleted or replaced.";
     const what = recovery.reason === "cluster" ? missing : ended;
     notice("epoch", `${what} Your copy is saved on this device.`, {
@@ -190,7 +191,7 @@ export class Recovery {
           button("Restore", () => {
             hide($("copies_card"), { elsewhere: true });
             if (doc.text.toString().includes(copy.text)) notice("there", "This text is already in the document.");
-            else if (doc.continues(copy))
+            else if (doc.continues(copy) && copy.unsent)
               notice(
                 "there",
                 "This is an earlier state of the document, so only missing text is added. Download it to see the rest.",

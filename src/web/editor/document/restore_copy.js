@@ -84,12 +84,12 @@ function append(doc, copy) {
 
 // A renewed document has most of the copy already. This adds the rest at the end, and returns where it starts.
 function appendMissing(doc, copy) {
+  if (!copy.unsent) return null;
   const present = doc.text.toString();
-  const lines = (copy.unsent ?? copy.text).replaceAll("\ufffc", "").split("\n");
+  const lines = copy.unsent.replaceAll("\ufffc", "").split("\n");
   const count = (text, piece) => text.split(piece).length - 1;
   // An unsent word may also occur in the older text.
-  const isMissing = (piece) =>
-    !present.includes(piece) || (copy.unsent && piece && count(present, piece) < count(copy.text, piece));
+  const isMissing = (piece) => !present.includes(piece) || (piece && count(present, piece) < count(copy.text, piece));
   const missing = lines.filter((line) => isMissing(line.trim()));
   if (missing.length === 0 || present.endsWith(`\n${missing.join("\n")}`)) return 0;
   if (kindOf(doc) === "rich") {
@@ -101,7 +101,8 @@ function appendMissing(doc, copy) {
 }
 
 /**
- * Restores a copy, unless someone else already has. Returns the index at which its text starts.
+ * Restores a copy, unless someone else already has. Returns the index at which its text starts, or null if
+ * nothing has changed because the document may have that text in another form.
  * @param {WeftDocument} doc
  * @param {Copy} copy
  */

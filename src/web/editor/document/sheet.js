@@ -406,6 +406,12 @@ export class Sheet {
   async restoreCopy(copy, caret = Infinity) {
     const place = Math.min(new LineEnds(copy.text).toDocument(caret), copy.text.length);
     const start = await restoreCopy(this.doc, copy);
+    if (start === null) {
+      notice("there", "Nothing was restored, because the text could appear twice. Download your copy to compare.", {
+        actions: { Download: () => download(this.doc.name, copy.text) },
+      });
+      return;
+    }
     if (this.heading.trashed) setTrashed(this.doc, false); // it was deleted from the trash
     await this.begun;
     this.goTo(start + place);
