@@ -194,6 +194,7 @@ async function aSavedEditThatARenewalLacksIsReportedOnlyToItsAuthor() {
     await visit(ben, name, ({ text }) => text.insert(6, "\n"));
     await pair.equal(name);
   });
+  await first.put("cut", "Everything before this is on disk");
   await first.kill();
   await each(async ({ name, edit, ada, ben }) => {
     await visit(ada, name, edit);

@@ -625,7 +625,7 @@ async function noExtraDocumentsAreEvictedWhenABrowserFreesSpaceLate() {
     Object.assign(store, { append: refuse(append), replace: refuse(replace) });
     const whole = { ...row(2), delta: new Uint8Array(1500) };
     const persistence = new Persistence(store, "open", { changed: () => {}, failed: () => {}, ours: (rows) => rows,
-      epoch: () => null, take: () => [],
+      epoch: () => null, take: () => [], written: () => new Map(),
       waiting: () => [], row: () => whole, version: () => there, meta: () => meta });
     persistence.add(whole);
     const settled = persistence.settled();
@@ -645,8 +645,8 @@ async function unresponsiveStorageCountsAsFailedAndIsRetried() {
   await withClock(async (tick) => {
     const store = new MemoryStore(), there = Uint8Array.of(0), failed = [];
     const persistence = new Persistence(store, "a", { changed: () => {}, failed: ({ message }) => failed.push(message),
-      ours: (rows) => rows, epoch: () => null, take: () => [], waiting: () => [], row: () => row(1),
-      version: () => there, meta: () => null });
+      ours: (rows) => rows, epoch: () => null, take: () => [], written: () => new Map(),
+      waiting: () => [], row: () => row(1), version: () => there, meta: () => null });
     store.append = () => new Promise(() => {});
     persistence.add(row(1));
     await tick(9000);

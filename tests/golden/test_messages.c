@@ -42,7 +42,7 @@ static const struct shape wire_shapes[] = {
     {WIRE_ACK, "ACK", "ml#"},
     {WIRE_SYNC_POINT, "SYNC_POINT", "mVgp?F"},
     {WIRE_NEW_EPOCH, "EPOCH", "meV"},
-    {WIRE_ERROR, "ERROR", "mr#kst"},
+    {WIRE_ERROR, "ERROR", "mr#kstO"},
     {WIRE_PONG, "PONG", "n"},
     {WIRE_RESYNC, "RESYNC", "m"},
     {WIRE_MOVE, "MOVE", "a"},
@@ -126,6 +126,10 @@ static bool say_wire_number(struct golden *golden, char field, const struct wire
         return say_u32(golden, "connection", message->connection), true;
     case 'P':
         return golden_say(golden, "presence %016llx", (unsigned long long)message->presence), true;
+    case 'O':
+        if (message->vector.size > 0)
+            golden_say_hex(golden, "version", message->vector);
+        return true;
     case 'F':
         return say_flags(golden, message), true;
     case 'A':
@@ -205,8 +209,6 @@ static void say_wire_field(struct golden *golden, char field, const struct wire_
         break;
     case 't':
         golden_say_text(golden, "detail", message->detail);
-        if (message->vector.size > 0)
-            golden_say_hex(golden, "version", message->vector);
         break;
     case 'L':
         say_limits(golden, &message->limits);

@@ -158,17 +158,16 @@ function anAuthorHasTheSameColourForEverybody() {
 async function restoreInto(text, answer) {
   let changed = () => {};
   const insert = (at, more) => (text = text.slice(0, at) + more + text.slice(at)) && changed();
-  const doc = { name: "notes", status: "connected", synced: true, http: () => "http://node/v1/docs/notes",
+  const doc = { name: "notes", status: "connected", synced: true,
     undo: { stop() {} }, rich: { isRich: false }, continues: () => false,
     on: (_, listener) => (changed = listener) && (() => (changed = () => {})),
     text: { insert, toString: () => text, get length() { return text.length; } } };
-  const copy = { epoch: new Uint8Array(24), delta: new Uint8Array(1), text: "All of it" }, { fetch } = globalThis;
+  const copy = { epoch: new Uint8Array(24), delta: new Uint8Array(1), text: "All of it" };
   const nextTurn = () => new Promise(setImmediate);
   let arrived = null;
-  globalThis.fetch = async () => answer(() => (arrived = nextTurn().then(() => insert(0, copy.text))));
+  doc.http = async () => answer(() => (arrived = nextTurn().then(() => insert(0, copy.text))));
   await restoreCopy(doc, copy);
   await arrived;
-  globalThis.fetch = fetch;
   return text;
 }
 

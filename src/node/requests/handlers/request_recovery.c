@@ -374,7 +374,8 @@ static bool check_span(void *context, const struct weft_span *span)
 }
 
 /// Checks that the document cannot have a copy's text under other ids, which a renewal has given
-/// it. Once a name was renewed, only newly typed text is sure to be different (docs/decisions/0266).
+/// it. Once a name was renewed, only newly typed text is sure to be different
+/// (docs/decisions/0266).
 static enum weft_status check_old_text(struct node *node, struct room *room,
                                        const struct copy *copy)
 {

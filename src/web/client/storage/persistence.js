@@ -352,7 +352,7 @@ export class Persistence {
           const row = this.#document.row(first && this.#first?.version);
           made = (first ? [{ ...first, own: [] }, row] : [row]).filter(({ delta }) => delta.length > 0);
           const agents = [...this.#document.written().keys()].slice(-AGENTS_MAX);
-          if (made.length > 0) Object.assign(made[made.length - 1], { own, agents });
+          if (made.length > 0) Object.assign(made[made.length - 1], { own }, agents.length > 0 && { agents });
           hasEpoch = epoch !== null;
           this.#since = this.#document.version();
           if (first === null) this.#startsWith(row, this.#since);
