@@ -310,6 +310,7 @@ enum node_unready {
     NODE_UNREADY_CATCHING_UP = 8, // joining a cluster and comparing documents
     NODE_UNREADY_HANGING = 16,    // the disk does not finish a write
     NODE_UNREADY_EXPOSED = 32,    // it has no access control, but the other members do
+    NODE_UNREADY_ACCESS = 64,     // it cannot read the access list, so it lets nobody in
 };
 uint32_t node_unready(const struct node *node);
 

@@ -40,11 +40,15 @@ def wait_intact(node):
     wait_until(lambda: check(node.data)["state"] == "intact", 30, lambda: check(node.data))
 
 
+def wait_pruned(node):
+    wait_until(lambda: json.loads(weft("dump", node.data, "-o", "json").stdout)["journal_entries"] < 2, 20, "pruning")
+
+
 def write_snapshots(node):
     """Erasing empties the journal. Kill the node soon, or it also compacts its file."""
     call(node, "PUT", "erased", b"Secret")
     call(node, "POST", "erased", suffix="/erase")
-    wait_until(lambda: json.loads(weft("dump", node.data, "-o", "json").stdout)["journal_entries"] < 2, 20, "pruning")
+    wait_pruned(node)
 
 
 def fill(node):
@@ -245,6 +249,31 @@ def other_records_are_repaired():
         expect(new.text("other"), "Intact, and edited after the backup", "in the new directory")
 
 
+def damaged_access_list():
+    """a node that cannot read its access list is not ready, and the advice brings back rights and later edits"""
+    with Cluster(1, (*OPTIONS, "--public-url", "https://docs.example.org")) as cluster:
+        node = cluster[0].start()
+        weft("access", "grant", node.data, "anyone", "read", "deal")
+        weft("backup", node.data, backup := node.data + ".gz")
+        for name in ("deal", "erased"):
+            weft("put", node.data, name, stdin=b"Pay 100")
+        weft("erase", node.data, "erased")
+        wait_pruned(node)
+        node.kill()
+        file = DataFile(node.data)
+        with file.changed():
+            file.flip(file.find("snapshots", b".weft/access").at)
+        node.start(wait=False)
+        wait_until(lambda: weft("cluster", "members", node.data, check=False).returncode == 0, 20, node.tail)
+        wait_until(lambda: json.loads(node.get("/readyz", port=9340).body)["failing"] == ["access_list"], 20, node.tail)
+        expect(node.get("/readyz").status, 503, "on the client port")
+        node.kill()
+        steps, new = check(node.data)["next"], cluster.add(join=False)
+        follow(steps[:-1], BACKUP=backup, NEW=new.data)
+        weft(*shlex.split(steps[-1]["command"].replace("NEW", new.start().data))[1:], check=False)
+        expect(new.text("deal"), "Pay 100", "in the new directory")
+
+
 def clusters_repair_themselves():
     """a member replaces damaged records after its start, although nobody asks for their document"""
     with Cluster(2, (*OPTIONS, "--heartbeat", "200ms")).start() as cluster:
@@ -327,4 +356,4 @@ def newer_is_not_damaged():
 
 
 run(seeded_damages, documents_are_restored, damaged_keys, other_records_are_repaired, clusters_repair_themselves,
-    backups_name_damage, lost_roots, newer_is_not_damaged)
+    damaged_access_list, backups_name_damage, lost_roots, newer_is_not_damaged)

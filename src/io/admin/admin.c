@@ -62,6 +62,7 @@ static bool write_ready(struct json *json, const struct admin_sample *sample)
     add_check(json, &ready, (unready & NODE_UNREADY_DRAINING) != 0, "draining");
     add_check(json, &ready, (unready & NODE_UNREADY_CATCHING_UP) != 0, "catching_up");
     add_check(json, &ready, (unready & NODE_UNREADY_EXPOSED) != 0, "insecure");
+    add_check(json, &ready, (unready & NODE_UNREADY_ACCESS) != 0, "access_list");
     // A node that is cut off still accepts edits, which is its purpose.
     json_raw(json, "],\"degraded\":[");
     add_check(json, &whole, sample->node->members > sample->node->peers, "peers");
@@ -72,6 +73,9 @@ static bool write_ready(struct json *json, const struct admin_sample *sample)
     const char *problem = store->problem;
     if (problem[0] == '\0' && (unready & NODE_UNREADY_HANGING) != 0)
         problem = "the disk takes seconds to finish a write, or does not finish it: edits wait";
+    if (problem[0] == '\0' && (unready & NODE_UNREADY_ACCESS) != 0)
+        problem = "the access list is damaged or needs a newer weft, so nobody gets in: run weft "
+                  "check on the data directory";
     if (problem[0] == '\0' && (unready & NODE_UNREADY_CATCHING_UP) != 0 && sample->node->alone)
         problem = "this node has not reached the cluster that --join names";
     if (problem[0] == '\0')

@@ -107,7 +107,8 @@ static void put_unready(struct json *json, const struct node *node)
         const char *name;
     } reasons[] = {{NODE_UNREADY_STORAGE, "storage"},         {NODE_UNREADY_SPACE, "space"},
                    {NODE_UNREADY_HANGING, "disk_hangs"},      {NODE_UNREADY_DRAINING, "draining"},
-                   {NODE_UNREADY_CATCHING_UP, "catching_up"}, {NODE_UNREADY_EXPOSED, "insecure"}};
+                   {NODE_UNREADY_CATCHING_UP, "catching_up"}, {NODE_UNREADY_EXPOSED, "insecure"},
+                   {NODE_UNREADY_ACCESS, "access_list"}};
     uint32_t why = node_unready(node);
     const char *before = "";
     json_name(json, "unready");
@@ -217,6 +218,7 @@ uint32_t node_unready(const struct node *node)
     why |= node->storage.hangs ? NODE_UNREADY_HANGING : 0U;
     why |= node->draining ? NODE_UNREADY_DRAINING : 0U;
     why |= node->exposed ? NODE_UNREADY_EXPOSED : 0U;
+    why |= node->guard && node->opened && !node->access.readable ? NODE_UNREADY_ACCESS : 0U;
     const struct cluster_identity *identity = &node->cluster.identity;
     bool is_ready = catch_up_is_done(node) && node->opened && identity->ids.count > 0 &&
                     identity->is_stored && spread_ready(node);
