@@ -136,6 +136,8 @@ static void run_write(struct node *node, struct request *request)
 /// Returns whether this node may give a wrong answer, because it has not caught up yet.
 static bool comes_too_early(struct node *node, const struct request_params *params)
 {
+    if (node->may_expose && !params->trusted && !spread_ready(node))
+        return true;
     if (params->endpoint->flags & ENDPOINT_ALL_DOCUMENTS)
         return !catch_up_is_done(node);
     return names_document(params) && !catch_up_knows(node, params->document);

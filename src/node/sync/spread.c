@@ -131,12 +131,23 @@ void spread_reply(struct node *node, struct member *member, const struct peer_me
 
 // ----------------------------------------------------------------------------------------- waiting
 
+static bool has_met_all(const struct node *node)
+{
+    for (uint32_t i = 0; i < node->cluster.member_count; i++)
+        if (node->cluster.members[i]->state == MEMBER_HERE && !node->cluster.members[i]->met)
+            return false;
+    return true;
+}
+
 bool spread_ready(const struct node *node)
 {
+    bool has_waited = node->now_ms - node->started_ms >= ACCESS_WAIT_MS;
+    if (node->may_expose) // any member may have turned on access control meanwhile
+        return node->cluster.access_ready || has_waited || has_met_all(node);
     bool alone = node->cluster.seed_count == 0 && members_count(node) == 0 &&
                  node->cluster.contact_count == 0;
     return !node->guard || node->cluster.access_ready || alone ||
-           (was_complete(node) && node->now_ms - node->started_ms >= ACCESS_WAIT_MS);
+           (was_complete(node) && has_waited);
 }
 
 uint32_t spread_count(const struct node *node, uint64_t edits)

@@ -73,9 +73,11 @@ void spread_run(struct node *node)
 {
     struct room *room = node->access.list;
 
-    if (!room || !node->opened)
+    if (!node->opened)
         return;
     node->cluster.access_ready = spread_ready(node); // a member that joins later does not undo that
+    if (!room)
+        return;
     for (uint32_t i = 0; members_or_contact(node, i); i++) {
         struct member *member = members_or_contact(node, i);
         // A clock may be set at any time, so they are compared again from time to time.

@@ -310,6 +310,23 @@ Test(access_cluster, a_copy_that_a_client_kept_cannot_restore_an_erased_document
     author_finish(&author);
 }
 
+Test(access_cluster, a_restarted_open_node_first_finds_out_whether_the_others_are_still_open)
+{
+    rig_start("a", NULL, NULL);
+    struct rig *open = rig_start("b", NULL, "a");
+    open->has_cluster_key = true;
+    rig_mesh(3000);
+    cr_assert_eq(rig_request(open, &endpoint_put_text, document, "a secret"), 201);
+    rig_restart(open);
+    cr_assert_eq(rig_request(open, &endpoint_get_text, document, ""), 503);
+    cr_assert_eq(rig_request(open, &endpoint_erase_document, document, ""), 503);
+    rig_mesh(ACCESS_WAIT_MS / 2);
+    cr_assert_eq(rig_request(open, &endpoint_get_text, document, ""), 200);
+    rig_restart(open);
+    rig_wait(open, ACCESS_WAIT_MS);
+    cr_assert_eq(rig_request(open, &endpoint_get_text, document, ""), 200, "nobody answers");
+}
+
 Test(access_cluster, an_open_node_cannot_stay_in_a_cluster_with_access_control)
 {
     struct rig *guarded = rig_start_guarded("a", NULL);
