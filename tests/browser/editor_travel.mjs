@@ -91,6 +91,24 @@ async function editsWaitForTheNextSignIn() {
   await leave(page);
 }
 
+async function anotherPersonIsAskedBeforeEditsGetTheirName() {
+  const page = await colleague("Finn", "write");
+  await page.click("#create");
+  await setOffline(page, true);
+  await endSignIn(page);
+  await page.goto(node.origin);
+  await page.click("#create");
+  const name = await write(page, "I resign");
+  await page.close();
+  const next = await openTab(page, linkFor("Gita"));
+  await next.click("#list_online");
+  await next.waitForSelector(".notice >> text=while signed out");
+  assert.equal((await request(name)).status, 404);
+  await next.click(".notice >> text=Send as mine");
+  await becomes(() => textAtNode(name), "I resign");
+  await leave(page);
+}
+
 async function imagesAndTheHistoryWorkOfflineWithoutAServiceWorker() {
   await create("Harbour", "The harbour\n");
   const page = await ready(await colleague("Dana", "write", "Harbour", { serviceWorkers: "block" }));
@@ -146,6 +164,7 @@ async function onASilentNetworkStarredDocumentsOpenAndOthersSayThatTheyAreMissin
 await runWithTeam([
   anOpenTabSendsTheEditsOfAClosedOneOrSaysWhyNot,
   editsWaitForTheNextSignIn,
+  anotherPersonIsAskedBeforeEditsGetTheirName,
   imagesAndTheHistoryWorkOfflineWithoutAServiceWorker,
   onASilentNetworkStarredDocumentsOpenAndOthersSayThatTheyAreMissing,
 ]);

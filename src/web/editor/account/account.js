@@ -23,6 +23,7 @@ async function leave() {
   await fetch("v1/pass", { method: "DELETE" }).catch(() => {}); // if this fails, the cookie expires anyway
   for (const key of ["passes", "listed", "linked", "documents", "colleagues"]) remember(key, []);
   remember("writable", null);
+  remember("owner", "");
   signOut();
 }
 

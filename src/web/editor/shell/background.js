@@ -4,10 +4,11 @@
 import { signedIn } from "../account/login.js";
 import { currentUser, hasPasses } from "../account/passes.js";
 import { allMemories, memoryOf, updateMemory } from "../document/memory.js";
-import { rememberedRows, rememberHeading } from "../list/documents.js";
+import { rememberedRows, rememberedTitle, rememberHeading } from "../list/documents.js";
 import { remembered, storageKey } from "./dom.js";
 import { fetchAny, isRefusal, nodes } from "./nodes.js";
-import { closeWhenSent, openDocument, openNames, readUnsent, whenSynced } from "./unsent.js";
+import { notice } from "./notices.js";
+import { closeWhenSent, isOwnStorage, openDocument, openNames, readUnsent, whenSynced } from "./unsent.js";
 
 /** @import { WeftDocument } from "../../client/index.js" */
 
@@ -67,6 +68,20 @@ async function send(name, user) {
   return (await readUnsent()).some((each) => each.name === name); // a node or the storage has refused
 }
 
+// A node would record these edits as the user's, but somebody else may have written them.
+async function offerToSend(name, key) {
+  notice(key, `Someone edited “${rememberedTitle(name)}” on this device while signed out. Was that you?`, {
+    actions: {
+      "Send as mine"(close) {
+        close();
+        sync(name, "");
+      },
+    },
+    done: () => paused.set(key, Infinity),
+  });
+  return true;
+}
+
 async function keep(name, stamp) {
   if (!memoryOf(name).starred) return false; // it may have changed while other documents were synced
   let isKept = false;
@@ -83,11 +98,10 @@ async function keep(name, stamp) {
 
 // run() resolves to whether the job must pause.
 async function findJobs() {
-  const jobs = (await readUnsent()).map(({ name, user }) => ({
-    name,
-    key: `send ${user} ${name}`,
-    run: () => send(name, user),
-  }));
+  const jobs = (await readUnsent()).map(({ name, user }) => {
+    const key = `send ${currentUser()} ${user} ${name}`;
+    return { name, key, run: () => (isOwnStorage(user) ? send(name, user) : offerToSend(name, key)) };
+  });
   const starred = new Map([...allMemories()].filter(([, memory]) => memory.starred));
   for (const { name, changed_ms: changed } of starred.size > 0 ? rememberedRows([...starred.keys()]) : []) {
     const { kept } = starred.get(name) ?? {};

@@ -7,7 +7,7 @@ import { recordConflicts } from "../document/conflicts.js";
 import { go, nameOf } from "./address.js";
 import { remember, remembered } from "./dom.js";
 import { notice } from "./notices.js";
-import { credentialsFor, currentUser, databaseOf, entered, onlyViews } from "../account/passes.js";
+import { credentialsFor, currentUser, databaseOf, entered, hasPasses, onlyViews } from "../account/passes.js";
 
 /** @import { Options, WeftDocument } from "../../client/index.js" */
 
@@ -54,8 +54,20 @@ export async function readUnsent() {
   });
   stored = (await Promise.all(found)).flat();
   updateCookie();
+  updateOwner();
   return stored;
 }
+
+// What is written after a sign-in has expired belongs to that person, unless a guest has come since.
+function updateOwner() {
+  if (currentUser() ? stored.every(({ user }) => user) : hasPasses()) remember("owner", currentUser());
+}
+
+/**
+ * Whether the unsent edits in a user's storage may be sent under the current user's name without asking.
+ * @param {string} user
+ */
+export const isOwnStorage = (user) => user === currentUser() || remembered("owner", "") === currentUser();
 
 /** The names of the documents with edits that no node has. */
 export function unsentNames() {
