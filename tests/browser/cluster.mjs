@@ -103,6 +103,7 @@ async function theClusterPageShowsDeadNodesAndWhetherDocumentsMatch() {
     await first.kill(); // the one that the page came from
     await row(page, first.name, /Down/);
     await row(page, second.name, /Up since/);
+    await row(page, "budget", /Not compared/);
     const documents = page.getByRole("link", { name: "Documents" });
     await until("the way to the documents leads to a node that is up", async () =>
       await documents.getAttribute("href") === `${second.url}/`);

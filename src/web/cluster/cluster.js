@@ -23,6 +23,7 @@ const BUSY = {
   disk_hangs: "Disk not responding",
   draining: "Shutting down",
   catching_up: "Catching up",
+  access_list: "Can't read the access list",
 };
 
 const REFUSED = "Only operators can see this page. Open the link that “weft link DIR” prints, then come back.";
@@ -166,6 +167,7 @@ function showNodes() {
  * @returns {[words: string, tone: string]}
  */
 function stateOf({ state, nodes: names }, count) {
+  if (state === "equal" && names.length === 1 && count > 1) return ["Not compared", ""];
   if (state === "equal") return [`Identical on ${names.length} of ${plural(count, "node")}`, ""];
   if (state === "moving") return ["Being edited or compared", ""];
   return [`${state === "damaged" ? "Damaged" : "Different"} on ${listed(names)}`, "bad"];

@@ -76,7 +76,7 @@ export function drawLinks(svg, nodes, linked) {
       y: y + 18 * Math.sin(angle) + 4,
       "text-anchor": ["end", "middle", "start"][Math.sign(side) + 1],
     };
-    if (nodes.length === 2) Object.assign(at, { x, y: y + 24, "text-anchor": "middle" });
+    if (nodes.length <= 3 && side !== 0) Object.assign(at, { x, y: y + 22, "text-anchor": "middle" });
     return [
       shape("circle", { cx: x, cy: y, r: 5.5, class: state }),
       shape("text", at, name.length > 12 ? `${name.slice(0, 11)}…` : name),
