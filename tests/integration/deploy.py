@@ -123,7 +123,7 @@ def advice():
         for node in cluster:
             node.wait_ready()
         words = {"FILE DIR": f"{backup} {cluster.folder}/restored", "/var/lib/weft": first.data, "DIR": first.data,
-                 "URL,URL": f"{first.url},{cluster[1].url}", "URL": first.data, "HOST": first.address,
+                 "URL,URL": f"{first.url},{cluster[1].url}", "URL": first.url, "HOST": first.address,
                  "BACKUP": backup, "DOC": "hello", "NODE": "node-3", "DATE": "2999-01-01",
                  **{f"10.0.0.{11 + index}": node.address for index, node in enumerate(cluster)}}
 

@@ -12,9 +12,10 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} does not answer"
       runbook: >-
-        People continue on the other nodes. Look at `journalctl -u weft -n 50` there. If the machine is gone for good,
-        start a new node with --join, and run `weft cluster forget DIR NODE` on a running one. Then replace the old
-        address in `join`, the proxy and prometheus.yml.
+        People continue on the other nodes. Look at `journalctl -u weft -n 50` there. If the node hangs, take it out of
+        nginx, which would wait for it. If the machine is gone for good, start a new node with --join. If that has
+        another address, run `weft cluster forget DIR NODE` on a running one, and replace the old address in `join`, the
+        proxy and prometheus.yml.
   - alert: WeftCannotStore
     expr: weft_store_health{state="writable"} == 0
     for: 10s
@@ -31,8 +32,8 @@ groups:
     annotations:
       summary: "Edits on {{ $labels.instance }} wait for its disk"
       runbook: >-
-        Look for a full queue or errors of the disk (`iostat -x 1`, `dmesg`). If it does not recover, stop the node;
-        people continue on the others.
+        Look for errors of the disk in `dmesg`, and for its load in `cat /proc/pressure/io`. If it does not recover, run
+        `systemctl stop weft`; people continue on the others.
   - alert: WeftDiverged
     expr: weft_hash_checks_total{result="diverged"} > 0
     labels: {severity: page}
@@ -68,14 +69,14 @@ groups:
     labels: {severity: ticket}
     annotations:
       summary: "The history of {{ $labels.document }} has used half of what {{ $labels.instance }} allows"
-      runbook: "At the limit, the document gets no more edits. `weft renew URL DOC` drops only its history."
+      runbook: "At the limit, the document gets no more edits. `weft renew DIR DOC` drops only its history."
   - alert: WeftIncomplete
     expr: increase(weft_documents_incomplete_total[1h]) > 0
     labels: {severity: ticket}
     annotations:
       summary: "{{ $labels.instance }} cannot apply some edits of another node"
       runbook: >-
-        Search the log for `document_incomplete`. It names the document and the reason. Compare `weft cat DIR DOC` on
+        `journalctl -u weft -g document_incomplete` names the document and the reason. Compare `weft cat DIR DOC` on
         the nodes, and run `weft renew DIR DOC` on the one with the best text. The other edits stay in a recovery copy.
   - alert: WeftNotLinked
     expr: weft_peers < weft_members or weft_members + 1 < on (job, shard) group_left count by (job, shard) (up == 1)
@@ -133,7 +134,7 @@ groups:
       summary: "Something without the cluster key talks to the gossip port of {{ $labels.instance }}"
       runbook: >-
         `journalctl -u weft -g peer-refused` names the address. It is a node with another key, or somebody who
-        should not reach this port.
+        should not reach this port. The alert ends within ten minutes of the last attempt.
   - alert: WeftBusy
     expr: weft_loop_turn_seconds > 1
     for: 5m
@@ -184,4 +185,6 @@ groups:
     labels: {severity: ticket}
     annotations:
       summary: "{{ $labels.instance }} could not write some lines of the audit log"
-      runbook: "Free space where the audit log is, or correct its permissions; then run `systemctl reload weft`."
+      runbook: >-
+        Free space where the audit log is, or correct its permissions; then run `systemctl reload weft`. The alert ends
+        an hour after the last lost line.
