@@ -281,7 +281,7 @@ static void write_cluster(struct page *page, const struct admin_sample *sample)
     counter(page, "weft_gossip_malformed_total", node->gossip_malformed,
             "Malformed gossip messages.");
     counter(page, "weft_peer_refused_total", peers->refused,
-            "Messages refused because they lacked the cluster key, or came from weft 0.10.");
+            "Messages refused because they lacked the cluster key, or had an unknown version.");
     counter(page, "weft_peer_redials_total", peers->redials,
             "Times a connection to another node was started over.");
     counter(page, "weft_peer_sent_bytes_total", peers->bytes_sent, "Bytes sent to other nodes.");
