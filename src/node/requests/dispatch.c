@@ -19,6 +19,7 @@
 #include "node/storage/journal.h"
 #include "node/sync/catch_up.h"
 #include "node/sync/rebuild.h"
+#include "node/sync/spread.h"
 
 // --------------------------------------------------------------------------------------- receiving
 
