@@ -124,7 +124,8 @@ static bool ends_early(decoder *decode_bytes, struct span bytes)
     struct record_recovery part;
     struct peer_message message;
     if (decode_bytes == recovery)
-        return record_recovery_decode(&part, bytes) == WEFT_OK && part.cuts.size == 0;
+        return record_recovery_decode(&part, bytes) == WEFT_OK && part.cuts.size == 0 &&
+               part.kept.size == 0;
     if (decode_bytes != peer)
         return false;
     cr_assert_eq(peer_decode(&message, bytes), WEFT_OK);
