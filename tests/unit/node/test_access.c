@@ -284,6 +284,27 @@ Test(access, a_revocation_voids_earlier_tokens_and_links_made_with_them)
     cr_expect_eq(call_as(rig, "- manage:* by:18 issued:5", &endpoint_get_text, document), 403);
 }
 
+static uint64_t slow_wall_start_ms;
+
+// It begins at 7.1 s, and falls behind the clock for timeouts.
+static uint64_t slow_wall_ms(struct clock *clock)
+{
+    return 7100 + (clock->now_ms(clock) - slow_wall_start_ms) / 2;
+}
+
+Test(access, a_revocation_is_confirmed_only_when_a_new_token_would_be_later)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    slow_wall_start_ms = rig->now_ms;
+    rig->clock.wall_ms = slow_wall_ms;
+    struct request_params params = {.endpoint = &endpoint_revoke, .who = rig_text("17")};
+    submit_as(rig, MANAGER, params);
+    rig_wait(rig, 1500);
+    cr_assert_eq(rig->response.status, 0, "the second is not over yet");
+    rig_wait(rig, 500);
+    cr_assert_eq(rig->response.status, 200);
+}
+
 Test(access, names_that_imitate_list_entries_or_groups_gain_no_rights)
 {
     struct rig *rig = rig_start_guarded("a", NULL);

@@ -260,7 +260,7 @@ void request_spread(struct node *node, struct request *request)
     for (; revokes && range.first < range.end; range.first++) {
         uint64_t over_ms = ((*range.first)->time_ms + 999) / 1000 * 1000;
         if (over_ms > wall_ms && over_ms - wall_ms < ACCESS_WAIT_MS)
-            request->earliest_ms = node->now_ms + over_ms - wall_ms + 1;
+            request->earliest_ms = over_ms; // Unix time, since node->now_ms lags in a long turn
     }
     spread_changed(node);
 }
@@ -294,7 +294,8 @@ bool request_respond_spread(struct node *node, struct request *request)
         respond_invitation(node, request);
         return true;
     }
-    bool waits = spread_waits(node, request->list_edits) || node->now_ms < request->earliest_ms;
+    bool waits = spread_waits(node, request->list_edits) ||
+                 node->clock->wall_ms(node->clock) < request->earliest_ms;
     if (waits && node->now_ms < request->deadline_ms && !request->gone)
         return false;
     struct weft_buffer body;
