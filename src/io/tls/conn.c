@@ -70,7 +70,7 @@ static void serve_plain(const struct tls_conn *conn, struct tls_conn_owner *owne
     struct http_head head;
     char response[HTTP_HEAD_BYTES_MAX + 256];
     _Static_assert(sizeof(owner->scratch) >= HTTP_HEAD_BYTES_MAX, "a head must fit");
-    ssize_t size = recv(conn->outer.fd, owner->scratch, HTTP_HEAD_BYTES_MAX, MSG_DONTWAIT);
+    ssize_t size = recv(conn->outer, owner->scratch, HTTP_HEAD_BYTES_MAX, MSG_DONTWAIT);
     struct span bytes = {owner->scratch, size > 0 ? (size_t)size : 0};
     int length;
     if (http_head_parse(&head, bytes) == HTTP_HEAD_WHOLE && head.fields[HTTP_HOST].size > 0) {
@@ -86,13 +86,13 @@ static void serve_plain(const struct tls_conn *conn, struct tls_conn_owner *owne
                           "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\n"
                           "Connection: close\r\n\r\nThis address needs https://\n");
     }
-    (void)send(conn->outer.fd, response, (size_t)length, MSG_NOSIGNAL | MSG_DONTWAIT);
+    (void)send(conn->outer, response, (size_t)length, MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
 /// Reads the first bytes. A trusted proxy names its client, then TLS begins.
 static enum step begin(struct tls_conn *conn, struct tls_conn_owner *owner)
 {
-    ssize_t size = recv(conn->outer.fd, owner->scratch, TLS_PIECE_BYTES, MSG_PEEK | MSG_DONTWAIT);
+    ssize_t size = recv(conn->outer, owner->scratch, TLS_PIECE_BYTES, MSG_PEEK | MSG_DONTWAIT);
     if (size <= 0)
         return size < 0 && errno == EAGAIN ? STEP_BLOCKED : STEP_FAILED;
     if (client_ip_is_trusted(&conn->ip)) {
@@ -101,7 +101,7 @@ static enum step begin(struct tls_conn *conn, struct tls_conn_owner *owner)
         if (header < 0)
             return header == PROXY_HEADER_PARTIAL ? STEP_BLOCKED : STEP_FAILED;
         if (header > 0) {
-            (void)recv(conn->outer.fd, owner->scratch, (size_t)header, MSG_DONTWAIT);
+            (void)recv(conn->outer, owner->scratch, (size_t)header, MSG_DONTWAIT);
             return begin(conn, owner);
         }
     }
@@ -110,7 +110,7 @@ static enum step begin(struct tls_conn *conn, struct tls_conn_owner *owner)
         return STEP_FAILED;
     }
     conn->ssl = SSL_new(owner->keys);
-    if (!conn->ssl || SSL_set_fd(conn->ssl, conn->outer.fd) != 1)
+    if (!conn->ssl || SSL_set_fd(conn->ssl, conn->outer) != 1)
         return STEP_FAILED;
     conn->state = CONN_HANDSHAKE;
     return STEP_DONE;
@@ -148,10 +148,10 @@ static enum step hand_over(struct tls_conn *conn, struct tls_conn_owner *owner)
         return STEP_FAILED;
     for (int i = 0; i < 2; i++)
         setsockopt(ends[i], SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
-    conn->inner.fd = ends[0];
+    conn->inner = ends[0];
     conn->state = CONN_OPEN;
     // Send the head first, because the node reads it as soon as it has its end.
-    ssize_t sent = send(conn->inner.fd, conn->up.data, conn->up.size, MSG_NOSIGNAL);
+    ssize_t sent = send(conn->inner, conn->up.data, conn->up.size, MSG_NOSIGNAL);
     if (sent != (ssize_t)conn->up.size) {
         close(ends[1]);
         return STEP_FAILED;
@@ -179,8 +179,7 @@ static enum step read_head(struct tls_conn *conn, struct tls_conn_owner *owner)
 /// @return how many bytes the node accepted, or were discarded.
 static size_t give_node(struct tls_conn *conn, const uint8_t *bytes, size_t size)
 {
-    ssize_t sent =
-        conn->node_gone ? (ssize_t)size : send(conn->inner.fd, bytes, size, MSG_NOSIGNAL);
+    ssize_t sent = conn->node_gone ? (ssize_t)size : send(conn->inner, bytes, size, MSG_NOSIGNAL);
     if (sent < 0 && errno != EAGAIN) {
         conn->node_gone = true;
         return size;
@@ -195,13 +194,12 @@ static enum step move_up(struct tls_conn *conn, struct tls_conn_owner *owner)
         take_from_rest(up, give_node(conn, up->data + up->at, up->size));
         return up->size > 0 ? STEP_BLOCKED : STEP_DONE;
     }
-    if (conn->peer_ended || conn->outer.is_drained)
+    if (conn->peer_ended)
         return STEP_BLOCKED;
     int size = SSL_read(conn->ssl, owner->scratch, TLS_PIECE_BYTES);
-    conn->outer.is_drained = size <= 0 && SSL_want_read(conn->ssl);
     if (size <= 0 && SSL_get_error(conn->ssl, size) == SSL_ERROR_ZERO_RETURN) {
         conn->peer_ended = true; // it may still read
-        shutdown(conn->inner.fd, SHUT_WR);
+        shutdown(conn->inner, SHUT_WR);
         return STEP_BLOCKED;
     }
     if (size <= 0)
@@ -222,7 +220,7 @@ static enum step send_end(struct tls_conn *conn, uint64_t now_ms)
         return STEP_BLOCKED;
     conn->end_sent = true;
     conn->end_ms = now_ms + TLS_LINGER_MS;
-    shutdown(conn->outer.fd, SHUT_WR);
+    shutdown(conn->outer, SHUT_WR);
     return STEP_BLOCKED;
 }
 
@@ -247,11 +245,8 @@ static enum step move_down(struct tls_conn *conn, struct tls_conn_owner *owner, 
     }
     if (conn->node_ended)
         return send_end(conn, now_ms);
-    if (conn->inner.is_drained)
-        return STEP_BLOCKED;
-    ssize_t size = recv(conn->inner.fd, owner->scratch, TLS_PIECE_BYTES, MSG_DONTWAIT);
-    conn->inner.is_drained = size < 0 && errno == EAGAIN;
-    if (conn->inner.is_drained)
+    ssize_t size = recv(conn->inner, owner->scratch, TLS_PIECE_BYTES, MSG_DONTWAIT);
+    if (size < 0 && errno == EAGAIN)
         return STEP_BLOCKED;
     if (size <= 0) {
         conn->node_ended = true;
@@ -298,7 +293,7 @@ void tls_conn_finish(struct tls_conn *conn)
     drop_rest(&conn->up);
     drop_rest(&conn->down);
     SSL_free(conn->ssl);
-    close(conn->outer.fd);
-    if (conn->inner.fd >= 0)
-        close(conn->inner.fd);
+    close(conn->outer);
+    if (conn->inner >= 0)
+        close(conn->inner);
 }

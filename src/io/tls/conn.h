@@ -30,22 +30,14 @@ struct tls_rest {
     size_t size; // from `at` on
 };
 
-/// One of a connection's two sockets. Its events point here.
-struct tls_socket {
-    struct tls_conn *conn;
-    int fd;
-    bool is_drained; // reading it has blocked, and no event has come since
-};
-
 struct tls_conn {
     struct list_node all;        // in the list of all connections of a thread
     struct tls_conn *again_next; // in the list of connections that have more to do
     bool again;
     struct list_node handshake; // in the queue of handshakes
     enum tls_conn_state state;
-    struct tls_socket outer; // the peer's socket
-    struct tls_socket inner; // our end of the socket pair; -1 before it is handed over
-    bool waits_for_node;     // `inner` is full, and is watched until it has room
+    int outer; // the peer's socket
+    int inner; // our end of the socket pair; -1 before it is handed over
     SSL *ssl;
     struct client_ip ip;
     struct usage place;   // among those that wait to be handed over

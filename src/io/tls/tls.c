@@ -101,24 +101,12 @@ static bool watch(struct tls *tls, int fd, void *what)
     return epoll_ctl(tls->epoll, EPOLL_CTL_ADD, fd, &event) == 0;
 }
 
-/// Asks for room in the socket pair only while bytes wait for it. Otherwise each read of the node
-/// would wake this thread.
-static bool watch_inner(struct tls *tls, struct tls_conn *conn, int operation)
-{
-    conn->waits_for_node = conn->up.size > 0;
-    struct epoll_event event = {.events = EPOLLIN | EPOLLRDHUP | EPOLLET, .data.ptr = &conn->inner};
-    if (conn->waits_for_node)
-        event.events |= EPOLLOUT;
-    return epoll_ctl(tls->epoll, operation, conn->inner.fd, &event) == 0;
-}
-
 static bool hand_over(void *context, struct tls_conn *conn, int fd)
 {
     struct tls *tls = context;
     quota_set(&tls->waiting, &conn->place, 0);
     conn->end_ms = 0;
-    bool ok = watch_inner(tls, conn, EPOLL_CTL_ADD) &&
-              write(tls->queue[1], &fd, sizeof(fd)) == sizeof(fd);
+    bool ok = watch(tls, conn->inner, conn) && write(tls->queue[1], &fd, sizeof(fd)) == sizeof(fd);
     if (!ok)
         close(fd);
     return ok;
@@ -127,9 +115,6 @@ static bool hand_over(void *context, struct tls_conn *conn, int fd)
 static void work(struct tls *tls, struct tls_conn *conn)
 {
     bool more = conn->state != CONN_GONE && tls_conn_work(conn, &tls->owner, clock_monotonic_ms());
-    if (conn->state == CONN_OPEN && conn->waits_for_node != (conn->up.size > 0) &&
-        !watch_inner(tls, conn, EPOLL_CTL_MOD))
-        conn->state = CONN_GONE;
     if ((more || conn->state == CONN_GONE) && !conn->again) {
         conn->again = true;
         conn->again_next = tls->again;
@@ -137,10 +122,8 @@ static void work(struct tls *tls, struct tls_conn *conn)
     }
 }
 
-static void work_on(struct tls *tls, struct tls_socket *socket, uint32_t events)
+static void work_on(struct tls *tls, struct tls_conn *conn, uint32_t events)
 {
-    struct tls_conn *conn = socket->conn;
-    socket->is_drained = false;
     // The node has closed, but there may be data left for a peer that does not read.
     if ((events & EPOLLHUP) != 0 && conn->state == CONN_OPEN && conn->end_ms == 0)
         conn->end_ms = clock_monotonic_ms() + TLS_STALL_MS;
@@ -201,13 +184,13 @@ static void begin_wait(struct tls *tls, struct tls_conn *conn)
 static void take(struct tls *tls, int fd, const struct sockaddr_storage *peer)
 {
     struct tls_conn *conn = calloc(1, sizeof(*conn));
-    if (!conn || !watch(tls, fd, &conn->outer)) {
+    if (!conn || !watch(tls, fd, conn)) {
         free(conn);
         close(fd);
         return;
     }
-    conn->outer = (struct tls_socket){.conn = conn, .fd = fd};
-    conn->inner = (struct tls_socket){.conn = conn, .fd = -1};
+    conn->outer = fd;
+    conn->inner = -1;
     conn->ip = client_ip_from_sockaddr(peer);
     conn->end_ms = clock_monotonic_ms() + TLS_WAIT_MS;
     list_prepend(&tls->all, &conn->all);
