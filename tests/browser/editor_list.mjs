@@ -86,21 +86,29 @@ async function aRowIsRenamedCopiedAndMovedToTheTrashEvenOffline() {
   await page.getByRole("tab", { name: "Trash" }).click();
   await becomes(() => titles(page), ["Copy of Büro"]);
   const isTrashed = async () => (await (await request(copy, "/data")).json()).trashed ?? false;
-  let release;
-  const restored = new Promise((done) => (release = done));
-  await page.route("**/v1/docs?*", async (route) => { // a list that overtakes an edit, and is answered late
-    const isUnsent = await page.evaluate(() => document.cookie.includes("weft_unsent")).catch(() => false);
-    const json = { documents: [{ name: copy, title: "Copy of Büro", trashed: true }], next: null };
-    await restored;
-    await (isUnsent ? route.fulfill({ json }) : route.continue()).catch(() => {}); // the page may have given up
-  });
   await page.context().setOffline(false);
   await becomes(isTrashed, true);
+
+  // A list overtakes an edit, and is answered only after that edit has arrived.
+  await page.context().setOffline(true);
+  await page.getByRole("tab", { name: "Trash" }).click();
+  await page.waitForSelector("#list_note >> text=You're offline.");
+  let release;
+  const restored = new Promise((done) => (release = done));
+  await page.route("**/v1/docs?*", async (route) => {
+    const isStale = await isTrashed();
+    const json = { documents: [{ name: copy, title: "Copy of Büro", trashed: true }], next: null };
+    await restored;
+    await (isStale ? route.fulfill({ json }) : route.continue()).catch(() => {}); // the page may have given up
+  });
   await choose(page, "Copy of Büro", "Restore");
+  await becomes(() => titles(page), []);
+  await page.context().setOffline(false);
   await becomes(isTrashed, false);
   await page.waitForFunction(() => !document.cookie.includes("weft_unsent"));
   release();
-  await becomes(() => titles(page), []);
+  await becomes(() => page.textContent("#list_note"), "");
+  expect((await titles(page)).length === 0, "the restored document is back in the trash");
   await leave(page);
 }
 

@@ -12,6 +12,7 @@ import { go } from "../shell/address.js";
 import { showQuestion } from "../shell/dialogs.js";
 import { element } from "../shell/dom.js";
 import { copyFiles } from "../document/images.js";
+import { rememberHeading } from "./documents.js";
 import { newName, withDocument } from "./new_document.js";
 import { notice, removeNotice } from "../shell/notices.js";
 import { openMenu } from "../rich/popup.js";
@@ -42,6 +43,7 @@ const withSynced = (name, isOffline, work) =>
     if (!isOffline && !(await whenSynced(doc)))
       return notice("row", doc.access === "none" ? "You can only view this document." : "Couldn't open the document.");
     await work(doc);
+    if (!isUnwritten(doc)) rememberHeading(doc); // the next list may come from this device, even if a node has the edit
     await (isOffline ? doc.flush({ level: "kept" }) : Promise.race([doc.flush(), wait(SEND_MS)])).catch(() => {});
   });
 
