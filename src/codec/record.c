@@ -218,6 +218,7 @@ static const struct pack_field document_fields[] = {
     PACK_FIELD(record_document, rich, pack_kind_bool),
     PACK_FIELD(record_document, comments, pack_kind_u32),
     PACK_FIELD(record_document, folder, pack_kind_later_str),
+    PACK_FIELD(record_document, summarized, pack_kind_later_u64),
     {NULL, 0}};
 
 enum weft_status record_document_encode(struct weft_buffer *out,
@@ -225,7 +226,11 @@ enum weft_status record_document_encode(struct weft_buffer *out,
 {
     bool has_notes =
         document->title.size > 0 || document->trashed || document->rich || document->comments > 0;
-    uint32_t count = !document->listed ? 10 : document->folder.size > 0 ? 18 : has_notes ? 17 : 13;
+    uint32_t count = !document->listed                          ? 10
+                     : document->summarized > document->through ? 19
+                     : document->folder.size > 0                ? 18
+                     : has_notes                                ? 17
+                                                                : 13;
     return pack_encode_struct(out, document, document_fields, count);
 }
 

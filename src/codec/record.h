@@ -126,8 +126,8 @@ static inline bool record_entry_is_newer(const struct record_entry *entry)
     return entry->kind > RECORD_TIMES;
 }
 
-/// What is known about a document without loading it. Current as of its last merge, and the last
-/// four members as of its last pause.
+/// What is known about a document without loading it. Current as of its last merge, and from
+/// `wall_ms` on as of its last pause.
 struct record_document {
     struct weft_epoch epoch; // of the snapshot
     uint64_t through;        // journal entries up to this number are in the snapshot; 0: none
@@ -148,6 +148,9 @@ struct record_document {
     bool rich;
     uint32_t comments;  // open threads
     struct span folder; // written only if it is not empty
+    // The members from `wall_ms` on include the journal up to this number, or up to `through` if
+    // that is greater. It is not written then.
+    uint64_t summarized;
 };
 WEFT_MUST_USE enum weft_status record_document_encode(struct weft_buffer *out,
                                                       const struct record_document *document);

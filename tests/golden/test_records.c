@@ -66,6 +66,8 @@ static enum weft_status document(struct golden *golden, struct weft_buffer *out,
     }
     if (d.folder.size > 0)
         golden_say_text(golden, "folder", d.folder);
+    if (d.summarized > 0)
+        golden_say(golden, "summarized %llu", (number)d.summarized);
     return record_document_encode(out, &d);
 }
 

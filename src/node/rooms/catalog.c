@@ -25,7 +25,6 @@ static void save(struct node *node, struct room *room)
     if (doc_store_save_summary(&node->storage.doc_store, document_name(room->document), room->doc,
                                &room->head, &room->times, catalog_edited_ms(node, room)))
         journal_fail(node);
-    room->catalog_due = false;
     room->catalog_ms = node->now_ms;
 }
 
@@ -33,7 +32,7 @@ void catalog_changed(struct node *node, struct room *room)
 {
     if (room->health == ROOM_DAMAGED || !room->doc)
         return;
-    room->catalog_due = true;
+    room->catalog_due = true; // even if it is saved now: the next operation may name its author
     room->edited_ms = node->clock->wall_ms(node->clock);
     // Each document has its own pages in the catalog. A busy node leaves them to the next pause,
     // when the documents of a whole tick share a commit.
@@ -41,13 +40,15 @@ void catalog_changed(struct node *node, struct room *room)
         !list_has(&node->rooms.quiet, &room->quiet) && !(room->head.listed && pace_is_busy(node));
     if (!room->head.recorded || first || node->now_ms - room->catalog_ms >= CATALOG_MS)
         save(node, room);
-    room->catalog_due = true; // the next operation may name its author
 }
 
 void catalog_update(struct node *node, struct room *room)
 {
-    if (room->catalog_due && room->doc && journal_writable(node, NULL))
-        save(node, room);
+    if (!room->catalog_due || !room->doc || !journal_writable(node, NULL))
+        return;
+    room->catalog_due = false;
+    room->head.summarized = room->changed_number;
+    save(node, room);
 }
 
 void catalog_close(struct node *node)
@@ -66,8 +67,7 @@ static bool is_missing(struct node *node, struct span name, const struct doc_sto
     uint64_t last = document_last(document);
     if (!head->listed)
         return head->atoms > 0 || last > head->through;
-    return last > head->through &&
-           doc_store_entry_ms(&node->storage.doc_store, last) / 1000 > head->wall_ms / 1000;
+    return last > head->through && last > head->summarized;
 }
 
 /// Adds a document that is not loaded to the catalog.
@@ -82,8 +82,8 @@ static void add(struct node *node, const struct document *document, struct span 
     times_init(&times, &node->allocator);
     if (doc_store_load(&doc, &head, doc_store, name, numbers, document ? document->tail_count : 0,
                        &times) == WEFT_OK) {
-        bool is_incomplete = !head.listed || head.wall_ms / 1000 < times_newest(&times);
-        if (is_incomplete && weft_doc_stats(doc).atoms > 0) {
+        if (weft_doc_stats(doc).atoms > 0) {
+            head.summarized = document_last(document);
             if (doc_store_save_summary(doc_store, name, doc, &head, &times, head.wall_ms))
                 journal_fail(node);
             node->rooms.catalog_grew = true;

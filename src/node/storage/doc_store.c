@@ -62,6 +62,7 @@ static void fill_head(struct doc_store_head *head, const struct record_document 
     head->current = weft_epoch_compare(&record->epoch, &head->epoch) == 0;
     if (head->current) {
         head->through = record->through;
+        head->summarized = record->summarized;
         head->structure_size = record->structure_size;
         head->atoms = record->atoms;
         head->length = record->length;
@@ -516,6 +517,7 @@ static enum weft_status put_head(const struct doc_store *doc_store, struct span 
         .digest = head->digest,
         .wall_ms = head->wall_ms,
         .listed = head->listed,
+        .summarized = head->summarized,
     };
     struct weft_buffer value;
     enum weft_status status = WEFT_OK;

@@ -34,6 +34,7 @@ struct doc_store_head {
     bool recorded;           // there is a DOCUMENTS record
     bool current;            // the snapshot is from `epoch`
     uint64_t through;        // journal entries up to this number are in the snapshot
+    uint64_t summarized;     // those up to this one are in what lists show, too
     uint64_t change;         // number of its record in CHANGES, or 0
     uint64_t structure_size; // of the snapshot, including deleted text
     uint64_t atoms;          // of the snapshot, as the next two

@@ -212,6 +212,22 @@ Test(lists, entries_that_a_killed_node_had_not_saved_are_added_after_startup)
     cr_expect(says(rig, "Plan", ",\"changed_by\":\"Eve\",\"first_line\":\"Freeze\""));
 }
 
+Test(lists, a_kill_hides_no_edit_that_has_the_same_time_as_the_catalog)
+{
+    struct rig *rig = start_with_three();
+    rig_wait(rig, 2000);
+    put_as(rig, "Plan", "Go", "Eve");
+    put_as(rig, "Plan", "Stop", "Eve");
+    rig_restart(rig);
+    for (int i = 0; i < 5; i++)
+        rig_wait(rig, 100);
+    cr_expect(says(rig, "Plan", "\"first_line\":\"Stop\""));
+    cr_expect(rig->node->rooms.catalog_whole);
+    rig_restart(rig);
+    rig_wait(rig, 100);
+    cr_expect(rig->node->rooms.catalog_whole, "the next start has nothing to add");
+}
+
 Test(lists, a_page_that_ends_with_a_damaged_document_is_not_the_last_one)
 {
     struct rig *rig = start_with_three();
