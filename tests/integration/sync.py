@@ -691,6 +691,16 @@ def set_back_by_git():
         os.utime(folder / ".git/index", (1, 1))
         sync(node, folder)
         same(node.text("a"), "one\n")
+        for text in ("one\nmine\n\n", "one\n"):  # that text is now the user's own
+            git_writes(text)
+            sync(node, folder)
+            same(node.text("a"), text)
+        put(node, "a", "one\ntwo\n")  # a colleague has gone back, and git pull brings the same text
+        git_writes("one\ntwo\n")
+        sync(node, folder)
+        git_writes("one\n")
+        sync(node, folder, code=1)
+        same(node.text("a"), "one\ntwo\n")
 
 
 def many_files_twice_at_once():

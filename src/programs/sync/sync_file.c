@@ -48,22 +48,29 @@ static json_int_t short_hash(const json_t *text)
 }
 
 /// Returns whether the file has had a text, and was synced then.
-/// @param skipped How many of the latest texts do not count.
-static bool has_had(const struct sync_job *job, const json_t *text, size_t skipped)
+/// @param count How many of the latest texts to search.
+static bool has_had(const struct sync_job *job, const json_t *text, size_t count)
 {
     const json_t *earlier = get(job, "earlier");
     json_int_t hash = short_hash(text);
-    for (size_t i = 0; i + skipped < json_array_size(earlier); i++)
+    size_t end = json_array_size(earlier);
+    for (size_t i = count < end ? end - count : 0; i < end; i++)
         if (json_integer_value(json_array_get(earlier, i)) == hash)
             return true;
     return false;
+}
+
+/// Returns whether the file has had a text since it last got edits by others.
+static bool is_own(const struct sync_job *job, const json_t *text)
+{
+    return has_had(job, text, (size_t)json_integer_value(get(job, "own")));
 }
 
 /// Replaces the record's text, and remembers the old one's hash.
 /// @param text NULL: none.
 static void set_text(struct sync_job *job, json_t *text)
 {
-    if (get(job, "text") && !has_had(job, get(job, "text"), 0)) {
+    if (get(job, "text") && !is_own(job, get(job, "text"))) {
         json_t *earlier = get(job, "earlier") ? json_copy(get(job, "earlier")) : json_array();
         json_array_append_new(earlier, json_integer(short_hash(get(job, "text"))));
         if (json_array_size(earlier) > EARLIER_MAX)
@@ -424,10 +431,24 @@ static int rescue_dropped(struct sync_job *job, const json_t *remote)
     return rescue(job, get(job, "text"));
 }
 
+/// Returns whether git has put back a text from before others' edits, as "git stash" does.
+static bool is_set_back(const struct sync_job *job)
+{
+    return job->file && get(job, "text") && !json_equal(job->file, get(job, "text")) &&
+           has_had(job, job->file, EARLIER_MAX) && !is_own(job, job->file) &&
+           sync_branch_may_have_written(job->sync, job->pair->path);
+}
+
 /// Writes a text into the file, and makes it the base.
 /// @param source The `version` and the `digest` of that text.
 static enum outcome accept_text(struct sync_job *job, json_t *text, json_t *source)
 {
+    if (!json_equal(job->file, text) && is_set_back(job))
+        return finish(
+            job, EXIT_DIFFERENT,
+            "not synced: git seems to have put back an older text, which would undo other "
+            "people's edits; run \"git stash pop\", or remove the file and sync without "
+            "--delete to get the document, or edit the file to upload it");
     if (check(job, rescue_dropped(job, text)) != CONTINUE)
         return FINISHED;
     json_t *merged = merged_with(job, text);
@@ -445,7 +466,7 @@ static enum outcome accept_text(struct sync_job *job, json_t *text, json_t *sour
     set_string(job, "digest", sync_string(source, "digest"));
     bool changes = !json_equal(merged, job->file);
     bool is_ahead = !json_equal(merged, text);
-    if (changes)
+    if (!json_equal(text, json_object_get(before, "text")))
         json_object_del(job->record, "own");
     int error = changes ? sync_folder_replace(&job->sync->folder, job->record, job->file, merged)
                         : sync_folder_save(&job->sync->folder, job->record);
@@ -469,7 +490,7 @@ static enum outcome accept_text(struct sync_job *job, json_t *text, json_t *sour
 /// newer one, unless the file has had the document's text before.
 static enum outcome accept_first_text(struct sync_job *job, json_t *text, json_t *source)
 {
-    if (json_equal(job->file, text) || has_had(job, text, 0))
+    if (json_equal(job->file, text) || has_had(job, text, EARLIER_MAX))
         return accept_text(job, text, source);
     if (job->pair->is_rich && sync_merge_is_import(job->file, text)) {
         if (sync_merge_has_own_words(span_of_json(job->file), span_of_json(text),
@@ -555,14 +576,6 @@ static enum outcome read_file(struct sync_job *job)
     return CONTINUE;
 }
 
-/// Returns whether git has put back a text from before others' edits, as "git stash" does.
-static bool is_set_back(const struct sync_job *job)
-{
-    return job->file && get(job, "text") && !json_equal(job->file, get(job, "text")) &&
-           has_had(job, job->file, (size_t)json_integer_value(get(job, "own"))) &&
-           sync_branch_may_have_written(job->sync, job->pair->path);
-}
-
 static enum outcome run_round(struct sync_job *job)
 {
     const struct sync_pair *pair = job->pair;
@@ -581,11 +594,7 @@ static enum outcome run_round(struct sync_job *job)
     if (!job->file && !job->exists)
         return forget(job);
     if (job->exists && is_set_back(job))
-        return finish(
-            job, EXIT_DIFFERENT,
-            "not synced: git seems to have put back an older text, which would undo other "
-            "people's edits; run \"git stash pop\", or remove the file and sync without "
-            "--delete to get the document, or save the file again to upload it");
+        return download(job); // the document may have gone back to that text, too
     if (job->file && pair->is_rich && get(job, "version") && !get(job, "hash"))
         sync_images_upload(job);
     if (!job->file) {
