@@ -38,7 +38,8 @@ void catalog_changed(struct node *node, struct room *room)
     // when the documents of a whole tick share a commit.
     bool first =
         !list_has(&node->rooms.quiet, &room->quiet) && !(room->head.listed && pace_is_busy(node));
-    if (!room->head.recorded || first || node->now_ms - room->catalog_ms >= CATALOG_MS)
+    bool is_absent = room->is_file ? !room->head.recorded : !room->head.listed;
+    if (is_absent || first || node->now_ms - room->catalog_ms >= CATALOG_MS)
         save(node, room);
 }
 
@@ -134,7 +135,10 @@ void catalog_tick(struct node *node)
             document->room->catalog_due = true;
             catalog_update(node, document->room);
         } else if (search.found && task_must_load(node, name)) {
-            rooms->catalog_grew = true; // the next round finds its room
+            // The next tick comes back here. By the next round, the room might be evicted.
+            rooms->catalog_after.size = 0;
+            (void)!weft_buffer_append(&rooms->catalog_after, after, size); // it fitted before
+            return;
         } else if (search.found) {
             add(node, document, name);
         }

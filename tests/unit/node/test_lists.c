@@ -228,6 +228,32 @@ Test(lists, a_kill_hides_no_edit_that_has_the_same_time_as_the_catalog)
     cr_expect(rig->node->rooms.catalog_whole, "the next start has nothing to add");
 }
 
+Test(lists, large_documents_are_loaded_once_after_a_kill_even_if_memory_is_short)
+{
+    struct rig *rig = start_with_three();
+    rig_wait(rig, 2000);
+    for (int i = 0; i < 4; i++)
+        put_as(rig, i % 2 ? "Plan" : "Old", i < 2 ? "Go" : "Stop", "Eve");
+    rig_restart(rig);
+    rig->node->task_bytes_min = 1;
+    rig->node->limits.documents_bytes_max = 1;
+    rig->reading_ms = CATALOG_LOADS_MS; // so that a round takes several ticks
+    for (int i = 0; i < 20; i++)
+        rig_wait(rig, 100);
+    cr_expect(rig->node->rooms.catalog_whole);
+    cr_expect_eq(rig->task_count, 2);
+    cr_expect(says(rig, "Plan", "\"first_line\":\"Stop\""));
+    cr_expect(says(rig, "Old", "\"first_line\":\"Stop\""));
+}
+
+Test(lists, a_renewed_document_stays_among_the_recent_ones)
+{
+    struct rig *rig = start_with_three();
+    rig_wait(rig, 2000);
+    cr_assert_lt(rig_request(rig, &endpoint_renew_document, "Plan", ""), 300);
+    cr_expect_str_eq(names(rig, (struct request_params){0}), " Plan Old Minutes");
+}
+
 Test(lists, a_page_that_ends_with_a_damaged_document_is_not_the_last_one)
 {
     struct rig *rig = start_with_three();
