@@ -215,7 +215,7 @@ static bool next_image(struct reader *reader, const struct sync_job *job, json_t
         return false;
     if (reader->is_wiki)
         trim_suffix(address);
-    strcpy(reader->written, address);
+    snprintf(reader->written, sizeof(reader->written), "%s", address);
     if (!reader->is_wiki || !find_path(path, job, address) || json_object_get(files, path) ||
         shared_hash(job, address))
         return true;
