@@ -56,15 +56,16 @@ static void agree(struct cluster *cluster, struct survey *survey, const char *af
     char why[800] = "";
     while (!world->failed && world->now_us < until_us) {
         world_run_until(world, world->now_us + POLL_US);
+        // This comes first: reading the maps takes time, in which a waiting move could begin.
+        if (cluster->writes_under_way > 0) {
+            snprintf(why, sizeof(why), "%u writes are not answered", cluster->writes_under_way);
+            continue;
+        }
         if (cluster->plan.shard_count > 0 && !shards_are_at_rest(cluster, why, sizeof(why)))
             continue;
         if (!nodes_stay(cluster, why, sizeof(why)) ||
             !clients_are_settled(cluster, why, sizeof(why)))
             continue;
-        if (cluster->writes_under_way > 0) {
-            snprintf(why, sizeof(why), "%u writes are not answered", cluster->writes_under_way);
-            continue;
-        }
         survey_take(survey);
         if (survey_agrees(survey, why, sizeof(why)))
             return;
