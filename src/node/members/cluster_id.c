@@ -7,6 +7,7 @@
 
 #include "base/endian.h"
 #include "base/hex.h"
+#include "base/spans.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/storage/journal.h"
@@ -30,6 +31,24 @@ static bool has_documents(struct node *node)
 {
     struct span key;
     return node->store->last(node->store, &key, STORE_DOCUMENTS) == WEFT_OK;
+}
+
+static bool visit_unused(void *context, struct span key, struct span value)
+{
+    bool *unused = context;
+    (void)value;
+    *unused = span_is(key, ACCESS_LIST);
+    return *unused;
+}
+
+/// Returns whether the store has no document but the access list, which a member may send to a new
+/// node before its first heartbeat.
+static bool is_unused(struct node *node)
+{
+    bool unused = true;
+    enum weft_status status =
+        node->store->scan(node->store, STORE_DOCUMENTS, span_of_text(""), visit_unused, &unused);
+    return status == WEFT_OK && unused;
 }
 
 static void changed(struct node *node)
@@ -56,7 +75,7 @@ void cluster_id_load(struct node *node, const struct node_config *config)
     cluster->changed_ms = node->now_ms;
     cluster->renewed = stored.renewed;
     cluster->is_stored = status == WEFT_OK;
-    cluster->is_new = status == WEFT_NOT_FOUND && !has_documents(node) && !config->new_cluster;
+    cluster->is_new = status == WEFT_NOT_FOUND && is_unused(node) && !config->new_cluster;
     if (config->new_cluster && stored.renewed && !config->store_copied) {
         node_log(node, NODE_LOG_NOTICE, "new_cluster_done",
                  "reason=\"--new-cluster acted at an earlier start; this one keeps the id\"");

@@ -55,7 +55,7 @@ void catch_up_load(struct node *node)
         catch_up->stage = CATCH_UP_COPYING;
     else if (node->cluster.seed_count == 0)
         catch_up->stage = CATCH_UP_SERVING;
-    else if (has_no_documents(node))
+    else if (node->cluster.identity.is_new || has_no_documents(node))
         catch_up->stage = CATCH_UP_NEW;
     else
         catch_up->stage = CATCH_UP_RETURNING;

@@ -394,7 +394,7 @@ static void carry_bus(struct rig *rig)
     for (uint32_t m = 0; m < rig->bus.count; m++) {
         const struct rig_bytes *message = &rig->bus.items[m];
         for (uint32_t i = 0; i < rig_count; i++) {
-            if (told[rig->index][i] && told[i][rig->index])
+            if (told[rig->index][i] && told[i][rig->index] && !rigs[i]->bus_fails)
                 rig_step(rigs[i], &(struct node_event){.kind = NODE_PEER_MESSAGE,
                                                        .pipe = pipe_of(rigs[i], rig),
                                                        .bytes = {message->data, message->size}});

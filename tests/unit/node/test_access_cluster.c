@@ -53,6 +53,26 @@ Test(access_cluster, a_revocation_reports_how_many_nodes_enforce_it)
     cr_expect_str_eq(a->response.body, "{\"in_force\":1,\"of\":2}\n");
 }
 
+Test(access_cluster, a_node_that_has_only_got_the_list_is_still_new_after_a_restart)
+{
+    struct rig *a = rig_start_guarded("a", NULL);
+    cr_assert_eq(grant(a, "bob", RIGHT_READ, document), 200);
+    rig_put_many(a, "note-", 1, "text", MANAGER);
+    struct rig *b = rig_start_guarded("b", "a");
+    b->bus_fails = true;
+    rig_mesh(2000);
+    cr_assert_gt(node_metrics(b->node)->journal_entries, 0, "the list has arrived");
+    b->seed = "a";
+    rig_restart(b);
+    apart(a, b, UINT64_C(3) * CATCHING_UP_MS);
+    cr_expect_eq(b->node->cluster.identity.ids.count, 0);
+    cr_expect_eq(call_as(b, MANAGER, &endpoint_get_text, "note-0"), 503);
+
+    b->bus_fails = false;
+    rig_mesh(8000);
+    cr_expect_eq(call_as(b, MANAGER, &endpoint_get_text, "note-0"), 200);
+}
+
 Test(access_cluster, someone_who_is_locked_out_disappears_on_all_nodes)
 {
     struct rig *rigs[] = {rig_start_guarded("a", NULL), rig_start_guarded("b", "a")};
