@@ -324,7 +324,20 @@ def restoring_too_many_lines():
         expect(response.status == 413 and b"200,000 lines" in response.body, response.body)
 
 
-run(restoring_too_many_lines,
+def versions_from_a_pipe():
+    """restoring and labelling accept each form of a version with the line end that jq or echo adds"""
+    with Cluster(1).start() as (node,):
+        token = node.request("PUT", node.document("a"), "first").headers["X-Weft-Version"]
+        for body in (node.digest("a")["version"] + "\n", token + "\r\n", "sent\n"):
+            node.request("PUT", node.document("a"), "second")
+            for path in ("/versions?label=sent", "/restore"):
+                response = node.request("POST", node.document("a", path), body)
+                expect(response.status == 200, response.body)
+            expect(node.request("GET", node.document("a")).body == b"first", body)
+        expect(node.request("POST", node.document("a", "/restore"), "\n").status == 400, "a line end alone")
+
+
+run(restoring_too_many_lines, versions_from_a_pipe,
     documents_are_compressed_for_clients_that_accept_it,
     large_texts_are_sent_in_pieces, many_requests_at_once, the_example_finds_what_was_just_written,
     the_node_serves_the_page_and_all_its_assets, editors_at_two_nodes_agree,

@@ -7,6 +7,7 @@
 #include <weft/undo.h>
 
 #include "base/moment.h"
+#include "base/spans.h"
 #include "codec/version.h"
 #include "doc/history/past.h"
 #include "node/basics/basics.h"
@@ -24,6 +25,9 @@ enum weft_status request_read_version(struct weft_buffer *out, struct node *node
                                       const struct room *room, struct span words)
 {
     struct weft_epoch epoch;
+    // Shell tools add a line end, which no version or label has.
+    words.size -= span_ends(words, span_of_text("\n"));
+    words.size -= span_ends(words, span_of_text("\r"));
     enum weft_status status = base_read_vector(out, &epoch, words);
     if (status == WEFT_OK)
         return weft_epoch_compare(&epoch, &room->head.epoch) == 0 ? WEFT_OK : WEFT_CONFLICT;
