@@ -2,6 +2,7 @@
 // Writes a document as a fragment of HTML that is safe to put into a page. Tags and the names of
 // attributes come only from this file, all text is escaped, and unsafe addresses are left out.
 #include <stdio.h>
+#include <string.h>
 
 #include "base/fold.h"
 #include "base/hash.h"
@@ -235,13 +236,14 @@ static void convert_to_id(struct weft_buffer *text)
     text->size = size;
 }
 
-/// Returns how many earlier headings have this id.
-static uint32_t count_id(struct writer *writer, struct span id)
+/// Returns how often an id with this suffix has been tried before.
+static uint32_t count_id(struct writer *writer, struct span id, const char *suffix)
 {
     struct hash hash;
     uint64_t digest[2];
     hash_init(&hash, sizeof(digest));
     hash_update(&hash, id.data, id.size);
+    hash_update(&hash, suffix, strlen(suffix));
     hash_finish(&hash, (uint8_t *)digest, sizeof(digest));
     uint32_t found = ordmap_find(writer->ids, digest[0]);
     uint32_t count = found == ORDMAP_NONE ? 0 : found;
@@ -261,15 +263,18 @@ static void insert_id(struct writer *writer)
     convert_to_id(&writer->heading);
     if (writer->heading.size == 0 || writer->sink->status)
         return;
-    uint32_t count = count_id(writer, span_of_buffer(&writer->heading));
-    if (count > 0)
+    struct span id = span_of_buffer(&writer->heading);
+    for (uint32_t count; !writer->sink->status && (count = count_id(writer, id, "")) > 0;) {
         snprintf(suffix, sizeof(suffix), "-%u", count);
+        if (count_id(writer, id, suffix) == 0)
+            break; // no other heading ends with that number
+    }
     content->size = 0;
     if (weft_buffer_append(content, out->data + writer->id_offset, out->size - writer->id_offset))
         writer->sink->status = WEFT_NO_MEMORY;
     out->size = writer->id_offset;
     sink_print(writer->sink, " id=\"" ID_PREFIX);
-    sink_put(writer->sink, span_of_buffer(&writer->heading));
+    sink_put(writer->sink, id);
     put_tag(writer->sink, suffix, "\"", "");
     sink_put(writer->sink, span_of_buffer(content));
 }

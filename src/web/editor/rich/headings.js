@@ -10,14 +10,18 @@ const ANCHOR = /<\w[^<>]*\s(?:id|name)=["']?([^"'\s>]+)/g; // in verbatim HTML
 /** Returns a function that gives each heading's text its id: "What's new?" is "whats-new", and then "whats-new-1". */
 export function createIds() {
   const counts = new Map();
+  const countTries = (/** @type {string} */ id) => {
+    const count = counts.get(id) ?? 0;
+    counts.set(id, count + 1);
+    return count;
+  };
   return (/** @type {string} */ text) => {
     const id = text
       .toLowerCase()
       .replace(/[^\p{L}\p{M}\p{Nd} _-]/gu, "")
       .replaceAll(" ", "-");
-    const count = counts.get(id) ?? 0;
-    counts.set(id, count + 1);
-    return count > 0 ? `${id}-${count}` : id;
+    for (let count; (count = countTries(id)) > 0;) if (countTries(`${id}-${count}`) === 0) return `${id}-${count}`;
+    return id;
   };
 }
 
