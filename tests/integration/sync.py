@@ -701,6 +701,12 @@ def set_back_by_git():
         git_writes("one\n")
         sync(node, folder, code=1)
         same(node.text("a"), "one\ntwo\n")
+        put(node, "a", "one\ntwo\nlater\n")
+        weft("renew", node.url, "a")  # so the next text is merged here, and never uploaded as it is
+        for code in (0, 1):
+            git_writes("committed\none\ntwo\n")
+            sync(node, folder, code=code)
+            same(node.text("a"), "committed\none\ntwo\nlater\n")
 
 
 def many_files_twice_at_once():

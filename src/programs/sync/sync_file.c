@@ -461,10 +461,12 @@ static enum outcome accept_text(struct sync_job *job, json_t *text, json_t *sour
     bool had_version = get(job, "version") != NULL;
     if (!had_version)
         json_object_del(job->record, "previous");
+    bool changes = !json_equal(merged, job->file);
+    if (changes && job->file)
+        set_text(job, job->file); // git may put it back, even if it was never uploaded
     set_text(job, text);
     set_string(job, "version", sync_string(source, "version"));
     set_string(job, "digest", sync_string(source, "digest"));
-    bool changes = !json_equal(merged, job->file);
     bool is_ahead = !json_equal(merged, text);
     if (!json_equal(text, json_object_get(before, "text")))
         json_object_del(job->record, "own");
