@@ -144,6 +144,19 @@ static bool comes_too_early(struct node *node, const struct request_params *para
     return names_document(params) && !catch_up_knows(node, params->document);
 }
 
+/// Checks that this node can answer a request now. That may change while the request waits.
+/// @return false if it was redirected or refused.
+static bool check_served(struct node *node, struct request_id id,
+                         const struct request_params *params)
+{
+    if (request_redirect(node, id, params, names_document(params)))
+        return false;
+    if (!comes_too_early(node, params))
+        return true;
+    request_refuse(node, id, WIRE_BEHIND, catch_up_detail(node));
+    return false;
+}
+
 /// Runs a request that has passed all checks, now or as soon as possible.
 static void dispatch(struct node *node, struct request_id id, const struct request_params *params)
 {
@@ -153,12 +166,8 @@ static void dispatch(struct node *node, struct request_id id, const struct reque
         request_refuse(node, id, WIRE_DRAINING, NULL);
         return;
     }
-    if (request_redirect(node, id, params, names_document(params)))
+    if (!check_served(node, id, params))
         return;
-    if (comes_too_early(node, params)) {
-        request_refuse(node, id, WIRE_BEHIND, catch_up_detail(node));
-        return;
-    }
     if (!writes && ready && run_read(node, id, params))
         return;
     struct request *request = request_create(node, id, params);
@@ -236,7 +245,7 @@ void request_deferred(struct node *node, struct request *request)
 {
     const struct request_params *params = &request->params;
     if (request->gone || !request_reauthorize(node, request->id, params) ||
-        request_redirect(node, request->id, params, names_document(params))) {
+        !check_served(node, request->id, params)) {
         request_destroy(node, request);
     } else if (is_write(request->params.endpoint)) {
         run_write(node, request);

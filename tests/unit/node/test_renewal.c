@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "node/limits.h"
+#include "node/rooms/epoch.h"
+#include "node/rooms/room.h"
 #include "rig.h"
 
 TestSuite(renewal, .fini = rig_finish_all);
@@ -123,6 +125,32 @@ Test(renewal, clients_of_other_nodes_switch_when_the_whole_new_text_has_arrived)
     strcpy(digest, b->response.body);
     ask_digest(a);
     cr_assert_str_eq(digest, a->response.body);
+}
+
+Test(renewal, a_waiting_read_does_not_take_a_renewal_without_its_text_for_a_deletion)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    struct request_params read = {.endpoint = &endpoint_get_text, .document = rig_text(document)};
+    struct weft_epoch renewed;
+    struct room *room;
+    rig_put(a, document, "text");
+    rig_mesh(3000);
+    renew(a);
+    cr_assert_eq(epoch_find(&renewed, a->node, read.document), WEFT_OK);
+
+    uint32_t responses = b->response.count;
+    rig_begin_put(b, document, "text, and more");
+    rig_step(b, &(struct node_event){
+                    .kind = NODE_REQUEST, .request = {++b->next_request}, .params = &read});
+    cr_assert_eq(b->response.count, responses, "the read waits for the disk");
+    cr_assert_eq(room_open(b->node, read.document, &room), WEFT_OK);
+    cr_assert(epoch_adopt(b->node, room, &renewed));
+    rig_settle(b);
+    cr_assert_eq(b->response.count, responses + 2);
+    cr_expect_eq(b->response.status, 503, "%s", b->response.body);
+    rig_mesh(5000);
+    cr_expect(rig_shows(b, document, "text"));
 }
 
 Test(renewal, a_client_that_is_ahead_of_a_renewal_learns_which_edits_were_left_out)
