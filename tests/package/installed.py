@@ -58,11 +58,11 @@ def installs():
     public = {os.path.basename(path) for path in glob.glob(os.path.join(SOURCE, "include/weft/*.h"))}
     there = set(os.listdir(os.path.join(PREFIX, "include/weft")))
     assert there == public, f"not both installed and in include/weft: {there ^ public}"
-    for name in ["libweft.so", "libweft.so.2", "libweft.a", "pkgconfig/weft.pc"]:
+    for name in ["libweft.so", "libweft.so.3", "libweft.a", "pkgconfig/weft.pc"]:
         assert os.path.isfile(os.path.join(LIBDIR, name)), name
     name = re.search(r"SONAME.*\[(.*)\]", run("readelf", "-d", os.path.join(LIBDIR, "libweft.so")))
-    assert name and name.group(1) == "libweft.so.2", name
-    assert os.path.islink(os.path.join(LIBDIR, "libweft.so.2"))
+    assert name and name.group(1) == "libweft.so.3", name
+    assert os.path.islink(os.path.join(LIBDIR, "libweft.so.3"))
 
 
 def versions():
@@ -79,7 +79,7 @@ def shared():
     assert not any("sodium" in word for word in pkg_config("--libs")), "what libweft needs is its own business"
     program = build("shared", *pkg_config("--cflags", "--libs"))
     needed = re.findall(r"NEEDED.*\[(.*)\]", run("readelf", "-d", program))
-    assert "libweft.so.2" in needed, needed
+    assert "libweft.so.3" in needed, needed
     check_says(run(program, LD_LIBRARY_PATH=LIBDIR))
 
 
