@@ -192,9 +192,12 @@ void sim_room_add_op(struct sim_room *room, bool is_delete, uint32_t first, uint
     room->synced = false;
 }
 
-void sim_room_check_seq(const struct sim_room *room)
+void sim_room_check_seq(struct sim_room *room)
 {
     uint64_t next = weft_doc_next_seq(room->doc, room->agent);
+    // An edit may release parked runs of the other branch. The client goes on until a node refuses.
+    if (sim_room_is_forked(room) && next > room->next_seq)
+        room->next_seq = next;
     if (next != room->next_seq)
         world_fail(world_of(room), "client %u document %u: next seq is %llu after %llu atoms",
                    room->client->index, room->document, (unsigned long long)next,

@@ -118,7 +118,7 @@ uint64_t sim_room_length(const struct sim_room *room);
 /// Notes an own edit of the `count` last of `op_markers`, from `first` on.
 void sim_room_add_op(struct sim_room *room, bool is_delete, uint32_t first, uint32_t count);
 /// The replica must have as many own atoms as were noted.
-void sim_room_check_seq(const struct sim_room *room);
+void sim_room_check_seq(struct sim_room *room);
 
 /// For sim_hear.c. Reports a failed call that only memory can fail.
 void sim_room_must(const struct sim_room *room, enum weft_status status, const char *what);
