@@ -194,6 +194,31 @@ async function aDocumentWithoutLocalStorageStaysOpenUntilANodeHasIt() {
   await leave(page);
 }
 
+async function thePageAsksBeforeClosingWhileTheDiskIsBusy() {
+  const page = await somebody(FOX);
+  const asks = () => page.evaluate(() => !dispatchEvent(new Event("beforeunload", { cancelable: true })));
+  await open(page, cluster.nodes[0], "busy-disk");
+  await offline(page, true);
+  await page.click(CONTENT);
+  await page.evaluate(async () => { // a transaction that all later ones must wait for
+    for (const { name } of await indexedDB.databases()) {
+      const database = await new Promise((done) => (indexedDB.open(name).onsuccess = ({ target }) => done(target.result)));
+      const names = [...database.objectStoreNames];
+      const store = database.transaction(names, "readwrite").objectStore(names[0]);
+      const hold = () => globalThis.isReleased || (store.count().onsuccess = hold);
+      hold();
+    }
+  });
+  await page.keyboard.type("A");
+  await showing(page, "A");
+  expect(await asks(), "it closes although the edit is saved nowhere");
+  await page.evaluate(() => (globalThis.isReleased = true));
+  await until("it closes without asking", async () => !await asks());
+  await page.reload();
+  await showing(page, "A");
+  await leave(page);
+}
+
 // A page whose editor does not begin before it is let: { page, begin() }.
 async function slowly(context) {
   let begin;
@@ -310,7 +335,8 @@ async function theInitialPreviewIncludesUnsentEdits() {
   await showing(page, "Of the node. ");
   await page.keyboard.press("Control+End");
   await page.keyboard.type("Of this device.");
-  expect(!await textComes(), "the node's text comes with a reload at once");
+  await saying(page, /^Working offline. 15 changes are saved/);
+  expect(!await textComes(), "the node's text comes with a reload");
   const beside = await newPage(context); // at another port, which shares the cookies
   await open(beside, cluster.nodes[1], "beside");
   await offline(beside, true);
@@ -419,6 +445,7 @@ await runWithPeople([
   aDocumentNewToThisDeviceIsNotShownAsEmptyOrMerged,
   offlineModeAppliesToAllTabsAndSurvivesAReload,
   aDocumentWithoutLocalStorageStaysOpenUntilANodeHasIt,
+  thePageAsksBeforeClosingWhileTheDiskIsBusy,
   textIsReadableBeforeTheEditorLoadsAndDoesNotShift,
   theFirstTextStaysUntilTheWholeHistoryHasArrived,
   aSecondVisitDownloadsNeitherTheEditorNorTheCore,

@@ -22,7 +22,7 @@ import { Restored } from "../history/restored.js";
 import { Saving } from "./saving.js";
 import { isRandomName } from "../shell/titles.js";
 import { setTrashed } from "../shell/trash.js";
-import { closeWhenSent, isUnsafe, openDocument } from "../shell/unsent.js";
+import { closeWhenSent, openDocument } from "../shell/unsent.js";
 import { Viewer } from "./viewer.js";
 import { adviceOn, BLOCKED, isDangerous, remedyFor } from "../shell/words.js";
 import { memoryOf, savedPlace, savePlace, updateMemory, watchMemory } from "./memory.js";
@@ -264,9 +264,9 @@ export class Sheet {
     return !mayWrite(this.doc.access) || this.heading.trashed;
   }
 
-  /** Whether closing the page now would lose something. Queued edits are written to the device as it closes. */
+  /** Whether it has edits that no node has, and that this device cannot save. */
   get unsafe() {
-    return isUnsafe(this.doc);
+    return this.doc.pending.count > 0 && this.doc.persisted !== true;
   }
 
   // --------------------------------------------------------------------------------------------------------- showing

@@ -178,9 +178,5 @@ export function setAllOffline(offline) {
   for (const doc of opened) doc[offline ? "disconnect" : "connect"]();
 }
 
-/**
- * Whether closing the page now would lose edits to a document. Queued edits are written to the device as it closes.
- * @param {WeftDocument} doc
- */
-export const isUnsafe = ({ pending, persisted }) => pending.count > 0 && persisted !== true;
-export const isAnyUnsafe = () => [...opened].some(isUnsafe);
+/** Whether closing the page now could lose edits. If the disk is busy, the browser drops the page's last writes. */
+export const isAnyUnsafe = () => [...opened].some(({ pending }) => pending.count > 0 && !pending.kept);
