@@ -202,7 +202,8 @@ async function thePageAsksBeforeClosingWhileTheDiskIsBusy() {
   await page.click(CONTENT);
   await page.evaluate(async () => { // a transaction that all later ones must wait for
     for (const { name } of await indexedDB.databases()) {
-      const database = await new Promise((done) => (indexedDB.open(name).onsuccess = ({ target }) => done(target.result)));
+      const opened = await new Promise((done) => (indexedDB.open(name).onsuccess = done));
+      const database = opened.target.result;
       const names = [...database.objectStoreNames];
       const store = database.transaction(names, "readwrite").objectStore(names[0]);
       const hold = () => globalThis.isReleased || (store.count().onsuccess = hold);
