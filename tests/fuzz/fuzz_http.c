@@ -2,6 +2,7 @@
 // Reads arbitrary bytes as an HTTP request with a chunked body.
 #include "target.h"
 
+#include "base/percent.h"
 #include "io/http/chunks.h"
 #include "io/http/head.h"
 
@@ -31,7 +32,7 @@ static void check(struct span bytes)
             "a head ends early");
     size_t size;
     uint8_t *path = malloc(head.path.size);
-    http_percent_decode(path, &size, head.path);
+    percent_decode(path, &size, head.path);
     free(path);
     http_query_get(head.query, "x");
     struct span body = {bytes.data + head.size, bytes.size - head.size};

@@ -5,7 +5,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/hex.h"
 #include "base/spans.h"
 
 #define BAD_REQUEST 400
@@ -261,22 +260,6 @@ bool http_field_has(struct span field, const char *token)
 }
 
 // ----------------------------------------------------------------------------------------- targets
-
-bool http_percent_decode(uint8_t *out, size_t *size_out, struct span encoded)
-{
-    size_t size = 0;
-    for (size_t i = 0; i < encoded.size; i++) {
-        uint8_t c = encoded.data[i];
-        if (c == '%') {
-            if (encoded.size - i < 3 || !hex_decode(&c, encoded.data + i + 1, 1))
-                return false;
-            i += 2;
-        }
-        out[size++] = c;
-    }
-    *size_out = size;
-    return true;
-}
 
 struct span http_query_get(struct span query, const char *name)
 {

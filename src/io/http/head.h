@@ -93,11 +93,6 @@ int http_head_parse(struct http_head *head_out, struct span bytes);
 /// Returns whether a comma-separated field contains `token`. Ignores case and parameters.
 bool http_field_has(struct span field, const char *token);
 
-/// Decodes percent-encoding.
-/// @param out At least `encoded.size` bytes.
-/// @return false if a percent sign is not followed by two hex digits.
-bool http_percent_decode(uint8_t *out, size_t *size_out, struct span encoded);
-
 /// Returns a text without the spaces and tabs around it.
 struct span http_trim(struct span text);
 /// Reads 1 to 18 decimal digits.

@@ -10,6 +10,7 @@
 
 #include <weft/labels.h>
 
+#include "base/percent.h"
 #include "base/spans.h"
 #include "base/utf8.h"
 #include "codec/wire.h"
@@ -40,7 +41,7 @@ static struct span decode(struct http_params_reader *reader, struct span encoded
     size_t size;
     if (encoded.size == 0)
         return (struct span){NULL, 0};
-    if (!http_percent_decode(out, &size, encoded) || !utf8_is_valid((struct span){out, size})) {
+    if (!percent_decode(out, &size, encoded) || !utf8_is_valid((struct span){out, size})) {
         fail(reader, 400, WIRE_BAD_REQUEST, "names must be percent-encoded UTF-8");
         return (struct span){NULL, 0};
     }

@@ -10,6 +10,7 @@
 
 #include <weft/memory.h>
 
+#include "base/percent.h"
 #include "codec/pack.h"
 #include "io/address.h"
 #include "io/http/chunks.h"
@@ -139,12 +140,12 @@ Test(http_head, decodes_percents_and_finds_parameters)
 {
     uint8_t out[64];
     size_t size;
-    cr_assert(http_percent_decode(out, &size, span_of("a%2Fb%C3%A4+%00")));
+    cr_assert(percent_decode(out, &size, span_of("a%2Fb%C3%A4+%00")));
     cr_assert_eq(size, 7);
     cr_assert_eq(memcmp(out, "a/b\xc3\xa4+\0", 7), 0);
     static const char *const bad[] = {"%", "%2", "%2x", "a%zz", "%%20"};
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
-        cr_assert(!http_percent_decode(out, &size, span_of(bad[i])), "%s", bad[i]);
+        cr_assert(!percent_decode(out, &size, span_of(bad[i])), "%s", bad[i]);
     struct span query = span_of("limit=10&prefix=a%26b&flag&empty=&limit=20");
     cr_assert(is(http_query_get(query, "limit"), "10"));
     cr_assert(is(http_query_get(query, "prefix"), "a%26b"));
