@@ -102,7 +102,8 @@ async function pastedMarkdownStaysTextOffline() {
 }
 
 async function linksLeadToHeadings() {
-  await put("long", `[down](#über-uns-1)\n\n## Über uns!\n\n${"text\n\n".repeat(80)}## Über *uns*\n\nend`);
+  await put("long", `[down](#über-uns-1)\n\n## Über uns!\n\n${"text\n\n".repeat(80)}## Über *uns*\n\n` +
+    "[up](#Über%20Uns!)");
   const page = await colleague("Anna", "write", "long");
   const isAtHeading = () => page.waitForFunction((text) => {
     const top = document.querySelectorAll(`${text} h2`)[1]?.getBoundingClientRect().top;
@@ -114,6 +115,7 @@ async function linksLeadToHeadings() {
   await isAtHeading();
   const html = await download(page, "Web page");
   assert(html.includes('<h2 id="über-uns-1">') && html.includes(`href="#${encodeURI("über-uns-1")}"`), html);
+  assert(html.includes(`href="#${encodeURI("über-uns")}"`), "a link that names a heading by its text");
   assert((await get("long", "text/html")).includes('<h2 id="user-content-über-uns-1">'));
   await leave(page);
 }

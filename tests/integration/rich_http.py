@@ -284,6 +284,11 @@ def headings_have_addresses():
         put(node, "links", MARKDOWN, "[1](#a) [2](#user-content-a) [3](#) [4](?doc=plan#a)")
         equal(re.findall('href="(.*?)"', get(node, "links", HTML)),
               ["#user-content-a", "#user-content-a", "#", "?doc=plan#a"], "links")
+        put(node, "wiki", MARKDOWN, "# Get started\n# Über [1](#Get%20Started)\n# µs・1º؟\n"
+            "[2](#%C3%9Cber-1) [3](#µs1º) [4](#top) [5](#%FF) [6](#5%) [7](#%22%3E)")
+        html = get(node, "wiki", HTML)
+        equal(re.findall('href="#(.*?)"', html), [*re.findall('id="(.*?)"', html), "top", "%FF", "5%", "user-content-"],
+              "links that name a heading by its text")
 
 
 def saved_files_can_be_put_back():

@@ -7,6 +7,7 @@
 #include "base/fold.h"
 #include "base/hash.h"
 #include "base/ordmap.h"
+#include "base/percent.h"
 #include "base/spans.h"
 #include "base/utf8.h"
 #include "rich/formats/impl.h"
@@ -24,6 +25,7 @@ struct writer {
     struct ordmap *ids;         // how often each has occurred, by its hash; or NULL
     struct weft_buffer heading; // the text of the current one
     size_t id_offset;           // where its id belongs in the output; 0 outside of headings
+    struct weft_buffer link;    // the id that the current link leads to
     // For html_write_beginning().
     uint64_t end;     // the index at which it stops
     bool stopped;     // nothing more is written, except end tags
@@ -66,6 +68,62 @@ static void put_tag(struct sink *sink, const char *before, const char *tag, cons
     sink_print(sink, after);
 }
 
+// --------------------------------------------------------------------------------------------- ids
+
+/// Returns whether an id keeps a character. Beyond ASCII, this knows the common signs and emoji.
+static bool is_in_id(uint32_t c)
+{
+    static const uint32_t signs[][2] = {
+        {0x80, 0xa9},     {0xab, 0xb4},     {0xb6, 0xb9},     {0xbb, 0xbf},
+        {0xd7, 0xd7},     {0xf7, 0xf7},     {0x600, 0x60f},   {0x61b, 0x61f},
+        {0x964, 0x965},   {0x2000, 0x2bff}, {0x3000, 0x3003}, {0x3008, 0x3020},
+        {0x30fb, 0x30fb}, {0xff01, 0xff0f}, {0xff1a, 0xff20}, {0x1f000, 0x1faff}};
+    if (c < 0x80)
+        return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || c == '-' || c == '_';
+    for (size_t i = 0; i < sizeof(signs) / sizeof(signs[0]); i++)
+        if (c >= signs[i][0] && c <= signs[i][1])
+            return false;
+    return true;
+}
+
+/// Turns a heading's text into an id as GitHub does: "What's new?" becomes "whats-new".
+static void convert_to_id(struct weft_buffer *text)
+{
+    size_t size = 0;
+    fold_text(text->data, span_of_buffer(text));
+    for (size_t at = 0, step; at < text->size; at += step) {
+        step = utf8_lead_size(text->data[at]);
+        if (text->data[at] == ' ')
+            text->data[at] = '-';
+        if (!is_in_id(utf8_decode(text->data + at)))
+            continue;
+        memmove(text->data + size, text->data + at, step);
+        size += step;
+    }
+    text->size = size;
+}
+
+/// Writes a link within the document, which names a heading by its id or by its text.
+/// @return false if the address is anything else. Nothing was written then.
+static bool put_link_to_id(struct writer *writer, struct span url)
+{
+    struct weft_buffer *id = &writer->link;
+    if (url.size < 2 || url.data[0] != '#' || span_is(url, "#top") || // browsers know "#top"
+        span_begins(url, span_of_text("#" ID_PREFIX)))
+        return false;
+    id->size = 0;
+    if (weft_buffer_reserve(id, url.size)) {
+        writer->sink->status = WEFT_NO_MEMORY;
+        return false;
+    }
+    if (!percent_decode(id->data, &id->size, url) || !utf8_is_valid(span_of_buffer(id)))
+        return false;
+    convert_to_id(id);
+    sink_print(writer->sink, "#" ID_PREFIX);
+    sink_put(writer->sink, span_of_buffer(id));
+    return true;
+}
+
 // -------------------------------------------------------------------------------------- attributes
 
 /// Writes an attribute, unless its value is empty.
@@ -96,12 +154,8 @@ static void put_url(struct writer *writer, const char *start, struct span url)
         return;
     sink_print(writer->sink, start);
     vocabulary_put_name(writer->sink, url);
-    if (writer->ids && url.size > 1 && url.data[0] == '#' &&
-        !span_begins(url, span_of_text("#" ID_PREFIX))) {
-        sink_print(writer->sink, "#" ID_PREFIX);
-        url = (struct span){url.data + 1, url.size - 1};
-    }
-    put_escaped(writer->sink, url, "\n");
+    if (!writer->ids || !put_link_to_id(writer, url))
+        put_escaped(writer->sink, url, "\n");
     sink_print(writer->sink, "\"");
 }
 
@@ -208,34 +262,6 @@ static void put_inline(struct writer *writer, const struct weft_rich_node *node)
 
 // ---------------------------------------------------------------------------------------- headings
 
-/// Returns whether an id keeps a character. Beyond ASCII, this knows the common signs and emoji.
-static bool is_in_id(uint32_t c)
-{
-    if (c < 0x80)
-        return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || c == '-' || c == '_';
-    return c > 0xbf && c != 0xd7 && c != 0xf7 && !(c >= 0x2000 && c <= 0x2bff) &&
-           !(c >= 0x3000 && c <= 0x3003) && !(c >= 0x3008 && c <= 0x3020) &&
-           !(c >= 0xff01 && c <= 0xff0f) && !(c >= 0xff1a && c <= 0xff20) &&
-           !(c >= 0x1f000 && c <= 0x1faff);
-}
-
-/// Turns a heading's text into an id as GitHub does: "What's new?" becomes "whats-new".
-static void convert_to_id(struct weft_buffer *text)
-{
-    size_t size = 0;
-    fold_text(text->data, span_of_buffer(text));
-    for (size_t at = 0, step; at < text->size; at += step) {
-        step = utf8_lead_size(text->data[at]);
-        if (text->data[at] == ' ')
-            text->data[at] = '-';
-        if (!is_in_id(utf8_decode(text->data + at)))
-            continue;
-        memmove(text->data + size, text->data + at, step);
-        size += step;
-    }
-    text->size = size;
-}
-
 /// Returns how often an id with this suffix has been tried before.
 static uint32_t count_id(struct writer *writer, struct span id, const char *suffix)
 {
@@ -340,11 +366,13 @@ enum weft_status html_write(struct sink *sink, const struct weft_doc *doc)
     struct ordmap ids;
     struct writer writer = {.sink = sink, .ids = &ids};
     ordmap_init(&ids, &sink->out->allocator);
+    weft_buffer_init(&writer.link, &sink->out->allocator);
     weft_buffer_init(&writer.heading, &sink->out->allocator);
     weft_buffer_init(&writer.scratch, &sink->out->allocator);
     enum weft_status status = weft_rich_visit(doc, WEFT_UTF8, 0, UINT64_MAX,
                                               &(struct weft_rich_visitor){enter, leave, &writer});
     ordmap_finish(&ids);
+    weft_buffer_finish(&writer.link);
     weft_buffer_finish(&writer.heading);
     weft_buffer_finish(&writer.scratch);
     return status;

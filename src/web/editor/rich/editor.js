@@ -12,7 +12,7 @@ import { returnFocusWith } from "../shell/dialogs.js";
 import { $, element, LEAVING, queryAll } from "../shell/dom.js";
 import { plainTextOf } from "./copy.js";
 import { Find, Search } from "./find.js";
-import { findTarget } from "./headings.js";
+import { findTarget, targetsIn } from "./headings.js";
 import { ImageInput } from "./image_input.js";
 import { FirstKeys, Keys } from "./keys.js";
 import { Links } from "./links.js";
@@ -127,7 +127,7 @@ class Text {
    */
   showHeading(hash) {
     const { state, view, commands } = this.editor;
-    const pos = findTarget(state.doc, hash);
+    const pos = findTarget(targetsIn(state.doc), hash);
     if (pos === undefined) return false;
     commands.setTextSelection(pos + 1);
     elementAt(view, pos).scrollIntoView();

@@ -10,7 +10,7 @@ import { extensionOf, fileNameOf, saveFile } from "../shell/download.js";
 import { imagesIn, Refusal, sourceOf } from "../document/images.js";
 import { notice } from "../shell/notices.js";
 import { plural } from "../shell/words.js";
-import { targetsIn } from "./headings.js";
+import { findTarget, targetsIn } from "./headings.js";
 import { hashOf } from "./image.js";
 import { fetchMarkdown } from "./markdown.js";
 import { decide } from "./suggestions.js";
@@ -105,12 +105,16 @@ async function saveWebPage({ doc, title, json, schema }) {
   const { head, body } = page;
   await relocateImages(doc, json, dataUrlOf);
   const text = schema.nodeFromJSON(json);
-  const ids = targetsIn(text).flatMap(({ id, label }) => (label === undefined ? [] : id));
+  const targets = targetsIn(text);
+  const headings = new Map(targets.flatMap(({ id, pos, label }) => (label === undefined ? [] : [[pos, id]])));
+  const ids = [...headings.values()];
   body.innerHTML = getHTMLFromFragment(text.content, schema);
   queryAll(body, "h1, h2, h3, h4, h5, h6").forEach((heading, index) => ids[index] && (heading.id = ids[index]));
-  for (const link of body.querySelectorAll("a"))
-    if (link.href.startsWith(`${location.href.split("#")[0]}#`))
-      link.replaceWith(element("a", { href: link.hash }, ...link.childNodes));
+  for (const link of body.querySelectorAll("a")) {
+    if (!link.href.startsWith(`${location.href.split("#")[0]}#`)) continue;
+    const id = headings.get(findTarget(targets, link.hash) ?? -1);
+    link.replaceWith(element("a", { href: id ? `#${encodeURI(id)}` : link.hash }, ...link.childNodes));
+  }
   body.prepend(element("h1", {}, title));
   for (const block of queryAll(body, ":scope > *"))
     if (block.localName !== "pre" && isRightToLeft(block.textContent)) block.dir = "rtl";

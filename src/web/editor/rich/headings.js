@@ -47,12 +47,11 @@ export function targetsIn(doc) {
 
 /**
  * Returns the position of the block that the end of a URL names, such as "#prices"; undefined if there is none.
- * @param {Node} doc
+ * @param {ReturnType<typeof targetsIn>} targets
  * @param {string} hash
  */
-export function findTarget(doc, hash) {
+export function findTarget(targets, hash) {
   const wanted = decodeAddress(hash.slice(1)).toLowerCase();
-  const targets = targetsIn(doc);
   const find = (text) => targets.find(({ id }) => id.toLowerCase() === text);
   // Wikis name a heading by its text, and the node's HTML gives it a prefix.
   return (find(wanted) ?? find(createIds()(wanted.replace(/^user-content-/, ""))))?.pos;
