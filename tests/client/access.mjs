@@ -7,7 +7,7 @@ import { connect, forget } from "../../src/web/client/index.js";
 import { until } from "../browser/support/cluster.mjs";
 import { AUTH, DELTA, gate, HELLO, JOIN, NONE, ORPHANS, READ, WRITE } from "../browser/support/gate.mjs";
 import { run } from "../browser/support/tap.mjs";
-import { IDBFactory, modules, sameText, synced, twoNodes, WebSocket } from "./support.mjs";
+import { IDBFactory, modules, sameText, synced, timers, twoNodes, WebSocket } from "./support.mjs";
 
 const { first, device, stop } = await twoNodes();
 const gates = [];
@@ -214,6 +214,23 @@ async function signingOutSendsPendingEditsAndDeletesLocalData() {
   delete globalThis.indexedDB;
 }
 
+async function signingOutOfflineCountsEditsWithoutWaitingForANode() {
+  globalThis.indexedDB = new IDBFactory();
+  const at = await begin();
+  const open = () => connect(at.origin, "train", { WebSocket, modules, user: "bo", persist: false, connect: false });
+  const earlier = open();
+  await earlier.ready;
+  earlier.text.insert(0, "unsent");
+  await earlier.destroy();
+  const clock = timers.install({ toFake: ["setTimeout", "clearTimeout"], shouldClearNativeTimers: true });
+  const doc = open(); // it has not loaded its edit yet
+  assert.equal(await forget("bo").finally(() => clock.uninstall()), 1);
+  assert.equal(doc.text.toString(), "unsent");
+  assert.equal(await forget("bo", { anyway: true }), 1);
+  assert.deepEqual(await indexedDB.databases(), []);
+  delete globalThis.indexedDB;
+}
+
 await run([
   documentsWithSeparateTokensShareASocketAndSendThemWithRequests,
   aTokenIsRenewedOnTheOpenSocketBeforeItExpires,
@@ -224,6 +241,7 @@ await run([
   losingAllRightsDeletesTheLocalCopyExceptForUnsentEdits,
   editsSavedByAnotherUserAreNotSent,
   signingOutSendsPendingEditsAndDeletesLocalData,
+  signingOutOfflineCountsEditsWithoutWaitingForANode,
 ], { eachMs: 30000 });
 await stop();
 for (const each of gates) each.stop();

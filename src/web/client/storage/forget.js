@@ -8,6 +8,13 @@ import { countUnsent, IndexedDBStore } from "./store_indexeddb.js";
 const TABS_MS = 500; // time for other tabs to close their documents
 
 /**
+ * Resolves once a document has loaded, and has sent its edits unless it is known to be without a node.
+ * @param {WeftDocument} document
+ */
+const trySending = (document) =>
+  document.flush({ level: ["connecting", "connected"].includes(document.status) ? "durable" : "kept" });
+
+/**
  * Resolves to the number of edits that no node has. If there are any, nothing is deleted, unless `anyway`.
  *
  * @param {object} options
@@ -27,7 +34,7 @@ export async function forgetUser({ open, connect, database, notify, anyway }) {
     if (unsent > 0 && connect !== null) opened.push(connect(name));
     else left += unsent;
   }
-  await inTime(Promise.all(open().map((document) => document.flush()))).catch(() => {}); // the rest is counted below
+  await inTime(Promise.allSettled(open().map(trySending))).catch(() => {}); // the rest is counted below
   left += open().reduce((sum, { pending }) => sum + pending.count, 0);
   if (left > 0 && !anyway) {
     store.close();
