@@ -376,6 +376,7 @@ async function theHistoryShowsWhatEachVersionChangedAndRestoresIt() {
   await page.click("#past_label");
   await named("", "#naming_note >> text=Enter a name");
   await named("ü".repeat(129), "#naming_note >> text=That name is too long");
+  await named("2026-12-30", "#naming_note >> text=could be mistaken for a date");
   await named("the beginning", "#past_list strong >> text=the beginning");
   await page.click("#past_label");
   await named("a start", "#past_list strong >> text=a start");

@@ -337,7 +337,22 @@ def versions_from_a_pipe():
         expect(node.request("POST", node.document("a", "/restore"), "\n").status == 400, "a line end alone")
 
 
-run(restoring_too_many_lines, versions_from_a_pipe,
+def labels_are_unambiguous():
+    """a label that ?at= or restoring would read as a time or a version is refused"""
+    with Cluster(1).start() as (node,):
+        node.request("PUT", node.document("a"), "first")
+        for label in ("2026-12-30", "2026-12-30T10:00", "00", node.digest("a")["version"]):
+            response = node.request("POST", node.document("a", f"/versions?label={label}"), "")
+            expect(response.status == 400 and b"look like a time" in response.body, response.body)
+        labels = ("2026", "01", "1.0", "2026-12", "2026-12-30%20sent", "cafe")
+        for label in labels:
+            expect(node.request("POST", node.document("a", f"/versions?label={label}"), "").status == 200, label)
+        node.request("PUT", node.document("a"), "second")
+        for label in labels:
+            expect(node.request("GET", node.document("a", f"?at={label}")).body == b"first", label)
+
+
+run(restoring_too_many_lines, versions_from_a_pipe, labels_are_unambiguous,
     documents_are_compressed_for_clients_that_accept_it,
     large_texts_are_sent_in_pieces, many_requests_at_once, the_example_finds_what_was_just_written,
     the_node_serves_the_page_and_all_its_assets, editors_at_two_nodes_agree,

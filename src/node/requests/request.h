@@ -156,6 +156,8 @@ void request_refuse_label(struct node *node, struct request_id id, enum weft_sta
 /// another epoch than the document.
 WEFT_MUST_USE enum weft_status request_read_version(struct weft_buffer *out, struct node *node,
                                                     const struct room *room, struct span words);
+/// Returns whether `?at=` would read a label of this name as a time or a version vector.
+bool request_is_time_or_version(struct weft_buffer *scratch, struct span words);
 /// Responds to an error of request_read_version(), or of what was done with the version.
 void request_refuse_version(struct node *node, struct request_id id, enum weft_status status);
 

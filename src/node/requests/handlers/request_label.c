@@ -130,6 +130,8 @@ enum weft_status handle_set_label(struct node *node, const struct request_params
     struct weft_buffer *version = &node->version;
     if (weft_doc_stats(room->doc).atoms == 0)
         return WEFT_NOT_FOUND;
+    if (request_is_time_or_version(version, params->label))
+        return WEFT_INVALID;
     version->size = 0;
     enum weft_status status = params->body.size == 0
                                   ? weft_doc_version(version, room->doc)
@@ -161,7 +163,8 @@ void request_refuse_label(struct node *node, struct request_id id, enum weft_sta
         break;
     case WEFT_INVALID:
         request_refuse(node, id, WIRE_BAD_REQUEST,
-                       "a label must have 1 to 256 bytes of UTF-8 without control characters");
+                       "a label must have 1 to 256 bytes of UTF-8 without control characters, "
+                       "and must not look like a time or a version");
         break;
     case WEFT_LIMIT:
         request_refuse(node, id, WIRE_TOO_LARGE,

@@ -99,6 +99,14 @@ static bool read_time(uint64_t *second_out, struct span text, enum time_end end)
     return valid;
 }
 
+bool request_is_time_or_version(struct weft_buffer *scratch, struct span words)
+{
+    uint64_t second;
+    struct weft_epoch epoch;
+    return read_time(&second, words, TIME_LAST) ||
+           base_read_vector(scratch, &epoch, words) == WEFT_OK;
+}
+
 /// @return WEFT_OK; WEFT_RANGE: no such label; otherwise as request_read_version().
 static enum weft_status find_version(struct weft_buffer *out, struct node *node,
                                      const struct room *room, struct span at)

@@ -208,8 +208,10 @@ export class Past {
 
   async #request(what, query = "", options = {}) {
     const response = await this.#document.http(what + query, options);
-    if (!response.ok) throw new Error(`weft: ${response.url} answered ${response.status}`);
-    return response.json();
+    if (response.ok) return response.json();
+    const { url, status } = response;
+    const { detail } = await response.json().catch(() => ({}));
+    throw Object.assign(new Error(`weft: ${url} answered ${status}${detail ? `: ${detail}` : ""}`), { status });
   }
 
   /**

@@ -19,7 +19,8 @@ async function rename(doc, version, name) {
     await doc.history.label(name, version.version);
     if (version.label !== null) await doc.history.unlabel(version.label);
     return "";
-  } catch {
+  } catch ({ status }) {
+    if (status === 400) return `“${name}” could be mistaken for a date or an id. Add a word to it.`;
     return "Couldn't save the name. Try again when you're online.";
   }
 }
