@@ -426,6 +426,52 @@ async function aHalfWrittenReplyOutlivesItsSuggestion() {
   await leave(anna, chen);
 }
 
+async function clickDuring(page, selector, change) {
+  await page.hover(selector);
+  await page.mouse.down();
+  await change();
+  await page.mouse.up();
+}
+
+async function aClickCountsAlthoughOthersChangeWhatIsAroundIt() {
+  if (IS_PHONE) return NO_MARGIN;
+  const [anna, chen] = await create("busy", "one two\n", ["Anna", "write"], ["Chen", "write"]);
+  async function reply(body) {
+    await chen.click(`${OPEN} textarea`);
+    await write(chen, body);
+    await anna.waitForSelector(`${OPEN} >> text=${body}`);
+  }
+  await comment(anna, "one", "Why?");
+  await chen.click(".commented");
+  await clickDuring(anna, `${OPEN} [aria-label=More]`, () => reply("Because"));
+  await anna.waitForSelector("dialog[open] >> text=Edit");
+  await reply("Really");
+  const [menu, card] = await Promise.all(["dialog[open]", OPEN].map((each) => anna.locator(each).boundingBox()));
+  expect(menu.x > card.x && menu.y > card.y, `the menu left its card for ${JSON.stringify(menu)}`);
+  await anna.keyboard.press("Escape");
+
+  await anna.focus(`${OPEN} .resolve`);
+  await reply("Done");
+  await anna.keyboard.press("Enter");
+  await chen.waitForSelector(".commented", { state: "detached" });
+
+  await chooseMode(chen, "Suggesting");
+  await select(chen, "two", 3);
+  await chen.keyboard.type("fol");
+  await clickDuring(anna, "#cards button:has-text('Accept')", async () => {
+    await chen.keyboard.type("d");
+    await anna.waitForSelector("#cards >> text=fold");
+  });
+  await becomes(() => markdownOf("busy"), "one twofold\n");
+
+  await clickDuring(anna, "#people .you", async () => {
+    await leave(chen);
+    await anna.waitForSelector("#people[aria-label='Only you']");
+  });
+  await anna.waitForSelector("dialog[open]");
+  await leave(anna);
+}
+
 await runWithTeam([
   aReviewGoesFromCommentToResolutionAndSurvivesARestore,
   aGuestCommentsWithTheKeyboardAndTheThreadOutlivesItsText,
@@ -436,4 +482,5 @@ await runWithTeam([
   twoPeopleSuggestAndDecideAtOnce,
   ofHundredsOfCommentsOnlyTheNearOnesHaveCards,
   aHalfWrittenReplyOutlivesItsSuggestion,
+  aClickCountsAlthoughOthersChangeWhatIsAroundIt,
 ]);

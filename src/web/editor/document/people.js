@@ -3,7 +3,7 @@
 // person as long as they use the same name; two people who share a name count as two. Narrow pages have one button for
 // everyone.
 import { hide, show } from "../shell/dialogs.js";
-import { $, closest, element } from "../shell/dom.js";
+import { $, closest, element, updateChildren } from "../shell/dom.js";
 
 /** @import { Other } from "../../client/index.js" */
 /** @import { Properties } from "../shell/dom.js" */
@@ -88,7 +88,8 @@ export function showPeople(me, others, go) {
   const more = people.length - SHOWN;
   const few = people.slice(0, SHOWN_TOGETHER);
   const rest = people.length - few.length;
-  $("people").replaceChildren(
+  updateChildren(
+    $("people"),
     ...[
       ...people.slice(0, SHOWN).map((person) => {
         const title = `${person.name}: go to their cursor`;
@@ -107,15 +108,17 @@ export function showPeople(me, others, go) {
           ]
         : []),
       button({ className: "you", "aria-label": `You: ${me.name}`, "aria-haspopup": "dialog" }, disc(me, all), "You"),
-    ].map((each) => element("li", {}, each)),
+    ].map((each) => element("li", { "data-key": each.getAttribute("aria-label") ?? "" }, each)),
   );
   $("people").setAttribute("aria-label", description);
-  $("crowd").replaceChildren(
+  updateChildren(
+    $("crowd"),
     ...(few.length > 0 ? few : [me]).map((person) => disc(person, all)),
     shown(rest > 0 ? `+${rest}` : ""),
   );
   $("crowd").setAttribute("aria-label", description);
-  $("people_card").replaceChildren(
+  updateChildren(
+    $("people_card"),
     ...people.map((person) =>
       button(
         {

@@ -3,7 +3,7 @@
 import check from "lucide-static/icons/check.svg";
 import ellipsis from "lucide-static/icons/ellipsis.svg";
 import x from "lucide-static/icons/x.svg";
-import { button, element, icon, iconButton } from "../shell/dom.js";
+import { button, closest, element, icon, iconButton, required, updateChildren } from "../shell/dom.js";
 import { disc } from "../document/people.js";
 import { ago } from "../shell/words.js";
 import { openMenu } from "./popup.js";
@@ -134,12 +134,13 @@ export class Card {
     if (shown === this.#shown || this.#editor !== null) return;
     this.#shown = shown;
     card.setAttribute("aria-label", item.label);
-    this.#content.replaceChildren(
+    updateChildren(
+      this.#content,
       ...this.#quote(),
       ...this.#opening(),
       ...item.messages.flatMap((message, index) => this.#message(message, index === 0 && !item.suggestion)),
     );
-    if (hasFocus) card.focus({ preventScroll: true });
+    if (hasFocus && !card.contains(document.activeElement)) card.focus({ preventScroll: true });
   }
 
   #quote() {
@@ -154,11 +155,11 @@ export class Card {
     ];
   }
 
-  #header({ by, time }, ...controls) {
+  #header({ id = "", by, time }, ...controls) {
     const person = this.review.personOf(by);
     return element(
       "header",
-      {},
+      { "data-key": id },
       disc(person, []),
       element("b", { dir: "auto" }, person.name),
       ...(person.mark ? [element("span", { className: "mark" }, person.mark.replace(/^,? /, ""))] : []),
@@ -168,7 +169,7 @@ export class Card {
   }
 
   #menu(rows) {
-    const more = iconButton("More", () => openMenu(more, rows), ellipsis);
+    const more = iconButton("More", (event) => openMenu(required(closest(event, "button")), rows), ellipsis);
     return rows.length > 0 ? [more] : [];
   }
 

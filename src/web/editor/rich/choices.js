@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // A list to choose from while the focus stays where people type: in the text after `/` or `@`, or in a field.
-import { $, element } from "../shell/dom.js";
+import { $, element, updateChildren } from "../shell/dom.js";
 import { placeBeside, rowOf, STEPS } from "./popup.js";
 
 /** @import { Row } from "./popup.js" */
@@ -38,9 +38,19 @@ export class Choices {
   show(items, chosen) {
     this.#items = items;
     this.element.hidden = items.length === 0;
-    this.element.replaceChildren(
+    updateChildren(
+      this.element,
       ...items.map((item, index) =>
-        element("div", { id: `choice_${index}`, role: "option", onclick: () => this.choose(item) }, ...rowOf(item)),
+        element(
+          "div",
+          {
+            id: `choice_${index}`,
+            role: "option",
+            "aria-selected": index === chosen,
+            onclick: () => this.choose(item),
+          },
+          ...rowOf(item),
+        ),
       ),
     );
     this.#select(chosen);

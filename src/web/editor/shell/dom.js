@@ -80,6 +80,36 @@ export function element(name, properties = {}, ...children) {
   return made;
 }
 
+// Elements match if they have the same tag and attributes. What can be clicked must also have the same label.
+function matches(old, node) {
+  if (node.nodeType !== Node.ELEMENT_NODE || node.onclick) return old.isEqualNode(node);
+  return (
+    old.nodeName === node.nodeName &&
+    old.attributes.length === node.attributes.length &&
+    [...node.attributes].every(({ name, value }) => old.getAttribute(name) === value)
+  );
+}
+
+/**
+ * Like replaceChildren(), but nodes that match the new ones stay in the page. Use it for what can change at any time:
+ * a button that is replaced loses the focus, and a click that has begun. Nodes that stay get the new `onclick`, but no
+ * other property or listener. Give siblings that look alike a `data-key`.
+ * @param {Node} parent
+ * @param {...Node} children
+ */
+export function updateChildren(parent, ...children) {
+  const rest = [...parent.childNodes];
+  for (const child of children) {
+    const passed = rest.splice(0, rest.findIndex((old) => matches(old, child)) + 1);
+    const kept = passed.pop();
+    for (const old of passed) old.remove();
+    if (kept === undefined) parent.insertBefore(child, rest[0] ?? null);
+    else updateChildren(kept, ...child.childNodes);
+    if (kept instanceof HTMLElement && child instanceof HTMLElement) kept.onclick = child.onclick;
+  }
+  for (const old of rest) old.remove();
+}
+
 /**
  * Creates an icon.
  * @param {string} svg the source of one of Lucide's files
