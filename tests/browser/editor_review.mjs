@@ -472,6 +472,57 @@ async function aClickCountsAlthoughOthersChangeWhatIsAroundIt() {
   await leave(anna);
 }
 
+async function aColleaguesKeysLeaveTheChosenRowChosen() {
+  const [anna, chen] = await create("chosen", "one\n\ntwo\n", ["Anna", "write"], ["Chen", "write"]);
+  const chosen = () => anna.textContent("#choices [aria-selected=true]");
+  await select(anna, "two", 3);
+  await anna.keyboard.type("\n/");
+  const first = await chosen();
+  await anna.keyboard.press("ArrowDown");
+  const second = await chosen();
+  await select(chen, "one", 0);
+  await chen.keyboard.type("n");
+  await showing(anna, "none");
+  await becomes(chosen, second);
+  await anna.keyboard.type("h"); // her own key starts anew
+  await becomes(chosen, first);
+  await leave(anna, chen);
+}
+
+async function theListOfCommentsKeepsTheFocusWhileOthersWrite() {
+  const [anna, chen] = await create("listed", "one two three\n", ["Anna", "write"], ["Chen", "write"]);
+  await comment(anna, "two", "Why?");
+  await anna.click("#comments");
+  await press(anna, "More", "#review");
+  await press(anna, "Edit", "dialog[open].menu");
+  await anna.fill("#review .editing textarea", "Why");
+  await comment(chen, "one", "First");
+  await anna.waitForSelector("#review >> text=First");
+  await anna.keyboard.type(" not?");
+  await anna.keyboard.press("Control+Enter");
+  await anna.waitForSelector("#review p:text-is('Why not?')");
+  await clickDuring(anna, "#review .quote:has-text('two')", async () => {
+    await select(chen, "two", 2);
+    await chen.keyboard.type("o");
+    await anna.waitForSelector("#review .quote:has-text('twoo')");
+  });
+  await anna.waitForSelector(`${OPEN}:focus >> text=Why not?`);
+  await leave(anna, chen);
+}
+
+async function theOutlineTakesAClickWhileAHeadingChanges() {
+  const wide = { viewport: { width: 1600, height: 900 } };
+  const [anna, chen] = await create("outlined", "Intro\n\n## One\n\n## Two\n\n## Six\n", ["Anna", "write", wide],
+    ["Chen", "write"]);
+  await clickDuring(anna, "#outline >> text=Two", async () => {
+    await select(chen, "Six", 3);
+    await chen.keyboard.type("ty");
+    await anna.waitForSelector("#outline >> text=Sixty");
+  });
+  await becomes(() => anna.evaluate(() => location.hash), "#two");
+  await leave(anna, chen);
+}
+
 await runWithTeam([
   aReviewGoesFromCommentToResolutionAndSurvivesARestore,
   aGuestCommentsWithTheKeyboardAndTheThreadOutlivesItsText,
@@ -483,4 +534,7 @@ await runWithTeam([
   ofHundredsOfCommentsOnlyTheNearOnesHaveCards,
   aHalfWrittenReplyOutlivesItsSuggestion,
   aClickCountsAlthoughOthersChangeWhatIsAroundIt,
+  aColleaguesKeysLeaveTheChosenRowChosen,
+  theListOfCommentsKeepsTheFocusWhileOthersWrite,
+  theOutlineTakesAClickWhileAHeadingChanges,
 ]);

@@ -77,6 +77,7 @@ const button = (properties, ...inside) => element("button", { type: "button", ..
 export function showPeople(me, others, go) {
   const people = peopleOf(me, others).map((tabs) => ({
     ...personOf(tabs[0]),
+    key: keyOf(tabs[0]) ?? "",
     go: (name) =>
       go(
         tabs.map(({ id }) => id),
@@ -93,7 +94,10 @@ export function showPeople(me, others, go) {
     ...[
       ...people.slice(0, SHOWN).map((person) => {
         const title = `${person.name}: go to their cursor`;
-        return button({ title, "aria-label": title, onclick: () => person.go(person.name) }, disc(person, all));
+        return button(
+          { "data-key": person.key, title, "aria-label": title, onclick: () => person.go(person.name) },
+          disc(person, all),
+        );
       }),
       ...(more > 0
         ? [
@@ -108,7 +112,7 @@ export function showPeople(me, others, go) {
           ]
         : []),
       button({ className: "you", "aria-label": `You: ${me.name}`, "aria-haspopup": "dialog" }, disc(me, all), "You"),
-    ].map((each) => element("li", { "data-key": each.getAttribute("aria-label") ?? "" }, each)),
+    ].map((each) => element("li", { "data-key": each.dataset.key ?? each.className }, each)),
   );
   $("people").setAttribute("aria-label", description);
   updateChildren(
@@ -122,6 +126,7 @@ export function showPeople(me, others, go) {
     ...people.map((person) =>
       button(
         {
+          "data-key": person.key,
           onclick: () => {
             hide($("people_card"), { elsewhere: true });
             person.go(person.name);

@@ -3,7 +3,7 @@
 import check from "lucide-static/icons/check.svg";
 import ellipsis from "lucide-static/icons/ellipsis.svg";
 import x from "lucide-static/icons/x.svg";
-import { button, closest, element, icon, iconButton, required, updateChildren } from "../shell/dom.js";
+import { button, closest, element, icon, iconButton, queryAll, required, updateChildren } from "../shell/dom.js";
 import { disc } from "../document/people.js";
 import { ago } from "../shell/words.js";
 import { openMenu } from "./popup.js";
@@ -195,7 +195,7 @@ export class Card {
     const { item, review } = this;
     const body = element(
       "p",
-      { dir: "auto", "data-comment": message.id },
+      { dir: "auto", "data-key": message.id },
       ...drawComment(message.body, Object.values(message.mentions)),
     );
     const own = [
@@ -208,7 +208,7 @@ export class Card {
     const resolve = button(
       item.resolved ? "Reopen" : [icon(check), "Resolve"],
       () => review.resolve(this.item, !item.resolved),
-      { className: "resolve" },
+      { className: "resolve", "data-key": item.resolved },
     );
     return [this.#header(message, ...(isFirst && review.mayComment ? [resolve] : []), ...this.#menu(rows)), body];
   }
@@ -218,7 +218,7 @@ export class Card {
    * @param {Message} message
    */
   #edit(message) {
-    const body = [...this.#content.children].find((each) => each.getAttribute("data-comment") === message.id);
+    const body = queryAll(this.#content, "p").find(({ dataset }) => dataset.key === message.id);
     if (body === undefined) return;
     const end = () => {
       this.#editor = null;

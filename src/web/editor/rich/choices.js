@@ -6,10 +6,14 @@ import { placeBeside, rowOf, STEPS } from "./popup.js";
 /** @import { Row } from "./popup.js" */
 /** @import { SuggestionProps } from "@tiptap/suggestion" */
 
+/** @param {Row & { id?: string }} item two colleagues can have the same name */
+const keyOf = ({ id, label }) => id ?? label;
+
 /** @template {Row} Choice */
 export class Choices {
   /** @type {Choice[]} */
   #items = [];
+  #query = "";
   #chosen = -1;
 
   /**
@@ -46,7 +50,7 @@ export class Choices {
           {
             id: `choice_${index}`,
             role: "option",
-            "aria-selected": index === chosen,
+            "data-key": keyOf(item),
             onclick: () => this.choose(item),
           },
           ...rowOf(item),
@@ -54,6 +58,17 @@ export class Choices {
       ),
     );
     this.#select(chosen);
+  }
+
+  /**
+   * Shows the items that match what the user has typed. The chosen one stays chosen until they type more.
+   * @param {Choice[]} items
+   * @param {string} query
+   */
+  offer(items, query) {
+    const kept = query === this.#query && this.chosen ? items.map(keyOf).indexOf(keyOf(this.chosen)) : -1;
+    this.#query = query;
+    this.show(items, Math.max(kept, 0));
   }
 
   #select(chosen) {
@@ -104,7 +119,7 @@ export function renderChoices(label, itemsOf) {
   /** @type {SuggestionProps} */
   let current;
   let stop = () => {};
-  const update = () => choices?.show(itemsOf(current, update), 0);
+  const update = () => choices?.offer(itemsOf(current, update), current.query);
   return {
     onStart(props) {
       const { dom } = props.editor.view;

@@ -115,7 +115,7 @@ export function offerColleagues(field) {
       field.form?.append(choices.element);
       stop = placeBeside(choices.element, field);
     }
-    choices.show(items, 0);
+    choices.offer(items, text ?? "");
   };
   field.addEventListener("input", update);
   field.addEventListener("click", update);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The outline: a document's title and headings, in the left margin. Without room there, the menu offers it.
-import { $, element, query } from "../shell/dom.js";
+import { $, element, query, updateChildren } from "../shell/dom.js";
 import { targetsIn } from "./headings.js";
 import { openMenu } from "./popup.js";
 import { elementAt, perBlock } from "./schema.js";
@@ -55,7 +55,8 @@ export class Outline {
     this.element.hidden = $("menu_outline").hidden = headings.length < HEADINGS_MIN;
     if (before.length === this.#entries.length && this.#entries.every(isSame)) return;
     const top = Math.min(...headings.map(({ block }) => block.attrs.level));
-    this.element.replaceChildren(
+    updateChildren(
+      this.element,
       ...this.#entries.map((entry) =>
         element(
           "button",

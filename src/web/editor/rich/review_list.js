@@ -2,7 +2,7 @@
 // The bar's button for comments and suggestions, and the list that it opens.
 import messageSquare from "lucide-static/icons/message-square.svg";
 import { show } from "../shell/dialogs.js";
-import { $, button, element, icon, remember, remembered } from "../shell/dom.js";
+import { $, button, element, icon, placeChildren, remember, remembered } from "../shell/dom.js";
 import { Card } from "./card.js";
 
 /** @import { Review } from "./review.js" */
@@ -108,9 +108,7 @@ export class ReviewList {
     this.#cards = new Map(items.map((item) => [item.id, this.#cards.get(item.id) ?? new Card(review, item, true)]));
     for (const item of items) this.#cards.get(item.id)?.update(item);
     const elements = [...this.#cards.values()].map((card) => card.element);
-    const { children } = this.#list;
-    if (elements.length !== children.length || elements.some((each, index) => each !== children[index]))
-      this.#list.replaceChildren(...elements);
+    placeChildren(this.#list, elements);
     this.tabs.forEach((tab, index) => tab.setAttribute("aria-pressed", String(index === Number(this.#showsResolved))));
     this.all.hidden = !review.mayDecide || !all.some(({ suggestion }) => suggestion);
     this.#empty.hidden = items.length > 0;

@@ -80,34 +80,48 @@ export function element(name, properties = {}, ...children) {
   return made;
 }
 
-// Elements match if they have the same tag and attributes. What can be clicked must also have the same label.
-function matches(old, node) {
-  if (node.nodeType !== Node.ELEMENT_NODE || node.onclick) return old.isEqualNode(node);
-  return (
-    old.nodeName === node.nodeName &&
-    old.attributes.length === node.attributes.length &&
-    [...node.attributes].every(({ name, value }) => old.getAttribute(name) === value)
-  );
+/**
+ * Like replaceChildren(), but leaves alone the children that are in place. An element that is taken out of the page,
+ * even for a moment, loses the focus and a click that has begun.
+ * @param {Node} parent
+ * @param {Node[]} children
+ */
+export function placeChildren(parent, children) {
+  const wanted = new Set(children);
+  for (const old of [...parent.childNodes]) if (!wanted.has(old)) old.remove();
+  let next = parent.firstChild;
+  for (const child of children) {
+    if (child === next) next = next.nextSibling;
+    else parent.insertBefore(child, next);
+  }
+}
+
+const identityOf = (node) => `${node.nodeName} ${node.classList} ${node.dataset?.key}`;
+
+function updateNode(old, node) {
+  if (old.nodeValue !== node.nodeValue) old.nodeValue = node.nodeValue;
+  if (old.nodeType !== Node.ELEMENT_NODE) return old;
+  for (const name of old.getAttributeNames()) if (!node.hasAttribute(name)) old.removeAttribute(name);
+  for (const { name, value } of node.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
+  old.onclick = node.onclick;
+  updateChildren(old, ...node.childNodes);
+  return old;
 }
 
 /**
- * Like replaceChildren(), but nodes that match the new ones stay in the page. Use it for what can change at any time:
- * a button that is replaced loses the focus, and a click that has begun. Nodes that stay get the new `onclick`, but no
- * other property or listener. Give siblings that look alike a `data-key`.
+ * Like placeChildren(), for nodes that were created anew. An old node with the same tag, class and `data-key` stays.
+ * It gets the attributes, the content and the `onclick` of the new one, but no other property or listener.
  * @param {Node} parent
  * @param {...Node} children
  */
 export function updateChildren(parent, ...children) {
-  const rest = [...parent.childNodes];
-  for (const child of children) {
-    const passed = rest.splice(0, rest.findIndex((old) => matches(old, child)) + 1);
-    const kept = passed.pop();
-    for (const old of passed) old.remove();
-    if (kept === undefined) parent.insertBefore(child, rest[0] ?? null);
-    else updateChildren(kept, ...child.childNodes);
-    if (kept instanceof HTMLElement && child instanceof HTMLElement) kept.onclick = child.onclick;
-  }
-  for (const old of rest) old.remove();
+  const unused = new Map(children.map((child) => [identityOf(child), /** @type {Node[]} */ ([])]));
+  for (const old of parent.childNodes) unused.get(identityOf(old))?.push(old);
+  const updated = children.map((child) => {
+    const old = unused.get(identityOf(child))?.shift();
+    return old ? updateNode(old, child) : child;
+  });
+  placeChildren(parent, updated);
 }
 
 /**
