@@ -112,6 +112,27 @@ static void moved_past_a_member(struct cluster *cluster)
         world_fail(&cluster->world, "only n1 should have got the document");
 }
 
+/// After the switch, n0 gets late edits from n4 and n6. Its pass with the first one stalls for two
+/// minutes, and the second one needs another pass.
+static void moved_after_a_stall(struct cluster *cluster)
+{
+    start_with_a_document(cluster);
+    cluster->network.cut[0][3] = true; // so n0 keeps the document
+    for (uint32_t i = 4; i <= 6; i += 2) {
+        isolate(cluster, i);
+        sim_user_insert(cluster, cluster->nodes[i], 0, 0, 5, 1);
+    }
+    move_all(cluster, 2, 1);
+    cluster->network.cut[0][1] = true;
+    for (uint32_t i = 4; i <= 6; i += 2) {
+        cluster->network.cut[0][i] = cluster->network.cut[i][0] = false;
+        run(cluster, 60 * SECOND_US);
+    }
+    sim_network_heal(&cluster->network);
+    run(cluster, 25 * SECOND_US);
+    expect_only_at(cluster, 1);
+}
+
 /// The map was written by a release with a port for pulls, on which nobody listens any more.
 static void upgraded_to_one_port(struct cluster *cluster)
 {
@@ -241,6 +262,9 @@ const struct shard_scenario shard_scenarios[] = {
      2},
     {{"moved-past-a-member", "only its holder sends an incoming document, so it fills no disk", 4,
       0, moved_past_a_member, expect_only_at_b},
+     2},
+    {{"moved-after-a-stall", "a move goes on at once, however long it had to wait", 7, 0,
+      moved_after_a_stall, expect_only_at_b},
      2},
     {{"moved-off-a-full-disk", "a full node gives documents away, and deletes them", 2, 0,
       moved_off_a_full_disk, expect_bound},

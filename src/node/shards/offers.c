@@ -28,6 +28,7 @@ struct recipient {
     char name[PEER_NAME_BYTES_MAX + 1];
     char address[PEER_NAME_BYTES_MAX + 1]; // for pulls; empty: its shard has not heard it lately
     uint64_t ticket;                       // of the offer in progress; 0: none
+    uint64_t sent_ms;                      // when it was sent
     uint64_t next_ms;                      // when the next one may be sent
     uint64_t roster;                       // in its last response
     enum { RECIPIENT_FINE, RECIPIENT_DOWN, RECIPIENT_FULL, RECIPIENT_NEEDS_DAMAGED } trouble;
@@ -37,7 +38,7 @@ struct recipient {
 
     // The pass.
     enum pass_stage stage;
-    uint64_t began_ms;
+    uint64_t busy_ms; // what its successful offers took; waiting for the recipient does not count
     struct slot_set slots;
     struct slot_set untouched; // of those, the ones in which nothing was stored since it began
     struct slot_set held;      // of those, the ones that this node held when it began
@@ -358,6 +359,7 @@ static void send_offer(struct node *node, struct recipient *recipient)
 {
     struct weft_buffer offer;
     weft_buffer_init(&offer, &node->allocator);
+    recipient->sent_ms = node->now_ms;
     enum weft_status status = encode_offer(&offer, node, recipient);
     if (status == WEFT_OK)
         recipient->ticket =
@@ -372,7 +374,7 @@ static void send_offer(struct node *node, struct recipient *recipient)
 static void begin_pass(struct node *node, struct recipient *recipient, struct slot_set slots)
 {
     recipient->stage = PASS_OFFERING;
-    recipient->began_ms = node->now_ms;
+    recipient->busy_ms = 0;
     recipient->slots = slots;
     recipient->untouched = slot_set_difference(slots, journal_touched(node));
     recipient->held = slot_set_intersection(slots, node->cluster.handover.held.slots);
@@ -381,7 +383,7 @@ static void begin_pass(struct node *node, struct recipient *recipient, struct sl
 
 static void end_pass(struct node *node, struct recipient *recipient)
 {
-    uint64_t took_ms = node->now_ms - recipient->began_ms;
+    uint64_t rest_ms = recipient->busy_ms > PULL_RETRY_MS ? recipient->busy_ms : PULL_RETRY_MS;
     assert(slot_set_includes(recipient->slots, recipient->untouched));
     // The first pass may take hours. The next one only sends what has changed meanwhile.
     struct slot_set fresh = recipient->has_passed ? recipient->slots : recipient->untouched;
@@ -390,7 +392,7 @@ static void end_pass(struct node *node, struct recipient *recipient)
     recipient->confirmed = slot_set_union(recipient->confirmed, recipient->untouched);
     recipient->stage = PASS_IDLE;
     if (recipient->has_passed) // so that busy documents take at most half of the time
-        recipient->next_ms = node->now_ms + (took_ms > PULL_RETRY_MS ? took_ms : PULL_RETRY_MS);
+        recipient->next_ms = node->now_ms + rest_ms;
     recipient->has_passed = true;
 }
 
@@ -421,6 +423,7 @@ static void take_response(struct node *node, struct recipient *recipient,
         retry_later(node, recipient);
         return;
     }
+    recipient->busy_ms += node->now_ms - recipient->sent_ms;
     recipient->roster = message->roster;
     if (recipient->stage == PASS_IDLE)
         recipient->next_ms = node->now_ms + PULL_RETRY_MS;
