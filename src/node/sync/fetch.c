@@ -460,6 +460,9 @@ static void receive_document(struct node *node, struct fetch *fetch, const struc
             fail(node, fetch);
         return;
     }
+    // A node that is copying would announce every document that was ever deleted.
+    if (fetch->missed_epoch && fetch->reason == FETCH_COMPARE && !catch_up_is_copying(node))
+        edit_stage_known(node, room); // it has skipped the last edits of the earlier epoch
     // Otherwise pruning the journal would have to load each of the copied documents again.
     if (was_empty && fetch->reason == FETCH_COMPARE && !node->storage.pending->failed)
         checkpoint_room(node, room, true);

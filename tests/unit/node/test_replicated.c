@@ -434,6 +434,29 @@ Test(replicated, the_same_holds_if_the_third_node_has_the_epoch_from_a_stalled_e
     adopt_through_a_third_node(stall_in_epoch);
 }
 
+Test(replicated, a_member_that_gets_a_deletion_in_place_of_an_edit_does_not_count)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    struct rig *c = rig_start("c", NULL, "a");
+    struct author author;
+    author_init(&author, document, 7);
+    rig_mesh(3000);
+    rig_greet(a, 0, 3);
+    author_type(&author, a, 0, rig_join(a, 0, document), "text");
+    rig_settle(a);
+    rig_hear(c, a);
+    rig_settle(c);
+    fetch_epoch(c);
+    lose_broadcasts(a);
+    lose_broadcasts(c);
+    cr_assert(compare_begin(b->node, members_find(b->node, c->node->storage.incarnation)));
+    rig_mesh(10000);
+    cr_assert_lt(told_level(a, 1), 3); // b fetches the recovery copy only after it has reported
+    cr_assert(rig_keeps(a, "text"), "its epoch has not ended");
+    author_finish(&author);
+}
+
 /// A heartbeat as a copy of the node that is five entries ahead would say it.
 static void say_ahead(struct weft_buffer *bytes_out, const struct rig *rig)
 {
