@@ -155,6 +155,22 @@ Test(work, loading_and_syncing_visit_the_text_once)
         weft_buffer_finish(&parts[i]);
 }
 
+Test(work, a_whole_history_with_ordinary_deletes_needs_no_covers)
+{
+    struct weft_run runs[] = {nth_delete(0, ROWS), nth_delete(1, ROWS)};
+    struct weft_doc *copy;
+    struct weft_apply_result result;
+    apply(runs, 2);
+    bytes.size = 0;
+    cr_assert_eq(weft_doc_delta_since(&bytes, doc, NULL, 0), WEFT_OK);
+
+    cr_assert_eq(weft_doc_create(&copy, NULL), WEFT_OK);
+    cr_assert_eq(weft_doc_apply(&result, copy, WEFT_APPLY_STRICT, bytes.data, bytes.size), WEFT_OK);
+    cr_assert_eq(weft_doc_stats(copy).tombstones, ROWS);
+    cr_assert_not(doc_rga(copy)->covers.kept);
+    weft_doc_destroy(copy);
+}
+
 Test(work, reading_the_past_visits_the_text_once)
 {
     struct weft_buffer deleted;
