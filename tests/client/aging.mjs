@@ -7,7 +7,7 @@ import fs from "node:fs";
 import { MemoryStore } from "../../src/web/client/storage/store_memory.js";
 import { Core } from "../../src/web/core/core.js";
 import { restoreCopy } from "../../src/web/editor/document/restore_copy.js";
-import { env, until } from "../browser/support/cluster.mjs";
+import { env, nextSecond, until } from "../browser/support/cluster.mjs";
 import { run } from "../browser/support/tap.mjs";
 import { modules, next, sameText, synced, twoNodes, WebSocket } from "./support.mjs";
 
@@ -46,6 +46,26 @@ async function versionsWith50000AgentsCanBeNamed() {
   assert.deepEqual([await doc.history.textAt("a"), await read("named?at=c")], ["Budget", "baBudget"]);
   assert((await request("POST", "docs/named/restore", "b")).ok);
   await sameText([doc], "aBudget");
+}
+
+async function manyNamedVersionsAreCheapToList() {
+  const labels = Array.from({ length: 12 }, (_, week) => `week ${week}`);
+  await createOld("weekly", 2000);
+  await nextSecond();
+  const doc = await device().open("weekly");
+  await synced(doc);
+  for (const label of labels) {
+    doc.text.insert(0, `Minutes of ${label}.\n`);
+    await doc.history.label(label);
+  }
+  await synced(doc);
+
+  const { versions } = await doc.history.versions();
+  assert.deepEqual(versions.filter(({ version }) => version).map(({ label }) => label), labels.slice(-1));
+  const named = (await doc.history.moments()).filter(({ label }) => label);
+  assert.deepEqual(named.map(({ label }) => label).sort(), [...labels].sort());
+  for (const { label, version } of named)
+    assert((await doc.history.textAt(version)).startsWith(`Minutes of ${label}.`));
 }
 
 async function aVisitStoresAndSendsOnlyWhatIsNew() {
@@ -324,6 +344,7 @@ async function everyFormOfAVersionWorksEverywhere() {
 
 await run([
   versionsWith50000AgentsCanBeNamed,
+  manyNamedVersionsAreCheapToList,
   aVisitStoresAndSendsOnlyWhatIsNew,
   catchingUpDoesNotBringTheHistoryAgain,
   typingContinuesThroughTheRenewalOfAnOldDocument,
