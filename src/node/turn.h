@@ -5,8 +5,8 @@
 
 #include "node/state.h"
 
-/// Acts on all remaining marks and news, so that nothing holds a room any more. Called when all
-/// clients are gone.
+/// Publishes the remaining news and discards pending flags, so that nothing holds a room any more.
+/// Called when all clients are gone.
 void turn_finish(struct node *node);
 
 #endif
