@@ -516,7 +516,9 @@ static bool lacks_text(const struct room *room)
 static bool may_arrive(const struct node *node, const struct room *room)
 {
     uint64_t patience_ms = HEARTBEATS_MISSED_MAX * (uint64_t)node->heartbeat_ms;
+    // A room that was evicted has lost `changed_ms`, but its record says when the epoch began here.
     return node->now_ms - room->changed_ms < patience_ms ||
+           node->clock->wall_ms(node->clock) - room->head.wall_ms < patience_ms ||
            node->now_ms - node->started_ms < patience_ms ||
            !members_settled_since(node, node->now_ms - patience_ms);
 }

@@ -153,6 +153,63 @@ Test(renewal, a_waiting_read_does_not_take_a_renewal_without_its_text_for_a_dele
     cr_expect(rig_shows(b, document, "text"));
 }
 
+/// Renews the document at one node. The other one gets the new epoch, but not its text.
+static void renew_without_text(struct rig *from, struct rig *to)
+{
+    struct weft_epoch renewed;
+    struct room *room;
+    renew(from);
+    cr_assert_eq(epoch_find(&renewed, from->node, rig_text(document)), WEFT_OK);
+    cr_assert_eq(room_open(to->node, rig_text(document), &room), WEFT_OK);
+    cr_assert(epoch_adopt(to->node, room, &renewed));
+    rig_settle(to);
+}
+
+Test(renewal, a_restarted_node_does_not_take_a_renewal_without_its_text_for_a_deletion)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    struct rig *c = rig_start("c", NULL, "a");
+    rig_put(a, document, "text");
+    rig_mesh(3000);
+    renew_without_text(a, b);
+
+    // b answers the first late edit by repeating the epoch. The second one then ends its journal,
+    // where it looks like the new text.
+    for (int i = 0; i < 2; i++) {
+        rig_put(c, document, i == 0 ? "text, late" : "text, later");
+        rig_wait(c, 100);
+        rig_hear(b, c);
+        rig_settle(b);
+    }
+
+    b->seed = "a";
+    rig_restart(b);
+    rig_submit(b, &(struct request_params){.endpoint = &endpoint_get_text,
+                                           .document = rig_text(document),
+                                           .trusted = true});
+    cr_expect_eq(b->response.status, 503, "%s", b->response.body);
+    rig_mesh(5000);
+    cr_expect(rig_shows(b, document, "text"));
+}
+
+Test(renewal, a_node_still_waits_for_the_text_after_it_has_evicted_the_document)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", &(struct node_limits){.documents_bytes_max = 1}, "a");
+    rig_mesh(5000);
+    rig_put(a, document, "text");
+    renew_without_text(a, b);
+    for (int i = 0; i < 15; i++) {
+        rig_wait(b, 100);
+        rig_settle(b);
+    }
+
+    cr_expect_eq(rig_request(b, &endpoint_get_text, document, ""), 503, "%s", b->response.body);
+    rig_mesh(5000);
+    cr_expect(rig_shows(b, document, "text"));
+}
+
 Test(renewal, a_client_that_is_ahead_of_a_renewal_learns_which_edits_were_left_out)
 {
     struct rig *a = rig_start("a", NULL, NULL);
