@@ -233,6 +233,9 @@ int store_lmdb_space_turn_over(struct store_lmdb *store);
 /// Refuses a directory if one of the store's files is a symbolic link, a pipe or the like. LMDB
 /// opens files by name, and would write to whatever is behind it.
 WEFT_MUST_USE enum weft_status store_lmdb_dir_check_files(const char *path, char *error);
+/// If this process is root, gives a file that belongs to root to the owner of its directory.
+/// Otherwise, a command that root runs in a service's directory would lock the service out.
+void store_lmdb_dir_inherit_owner(const char *path, const char *entry);
 /// Locks weft.lock for this process, or finds out which process has locked it.
 WEFT_MUST_USE enum weft_status store_lmdb_dir_lock(int *lock_fd_out, const char *path, char *error);
 /// Keeps a compaction from replacing the files until the returned descriptor is closed. Waits while
