@@ -163,6 +163,18 @@ Test(lists, titles_trash_kinds_and_open_comments_come_from_the_catalog)
     cr_expect_eq(rig->node->rooms.count, 0, "no document was loaded");
 }
 
+Test(lists, a_document_stays_in_the_trash_while_the_catalog_is_written)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    rig_put(rig, "Plan", "text");
+    cr_assert_eq(rig_request(rig, &endpoint_patch_data, "Plan", "{\"trashed\":true}"), 200);
+
+    rig->now_ms += ROOM_QUIET_MS + 1;
+    rig_step(rig, &(struct node_event){.kind = NODE_TICK});
+    rig_turn(rig); // its batch has not reached the disk yet
+    cr_expect(says(rig, "Plan", "\"trashed\":true"), "%s", rig->response.body);
+}
+
 /// Makes a directory what version 0.1 would have left.
 static bool make_old(void *context, struct span name, struct span value)
 {
