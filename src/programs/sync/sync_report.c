@@ -8,7 +8,7 @@
 static void print_line(struct sync *sync, enum exit_code code, const char *subject,
                        const char *message, bool once)
 {
-    char line[600];
+    char line[300 + SYNC_MESSAGE_BYTES + 2];
     snprintf(line, sizeof(line), "%.300s: %s", subject, message);
     tame_text(line, '?');
     pthread_mutex_lock(&sync->lock);
