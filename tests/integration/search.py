@@ -350,6 +350,24 @@ def the_index_is_derived():
         expect(weft("search", node.url, "xylophone", check=False).returncode, 1, "the exit code with --search off")
 
 
+def the_index_has_the_mode_of_the_data():
+    """only those who may read data.mdb can read the index and its log, also if these existed before"""
+    with Cluster(1).start() as (node,):
+        data, *index = (pathlib.Path(node.data, name) for name in ("data.mdb", "search.db", "search.db-wal"))
+
+        def expect_mode(mode):
+            wait_for(node, "xylophone", ["plan"])
+            expect([oct(path.stat().st_mode & 0o777) for path in index], [oct(mode)] * 2, "the modes")
+
+        put(node, "plan", "First line\nxylophone")
+        expect_mode(0o600)
+        for mode in (0o660, 0o600):
+            node.kill()
+            data.chmod(mode)
+            node.start()
+            expect_mode(mode)
+
+
 def editing_goes_on_without_the_index():
     """while the index cannot be written, edits are saved, titles are found, and searches say what is missing"""
     with Cluster(1) as cluster:
@@ -382,6 +400,7 @@ def a_large_text_that_waits_for_the_index_is_reported():
 
 
 run(words_match_in_any_form, titles_come_first_and_changes_are_followed, the_best_matches_come_first,
+    the_index_has_the_mode_of_the_data,
     folders_colleagues_and_concerns_follow_the_rights, people_find_only_what_they_may_view,
     viewers_get_no_suggested_or_trashed_text, the_index_is_derived, editing_goes_on_without_the_index,
     a_large_text_that_waits_for_the_index_is_reported)
