@@ -8,6 +8,7 @@
 import base64
 import json
 import pathlib
+import random
 import sys
 
 
@@ -103,6 +104,7 @@ def seeds(golden):
         yield "archive", b"\1\5notes" + vector["bytes"][66:127]  # the body of its first record
     for row in rows():
         yield "runs", row
+    yield from (("conflicts", random.Random(seed).randbytes(400)) for seed in range(16))  # any bytes make edits
     notes = [(v["run"], v.get("payload") or v["read"]) for v in vectors(golden / "notes.txt") if "run" in v]
     notes = [run + bytes([len(payload)]) + payload for run, payload in notes]
     yield from (("notes", run) for run in notes + [b"".join(notes)])
