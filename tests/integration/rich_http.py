@@ -458,6 +458,19 @@ def expensive_markdown_is_refused():
             equal(call(node, "GET", f"attack-{number}", "/digest")[0], 200 if status == 201 else 404, attack[:20])
 
 
+def slow_markdown_is_stopped():
+    """Markdown that passes all counts is stopped by the limit on processor time, but 700 KB of ordinary text are not"""
+    section = "## Plan\n\n" + "Some **bold** words, and a [link](a.md). " + "And so on. " * 20 + "\n\n- one\n- two\n\n"
+    with Cluster(1, ["--search", "off"]).start() as (node,):
+        put(node, "long", MARKDOWN, section * (700000 // len(section)), "?rich=1")
+        wide_rows = "a|b\n-|-\n" + ("|" * 60000 + "\n") * 3
+        before = cpu_seconds(node)
+        status = call(node, "PUT", "wide", "?rich=1", wide_rows, Content_Type=MARKDOWN)[0]
+        used = cpu_seconds(node) - before
+        if status not in (201, 413) or used > (30 if sanitized() else 3):  # a later cmark-gfm reads it quickly
+            raise Failed(f"{status} after {used:.1f} s of processor time")
+
+
 def large_trees_are_refused():
     """a small request cannot make a node build a huge tree or response, or exceed the size of a document"""
     wide = block("table", block("tableRow", block("tableCell", colspan=1000)))
@@ -566,4 +579,5 @@ run(the_page_begins_with_html, open_suggestions_count_as_rejected, markdown_come
     markdown_changes_only_what_it_can_express, small_changes_of_markdown_stay_small, written_markdown_means_the_same,
     plain_documents_stay_plain, each_format_has_an_etag, comments_and_data_work_in_plain_documents,
     json_does_not_become_the_text,
-    scripts_are_harmless, expensive_markdown_is_refused, large_trees_are_refused, examples_of_the_specification)
+    scripts_are_harmless, expensive_markdown_is_refused,
+    slow_markdown_is_stopped, large_trees_are_refused, examples_of_the_specification)
