@@ -32,15 +32,6 @@ static inline void bits_set(uint64_t *words, uint32_t first, uint32_t end)
     }
 }
 
-/// Clears bits [first, end).
-static inline void bits_clear(uint64_t *words, uint32_t first, uint32_t end)
-{
-    while (first < end) {
-        uint64_t *word = &words[first / 64];
-        *word &= ~bits_take(&first, end);
-    }
-}
-
 /// Returns whether all bits [first, end) are `value`. There must be at least one.
 static inline bool bits_are(const uint64_t *words, uint32_t first, uint32_t end, bool value)
 {
@@ -58,15 +49,6 @@ static inline bool bits_are(const uint64_t *words, uint32_t first, uint32_t end,
 static inline bool bits_at(const uint64_t *words, uint32_t index)
 {
     return (words[index / 64] >> index % 64 & 1) != 0;
-}
-
-/// Returns how many bits of a word are set.
-static inline uint32_t bits_count(uint64_t word)
-{
-    word -= word >> 1 & UINT64_C(0x5555555555555555);
-    word = (word & UINT64_C(0x3333333333333333)) + (word >> 2 & UINT64_C(0x3333333333333333));
-    word = (word + (word >> 4)) & UINT64_C(0x0f0f0f0f0f0f0f0f);
-    return (uint32_t)(word * UINT64_C(0x0101010101010101) >> 56);
 }
 
 /// Returns how many bits from `first` on are equal, up to `end`, which must be greater.
