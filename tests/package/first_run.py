@@ -69,6 +69,39 @@ def up_and_down():
         assert "werror=true" not in options and "=enabled" not in options, options
 
 
+def own_services():
+    """./dev stops the services that it installs and says so, but none that was there before"""
+    with other_machine() as (folder, env):
+        units = folder / "units"
+        units.mkdir()
+        (units / "nginx.service").touch()  # built from source, so dpkg does not know it
+        script = (SOURCE / "dev").read_text(encoding="utf-8")
+        (folder / "dev").write_text(script.replace("/run/systemd/system", "units"), encoding="utf-8")
+        for name, body in {
+            "dpkg-query": "", "npm": "", "sudo": 'exec "$@"',
+            "apt-get": "touch units/nginx.service units/haproxy.service",
+            "systemctl": 'if [ "$1" = cat ]; then cat "units/$2"; else echo "$*" >>calls; fi',
+        }.items():
+            add_tool(env, name, body)
+        said = output("bash", folder / "dev", "install", env=env)
+        calls = (folder / "calls").read_text(encoding="utf-8")
+        assert calls == "disable --now --quiet haproxy\n", calls
+        assert "disabling the service haproxy" in said, said
+
+
+def release_knows_its_name():
+    """only the commit "release: VERSION" gets that version, and it needs no tag"""
+    with tempfile.TemporaryDirectory() as top:
+        Path(top, "src/tools").mkdir(parents=True)
+        script = shutil.copy(SOURCE / "src/tools/version.sh", Path(top, "src/tools"))
+        git = ("git", "-C", top, "-c", "user.name=Ada", "-c", "user.email=ada@example.org")
+        output(*git, "init")
+        output(*git, "add", ".")
+        for subject, is_release in (("release: 1.2.3-rc.1", False), ("release: 1.2.3", True), ("docs: more", False)):
+            output(*git, "commit", "--no-gpg-sign", "--allow-empty", "-m", subject)
+            assert (output(script, "1.2.3") == "1.2.3\n") == is_release, subject
+
+
 def old_pids():
     """./dev down ends neither another program with a node's old pid, nor the node of another checkout"""
     with other_machine() as (folder, env):
@@ -113,4 +146,4 @@ def hardened():
         assert word in said, word
 
 
-run(up_and_down, old_pids, left_out, tarball_in_a_repository, hardened)
+run(up_and_down, own_services, release_knows_its_name, old_pids, left_out, tarball_in_a_repository, hardened)
