@@ -278,6 +278,9 @@ def headings_have_addresses():
         put(node, "plan", MARKDOWN, '# What\'s *new* in `a_b`?\n## Über "ß" 🚀 <a id=x></a>\n## A\n## a\n## A\n## !')
         equal(re.findall(r'<h\d(?: id="user-content-(.*?)")?>', get(node, "plan", HTML)),
               ["whats-new-in-a_b", "über-ß--", "a", "a-1", "a-2", ""], "ids")
+        put(node, "scripts", MARKDOWN, "# Știri\n# Έργο\n# Ảnh\n# Երևան։")
+        equal(re.findall('id="user-content-(.*?)"', get(node, "scripts", HTML)), ["știri", "έργο", "ảnh", "երևան"],
+              "ids in other scripts")
         put(node, "numbers", MARKDOWN, "# A\n# A\n# A 1\n# A 2\n# A")
         equal(re.findall('id="user-content-(.*?)"', get(node, "numbers", HTML)), ["a", "a-1", "a-1-1", "a-2", "a-3"],
               "ids of headings that end with a number")

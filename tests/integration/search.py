@@ -7,6 +7,7 @@ import os
 import pathlib
 import secrets
 import shutil
+import unicodedata
 import urllib.parse
 
 from support.cluster import Cluster, Failed, wait_until, weft
@@ -80,6 +81,29 @@ def words_match_in_any_form():
                "… year. Berta asks the caterer Müller & Söhne in Łód", "the excerpt")
         for place in (node.url, node.data):
             expect(weft("search", place, "sohne", "berta").stdout.decode().split("\t")[:2], ["minutes", "-"], place)
+
+
+def words_are_found_as_people_type_them():
+    """ligatures, subscripts, soft hyphens and decomposed letters don't hide a word, with or without the index"""
+    spellings = {  # typed: written
+        "profit": "pro\ufb01t", "co2": "CO₂", "oeuvre": "Œuvre", "encyclopaedia": "encyclopædia", "iban": "ＩＢＡＮ",
+        "versicherung": "Ver\u00adsiche\u00adrung", "احمد": "أحمد", "カード": "ｶｰﾄﾞ", "محمد": "\ufdf4",
+        **{word: unicodedata.normalize("NFD", word) for word in ("회의록", "がっこう", "Việt")},
+    }
+    with Cluster(1).start() as (node,):
+        for number, written in enumerate(spellings.values()):
+            put(node, f"word-{number}", written)
+        put(node, "longest", "\ufdfa" * 300)  # each becomes 18 characters
+        wait_for(node, "\ufdfa" * 2, ["longest"])
+        for options in ([], ["--search", "off"]):
+            if options:
+                node.stop()
+                node.options = [*node.options, *options]
+                node.start()
+            for number, pair in enumerate(spellings.items()):
+                for word in pair:
+                    expect(names(json.loads(request(node, word).body)), [f"word-{number}"], f"{word} with {options}")
+            expect(names(json.loads(request(node, "かっこう").body)), [], "a word that differs by a voicing mark")
 
 
 def titles_come_first_and_changes_are_followed():
@@ -403,4 +427,4 @@ run(words_match_in_any_form, titles_come_first_and_changes_are_followed, the_bes
     the_index_has_the_mode_of_the_data,
     folders_colleagues_and_concerns_follow_the_rights, people_find_only_what_they_may_view,
     viewers_get_no_suggested_or_trashed_text, the_index_is_derived, editing_goes_on_without_the_index,
-    a_large_text_that_waits_for_the_index_is_reported)
+    a_large_text_that_waits_for_the_index_is_reported, words_are_found_as_people_type_them)
