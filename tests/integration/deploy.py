@@ -116,7 +116,7 @@ def advice():
         key.write_text("0123456789abcdef" * 4)
         key.chmod(0o600)
         for node in cluster:
-            node.joins, node.shard = [first.gossip, cluster[1].gossip], "a"
+            node.joins, node.shard = [each.gossip for each in cluster], "a"
             node.options = ["--cluster-key", key, "--public-url", "https://docs.example.org",
                             "--trust-proxy", "10.0.0.2"]
             node.start(wait=False)

@@ -63,6 +63,45 @@ def nobody_listens():
     with Cluster(2) as (first, second):
         second.start(wait=False)
         wait_until(lambda: f'address={first.gossip} reason="connection refused"' in second.tail(), 30, second.tail)
+        assert second.request("POST", f"/v1/backup?to={second.data}-copy").status == 503
+
+
+def started_before_join():
+    """a node that ran before it got --join waits for its cluster, signs nobody in, and has nothing to back up"""
+    for shard in None, "a", "b":
+        with Cluster(2) as cluster:
+            old, new = cluster
+            old.options = [*key_options(cluster), "--public-url", "https://docs.example.org"]
+            old.shard = shard and "a"
+            key = weft("link", old.start().data).stdout.decode().strip().split("#k=")[1]
+            old.stop()
+            new.joins = []
+            new.start().stop()
+
+            new.options, new.joins, new.shard = old.options, [old.gossip], shard
+            new.start(wait=False)
+            wait_until(lambda new=new: "this node is new" in new.tail(), 30, new.tail)
+            assert not new.ready()
+            assert new.request("POST", "/v1/pass", key).status == 503
+            for name in "copy", "backup.gz":
+                refused("no backup was made", "backup", new.data, f"{cluster.folder}/{name}")
+
+            old.start()
+            assert new.wait_ready().request("POST", "/v1/pass", key).status == 200
+            weft("backup", new.data, f"{cluster.folder}/backup.gz")
+
+
+def join_too_early():
+    """a single node that gets --join before the others run says how to get it back"""
+    with Cluster(2) as (live, other):
+        weft("put", live.start().url, "notes", stdin=b"text")
+        live.stop()
+        live.joins = [other.gossip]
+        live.start(wait=False)
+        wait_until(lambda: "restart this one without --join" in live.tail(), 30, live.tail)
+        live.stop()
+        live.joins = []
+        assert live.start().text("notes") == "text"
 
 
 def loopback_addresses():
@@ -124,4 +163,5 @@ def one_node_twice():
             refused("are the same", "verify", "--all", "--nodes", ",".join(places))
 
 
-run(wrong_address, nobody_listens, loopback_addresses, access_control, one_node_twice)
+run(wrong_address, nobody_listens, started_before_join, join_too_early, loopback_addresses, access_control,
+    one_node_twice)

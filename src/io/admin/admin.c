@@ -45,30 +45,37 @@ static void add_check(struct json *json, bool *first, bool failing, const char *
     }
 }
 
-/// @return whether everything is fine.
-static bool write_ready(struct json *json, const struct admin_sample *sample)
+/// Returns what the client port answers, except that a single node also fails for its disk. Nobody
+/// routes around such a node, but somebody may be monitoring it.
+static bool is_ready(const struct admin_sample *sample)
+{
+    return sample->node->members > 0 ? sample->fitness < NODE_NOT_READY : sample->unready == 0;
+}
+
+static void write_ready(struct json *json, const struct admin_sample *sample)
 {
     const struct store_lmdb_stats *store = &sample->store;
     uint32_t unready = sample->unready;
     bool space = (unready & NODE_UNREADY_SPACE) != 0;
-    bool ready = true;
+    bool healthy = true;
     bool whole = true;
     json_raw(json,
-             unready == 0 ? "{\"ready\":true,\"failing\":[" : "{\"ready\":false,\"failing\":[");
-    add_check(json, &ready, (unready & NODE_UNREADY_STORAGE) != 0, "storage");
-    add_check(json, &ready, space && !store->map_full, "disk_space");
-    add_check(json, &ready, space && store->map_full, "map_space");
-    add_check(json, &ready, (unready & NODE_UNREADY_HANGING) != 0, "disk_hangs");
-    add_check(json, &ready, (unready & NODE_UNREADY_DRAINING) != 0, "draining");
-    add_check(json, &ready, (unready & NODE_UNREADY_CATCHING_UP) != 0, "catching_up");
-    add_check(json, &ready, (unready & NODE_UNREADY_EXPOSED) != 0, "insecure");
-    add_check(json, &ready, (unready & NODE_UNREADY_ACCESS) != 0, "access_list");
+             is_ready(sample) ? "{\"ready\":true,\"failing\":[" : "{\"ready\":false,\"failing\":[");
+    add_check(json, &healthy, (unready & NODE_UNREADY_STORAGE) != 0, "storage");
+    add_check(json, &healthy, space && !store->map_full, "disk_space");
+    add_check(json, &healthy, space && store->map_full, "map_space");
+    add_check(json, &healthy, (unready & NODE_UNREADY_HANGING) != 0, "disk_hangs");
+    add_check(json, &healthy, (unready & NODE_UNREADY_DRAINING) != 0, "draining");
+    add_check(json, &healthy, (unready & NODE_UNREADY_CATCHING_UP) != 0, "catching_up");
+    add_check(json, &healthy, (unready & NODE_UNREADY_EXPOSED) != 0, "insecure");
+    add_check(json, &healthy, (unready & NODE_UNREADY_ACCESS) != 0, "access_list");
     // A node that is cut off still accepts edits, which is its purpose.
     json_raw(json, "],\"degraded\":[");
     add_check(json, &whole, sample->node->members > sample->node->peers, "peers");
     add_check(json, &whole, sample->node->alone, "join");
     add_check(json, &whole, sample->node->name_taken, "name");
     add_check(json, &whole, sample->node->fetch_problem[0] != '\0', "fetch");
+    add_check(json, &whole, sample->fitness == NODE_WRONG_CLOCK, "clock");
     json_raw(json, "]");
     const char *problem = store->problem;
     if (problem[0] == '\0' && (unready & NODE_UNREADY_HANGING) != 0)
@@ -82,7 +89,6 @@ static bool write_ready(struct json *json, const struct admin_sample *sample)
         problem = sample->node->fetch_problem;
     json_add_optional(json, "problem", span_of_text(problem));
     json_raw(json, "}\n");
-    return ready;
 }
 
 static void serve_ready(struct admin *admin, struct http_connection *connection)
@@ -92,7 +98,8 @@ static void serve_ready(struct admin *admin, struct http_connection *connection)
     weft_buffer_init(&body, NULL);
     struct json json = {.out = &body};
     admin->config.sample(admin->config.context, &sample);
-    bool ready = write_ready(&json, &sample);
+    bool ready = is_ready(&sample);
+    write_ready(&json, &sample);
     if (json.failed) {
         http_problem(connection, 503, WIRE_INTERNAL, "this node is out of memory", NULL);
     } else {

@@ -22,6 +22,7 @@
 #include "io/peers/peers.h"
 #include "io/store/store_lmdb.h"
 #include "node/metrics.h"
+#include "node/node.h"
 #include "node/ports.h"
 
 #define ADMIN_CONNECTIONS_MAX 64
@@ -31,6 +32,7 @@
 struct admin_sample {
     const struct node_metrics *node;
     uint32_t unready; // enum node_unready bits
+    enum node_fitness fitness;
     struct store_lmdb_stats store;
     struct peers_counts peers;
     struct clients_counts clients;

@@ -26,6 +26,8 @@ struct http_access {
     const char *client;    // the name by which the issuer knows weft
     const char *scopes;    // that the page asks the issuer for
 
+    /// Like node_knows_rights().
+    bool (*knows_rights)(void *context);
     /// Like node_right().
     enum right (*right)(void *context, struct span credential, struct span document);
     /// Like node_writable().

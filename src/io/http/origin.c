@@ -135,11 +135,20 @@ static bool is_from_browser(const struct http_head *head)
             memcmp(agent.data, mozilla, sizeof(mozilla) - 1) == 0);
 }
 
+static bool is_forwarded(const struct http_head *head)
+{
+    return head->fields[HTTP_FORWARDED].data || head->fields[HTTP_FORWARDED_FOR].data ||
+           head->fields[HTTP_VIA].data;
+}
+
 bool http_is_proxied(const struct http_origins *origins, const struct http_head *head)
 {
-    return origins->no_proxy &&
-           (head->fields[HTTP_FORWARDED].data || head->fields[HTTP_FORWARDED_FOR].data ||
-            head->fields[HTTP_VIA].data);
+    return origins->no_proxy && is_forwarded(head);
+}
+
+bool http_is_diverted(const struct http_origins *origins, const struct http_head *head)
+{
+    return is_forwarded(head) && origins->is_unfit && origins->is_unfit(origins->context);
 }
 
 bool http_host_allowed(const struct http_origins *origins, const struct http_head *head)

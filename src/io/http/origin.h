@@ -27,6 +27,8 @@ struct http_origins {
     /// Returns the addresses of the cluster's nodes for browsers, like node_page_url(): first this
     /// node, and NULL after the last one. Invalid ones are ignored. NULL: none are known.
     const char *(*page)(void *context, uint32_t index);
+    /// Returns whether the node turns people away. NULL: it never does.
+    bool (*is_unfit)(void *context);
     void *context;
 };
 
@@ -48,6 +50,9 @@ bool http_host_allowed(const struct http_origins *origins, const struct http_hea
 /// Returns whether the request came through a proxy although everybody on this machine may do
 /// everything. Its host is not allowed then.
 bool http_is_proxied(const struct http_origins *origins, const struct http_head *head);
+/// Returns whether a request comes through a proxy that should try another node. nginx never asks
+/// for /readyz, so only a 503 tells it.
+bool http_is_diverted(const struct http_origins *origins, const struct http_head *head);
 
 /// Returns whether the page that sent the request may use this node. It may if it belongs to this
 /// node or to the cluster, if it is allowed, if it and the node are both on this machine, or if the

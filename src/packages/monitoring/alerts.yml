@@ -88,6 +88,15 @@ groups:
         Compare `weft cluster members DIR` on all nodes. Each must be able to connect to the gossip port (9339) of all
         others; in the log, `peer-unreachable` says why it cannot. If the log says `peer-refused`, the cluster keys or
         the versions differ. If a member is gone for good, run `weft cluster forget DIR NODE`.
+  - alert: WeftClockWrong
+    expr: weft_clock_skew_seconds >= 50 and (weft_clock_wrong == 1 or weft_members == 1)
+    for: 1m
+    labels: {severity: ticket}
+    annotations:
+      summary: "The clock of {{ $labels.instance }} differs from the others by {{ $value }} s"
+      runbook: >-
+        The node may refuse valid tokens, or accept expired ones. Look at `timedatectl` there, and turn on NTP. HAProxy
+        avoids the node meanwhile; behind another proxy, stop it. In a cluster of two, either clock may be wrong.
   - alert: WeftLags
     expr: weft_peer_lag_ops > 0
     for: 1m

@@ -191,6 +191,82 @@ Test(catch_up, a_waiting_node_starts_a_cluster_when_it_is_restarted_without_join
     cr_assert(node_unready(a->node) == 0 && node_unready(b->node) == 0);
 }
 
+static void restart_with_join(struct rig *rig, const char *seed)
+{
+    rig_mesh(200);
+    rig->seed = seed;
+    rig_restart(rig);
+}
+
+Test(catch_up, nodes_that_ran_before_they_got_join_wait_for_their_cluster)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    rig_put(a, document, "text");
+    struct rig *b = rig_start("b", NULL, NULL);
+    struct rig *c = rig_start("c", NULL, NULL);
+    partition(a, b, true);
+    restart_with_join(b, "a");
+    restart_with_join(c, "b");
+    rig_mesh(3 * CATCHING_UP_MS);
+    assert_says_not_yet(b, document);
+    assert_says_not_yet(c, document);
+    cr_assert(node_store_is_incomplete(b->node->store));
+
+    partition(a, b, false);
+    rig_mesh(8000);
+    cr_assert(rig_shows(b, document, "text") && rig_shows(c, document, "text"));
+    cr_assert_not(node_store_is_incomplete(b->node->store));
+}
+
+Test(catch_up, an_access_list_does_not_make_a_cluster_of_two_waiting_nodes)
+{
+    struct rig *b = rig_start_guarded("b", NULL);
+    rig_submit(b, &(struct request_params){
+                      .endpoint = &endpoint_revoke, .who = rig_text("17"), .trusted = true});
+    cr_assert_eq(b->response.status, 200);
+    restart_with_join(b, "a");
+    struct rig *c = rig_start_guarded("c", "b");
+    rig_mesh(3 * CATCHING_UP_MS);
+    cr_assert(node_unready(b->node) && node_unready(c->node));
+    cr_assert(!node_knows_rights(b->node) && !node_knows_rights(c->node));
+
+    struct rig *a = rig_start_guarded("a", "b");
+    rig_mesh(8000);
+    cr_assert(!node_unready(a->node) && !node_unready(b->node) && !node_unready(c->node));
+}
+
+Test(catch_up, a_single_node_with_documents_is_ready_as_soon_as_its_join_answers)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    rig_put(a, document, "text");
+    restart_with_join(a, "b");
+    rig_mesh(3 * CATCHING_UP_MS);
+    assert_says_not_yet(a, "unknown");
+    cr_assert_not(node_store_is_incomplete(a->node->store), "its documents need backups");
+
+    struct rig *b = rig_start("b", NULL, "a");
+    rig_mesh(2000);
+    cr_assert_eq(node_unready(a->node), 0);
+    cr_assert(rig_shows(b, document, "text"));
+}
+
+Test(catch_up, many_restarts_of_a_member_do_not_delay_a_later_start)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    rig_put(a, document, "text");
+    rig_mesh(2000);
+    for (int i = 0; i < 40; i++)
+        rig_restart(b);
+    rig_mesh(2000);
+    rig_cut(a, b);
+    rig_restart(a);
+    rig_mesh(2000);
+    cr_assert_eq(node_metrics(a->node)->peers, 1);
+    cr_assert_eq(node_metrics(a->node)->lag_entries, 0);
+    cr_assert_eq(node_unready(a->node), 0);
+}
+
 Test(catch_up, a_node_that_began_alone_copies_when_it_meets_its_cluster)
 {
     struct rig *a = rig_start("a", &no_journal, NULL);
