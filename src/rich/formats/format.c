@@ -16,6 +16,19 @@ const struct format_names format_names[DOC_FORMAT_COUNT] = {
     [DOC_FORMAT_RICH_JSON] = {"json", RICH_JSON_TYPE, RICH_JSON_TYPE},
 };
 
+/// Writes Markdown or HTML, in which open suggestions count as rejected.
+static enum weft_status write_markup(struct sink *sink, const struct weft_doc *doc,
+                                     enum doc_format format)
+{
+    struct weft_doc *copy;
+    enum weft_status status = format_reject_suggestions(&copy, doc, &sink->out->allocator);
+    if (status)
+        return status;
+    status = (format == DOC_FORMAT_HTML ? html_write : markdown_write)(sink, copy ? copy : doc);
+    weft_doc_destroy(copy);
+    return status;
+}
+
 enum weft_status format_write(struct weft_buffer *out, const struct weft_doc *doc,
                               enum doc_format format, size_t size_max)
 {
@@ -33,13 +46,7 @@ enum weft_status format_write_response(struct weft_buffer *out, const struct wef
         return WEFT_NO_MEMORY;
     if (format != DOC_FORMAT_HTML && !rich)
         return weft_doc_text(out, doc);
-    struct weft_doc *copy;
-    enum weft_status status = format_reject_suggestions(&copy, doc, &out->allocator);
-    if (status)
-        return status;
-    status = (rich ? markdown_write : html_write)(&sink, copy ? copy : doc);
-    weft_doc_destroy(copy);
-    return status;
+    return write_markup(&sink, doc, format);
 }
 
 enum weft_status format_write_beginning(struct weft_buffer *out, const struct weft_doc *doc,
@@ -51,16 +58,20 @@ enum weft_status format_write_beginning(struct weft_buffer *out, const struct we
 
 /// Converts a rich document to Markdown and back. Comparing new Markdown with the result shows what
 /// its author changed, as opposed to what Markdown cannot express.
+/// @param input The new Markdown. If it has no placeholder, its author may never have seen one.
 static enum weft_status read_base(struct format_content *content, const struct weft_doc *doc,
-                                  const struct weft_allocator *allocator)
+                                  struct span input, const struct weft_allocator *allocator)
 {
     struct weft_buffer markdown;
     const char *problem;
+    struct sink sink = {.out = &markdown, .end = MARKDOWN_BYTES_MAX};
+    sink.omits_placeholders = input.size == 0 || !memmem(input.data, input.size, PLACEHOLDER_START,
+                                                         strlen(PLACEHOLDER_START));
     weft_buffer_init(&markdown, allocator);
     enum weft_status status = weft_rich_tree_create(&content->base, allocator);
     if (status)
         goto out;
-    status = format_write(&markdown, doc, DOC_FORMAT_MARKDOWN, MARKDOWN_BYTES_MAX);
+    status = write_markup(&sink, doc, DOC_FORMAT_MARKDOWN);
     if (status)
         goto out;
     status = markdown_read(&problem, content->base, span_of_buffer(&markdown), allocator);
@@ -104,7 +115,7 @@ enum weft_status format_read(struct format_content *content_out, const struct we
     status = weft_rich_is_rich(&rich, doc);
     if (status || !rich)
         return status;
-    return read_base(content_out, doc, allocator);
+    return read_base(content_out, doc, input, allocator);
 }
 
 void format_content_finish(struct format_content *content)

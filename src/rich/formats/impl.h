@@ -14,7 +14,8 @@ struct sink {
     struct weft_buffer *out;
     size_t end; // the greatest size of `out`
     enum weft_status status;
-    struct span document; // its name, for the addresses of its files; may be empty
+    struct span document;    // its name, for the addresses of its files; may be empty
+    bool omits_placeholders; // in Markdown
 };
 
 static inline void sink_put(struct sink *sink, struct span bytes)
@@ -115,6 +116,25 @@ bool vocabulary_url_may_run(struct span url);
 struct span vocabulary_url_without_name(struct span url);
 /// Writes NAME/ if the address that will follow is files/HASH.
 void vocabulary_put_name(struct sink *sink, struct span url);
+
+// ----------------------------------------------------------------------------------- placeholder.c
+
+#define PLACEHOLDER_START "<span data-weft='"
+#define PLACEHOLDER_END "</span>"
+
+/// Returns whether a node is an embed of which Markdown would show nothing, such as a formula.
+bool placeholder_is_needed(const struct weft_rich_node *node);
+/// Appends the placeholder of such a node.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status placeholder_write(struct weft_buffer *out,
+                                                 const struct weft_rich_node *node);
+/// Adds the node that a placeholder stands for to a tree.
+/// @param embed Has the kind, the depth and the marks.
+/// @param tag The start tag. Untrusted.
+/// @return WEFT_OK or WEFT_NO_MEMORY. Anything else means that the tag is no valid placeholder.
+WEFT_MUST_USE enum weft_status placeholder_read(struct weft_rich_tree *tree,
+                                                struct weft_rich_node embed, struct span tag,
+                                                const struct weft_allocator *allocator);
 
 // ------------------------------------------------------------------------------------- the formats
 
