@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 """Rich documents over HTTP and on the command line: Markdown, HTML, JSON, comments and small data."""
 import gzip
+import itertools
 import json
 import os
 import re
@@ -270,6 +271,90 @@ def markdown_comes_back_as_it_was_written():
             put(node, "plain", JSON, block("doc", block("horizontalRule"), line(words), block("horizontalRule")))
             put(node, "copy", MARKDOWN, get(node, "plain", MARKDOWN))
             equal(get(node, "copy", JSON), get(node, "plain", JSON), "text that only looks like source")
+
+
+def formulas_survive_rewording():
+    """an inline node that Markdown lacks follows its placeholder, and stays if the Markdown has no placeholders"""
+    cost, smile = block("inlineMath", latex="|x| < $y' & `z` \\(a\\) [[b]] \"c\""), block("emoji", name="smile")
+    bold = {**smile, "marks": [{"type": "bold"}]}
+    with Cluster(1).start() as (node,):
+        def reword(template):
+            put(node, "plan", JSON, block("doc", paragraph(text("It is "), cost, text(" per guest "), smile)))
+            placeholders = re.findall("<span.*?</span>", get(node, "plan", MARKDOWN))
+            put(node, "plan", MARKDOWN, template.format(*placeholders))
+            return json.loads(get(node, "plan", JSON))["content"]
+
+        for template, wanted in {
+            "We pay {0} a head {1}": [paragraph(text("We pay "), cost, text(" a head "), smile)],
+            "It is {1} per guest {0}": [paragraph(text("It is "), smile, text(" per guest "), cost)],
+            "{0}\n\n- **{1}** Yes": [paragraph(cost), items([paragraph(bold, text(" Yes"))])],
+            "It is {1}": [paragraph(text("It is "), smile)],
+            "That is  per guest": [paragraph(text("That is "), cost, text(" per guest "), smile)],
+        }.items():
+            equal(reword(template), wanted, template)
+            put(node, "copy", MARKDOWN, get(node, "plan", MARKDOWN))
+            equal(json.loads(get(node, "copy", JSON))["content"], wanted, f"a copy of {template}")
+        equal(json.dumps(cost) in json.dumps(reword("| a |\n| - |\n| {0} |")), True, "a formula in a table")
+
+        for invalid in ('{}', '{"a":1}', '{"a":{"b"}}', '{"image":{}}', '{"$end":{}}', '{"a":{"$content":true}}',
+                        '{"a":{},"b":{}}', '{"a":{"b":1,"b":2}}', '{"a":{"b":"%s"}}' % ("c" * 100_000)):
+            markdown = f"See <span data-weft='{invalid}'></span>\n"
+            put(node, "other", MARKDOWN, markdown)
+            equal(get(node, "other", "text/plain").strip(), markdown.strip(), "an invalid placeholder")
+
+
+class Writer:
+    """Writes whole texts to a document, each on the base of the one before."""
+
+    def __init__(self, node, name, agent):
+        self.node, self.name, self.agent, self.base = node, name, f"{agent:016x}", None
+
+    def read(self):
+        _, fields, body = call(self.node, "GET", self.name, Accept=JSON)
+        self.base = fields["X-Weft-Version"]
+        return json.loads(body)["content"]
+
+    def write(self, kind, body):
+        status, fields, response = call(self.node, "PUT", self.name, f"?base={self.base}", body, Content_Type=kind,
+                                        X_Weft_Id=self.agent)
+        equal(status, 200, response)
+        self.base = fields["X-Weft-Version"]
+
+
+def streams_stay_in_one_piece():
+    """a streamed list, quote or code stays as it was sent, whenever somebody adds a last line"""
+    answers = ["- Book it\n- Order tea\n  - green\n- Print", "1. Book\n\n2. Order\n\n3. Print", "> One\n>\n> Two",
+               "```\nint a;\n\nint b;\nend", "- [ ] Book\n- [x] Order"]
+    with Cluster(1).start() as (node,):
+        names = (f"plan-{number}" for number in itertools.count())
+        for answer, last, agents in itertools.product(answers, (block("paragraph"), line("Mine")), ((1, 2), (2, 1))):
+            texts = list(itertools.accumulate(re.findall(r"\s*\w+|\n?[^\w\n]+|\n", answer), initial="Steps:\n\n"))
+            wanted = json.loads(call(node, "POST", "any", "/convert", texts[-1], Content_Type=MARKDOWN)[2])["content"]
+            for moment, name in zip(texts[1:], names):
+                put(node, name, MARKDOWN, texts[0])
+                program, person = (Writer(node, name, agent) for agent in agents)
+                program.read()
+                for sent in texts[1:]:
+                    program.write(MARKDOWN, sent)
+                    if sent == moment:
+                        person.write(JSON, block("doc", *person.read(), last))
+                equal(person.read(), [*wanted, last], f"{last} after {moment!r}")
+
+
+def words_stay_in_a_streamed_item():
+    """words that somebody writes into an empty item stay there while a program fills it and goes on"""
+    with Cluster(1).start() as (node,):
+        for number, (agents, known) in enumerate(itertools.product(((1, 2), (2, 1)), ("Steps:", "Steps:\n\n-"))):
+            put(node, f"plan-{number}", MARKDOWN, known, If_None_Match="*")
+            program, person = (Writer(node, f"plan-{number}", agent) for agent in agents)
+            program.read()
+            program.write(MARKDOWN, "Steps:\n\n-")
+            person.read()
+            program.write(MARKDOWN, "Steps:\n\n- Book")
+            program.write(MARKDOWN, "Steps:\n\n- Book\n- Order")
+            person.write(MARKDOWN, "Steps:\n\n- mine")
+            lines = get(node, f"plan-{number}", MARKDOWN).splitlines()
+            equal(("mine" in lines[2], lines[3:]), (True, ["- Order"]), lines)
 
 
 def headings_have_addresses():
@@ -581,6 +666,6 @@ run(the_page_begins_with_html, open_suggestions_count_as_rejected, markdown_come
     markdown_survives_other_nodes_and_the_command_line, commands_show_notes,
     markdown_changes_only_what_it_can_express, small_changes_of_markdown_stay_small, written_markdown_means_the_same,
     plain_documents_stay_plain, each_format_has_an_etag, comments_and_data_work_in_plain_documents,
-    json_does_not_become_the_text,
+    json_does_not_become_the_text, formulas_survive_rewording, streams_stay_in_one_piece, words_stay_in_a_streamed_item,
     scripts_are_harmless, expensive_markdown_is_refused,
     slow_markdown_is_stopped, large_trees_are_refused, examples_of_the_specification)
