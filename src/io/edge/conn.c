@@ -295,6 +295,12 @@ static void work(struct edge_conn *conn, enum got got)
     watch(conn);
 }
 
+void edge_conn_poll(struct edge_conn *conn)
+{
+    if (!conn->failed)
+        work(conn, conn->events & UV_READABLE ? GOT_SOME : GOT_ALL);
+}
+
 static void on_idle(uv_idle_t *again)
 {
     struct edge_conn *conn = again->data;

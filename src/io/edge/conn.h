@@ -45,6 +45,10 @@ struct edge_conn *edge_conn_open(const struct edge_conn_config *config);
 /// Allowed in every callback; none follows. What was not flushed is lost. NULL is allowed.
 void edge_conn_close(struct edge_conn *conn);
 
+/// Handles the messages that have arrived, without waiting for the loop. Never call it from one of
+/// the connection's callbacks.
+void edge_conn_poll(struct edge_conn *conn);
+
 void edge_conn_put(struct edge_conn *conn, const struct edge_message *message);
 /// Sends a frame to a client.
 /// @param kind EDGE_SEND or EDGE_WANTS_WRITABLE.

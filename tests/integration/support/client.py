@@ -47,9 +47,10 @@ class Ledger:
 class Editor:
     """One editing session of one document. Not connected until connect()."""
 
-    def __init__(self, document, replicas=0, agent=None, tls=None, credentials=(), level=1):
+    def __init__(self, document, replicas=0, agent=None, tls=None, credentials=(), level=1, source=None):
         self.level = level  # of the formats that it knows
         self.document = document
+        self.source = source  # the address that it connects from
         self.tls = tls  # an ssl.SSLContext, for nodes with a certificate
         self.credentials = list(credentials)  # tokens, passes or keys of links
         self.replicas = replicas
@@ -82,7 +83,7 @@ class Editor:
     def greet(self, address, port=9338, timeout=10):
         """Opens a session, which is in no document."""
         self.disconnect()
-        self.socket = WebSocket(address, port, timeout * slow(), self.tls)
+        self.socket = WebSocket(address, port, timeout * slow(), self.tls, self.source)
         self.connections += 1
         self._send([HELLO, 0, "integration", self.replicas, self.secret, self.connections, self.credentials,
                     self.level])
