@@ -113,6 +113,15 @@ Test(index, the_documents_of_others_add_no_cost_to_a_list_of_tags)
     cr_expect_lt(steps, 2 * alone);
 }
 
+Test(index, a_document_that_moves_to_the_trash_takes_its_tags_along)
+{
+    fill("a", 2, 2, false);
+    fill("a", 1, 1, true);
+    cr_expect_str_eq(list("a*", "f"), "f1 a1 end");
+    fill("a", 1, 1, false);
+    cr_expect_str_eq(list("a*", "f"), "f0 a0 f1 a1 end");
+}
+
 Test(index, many_documents_with_few_tags_are_listed_cheaply)
 {
     fill("a", 60, 2, false);

@@ -439,3 +439,12 @@ Test(lists, the_latest_documents_are_found_however_many_there_are_of_ones_own_an
     cr_expect_gt(expect_latest(rig, "17 read:many/* read:zzz/*", "zzz/00000", "many/00000"), 0,
                  "so much work is spread over several turns");
 }
+
+Test(lists, a_page_that_fills_quickly_at_first_is_still_completed)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    catalog_many(rig, "old/", 1, 1000);
+    catalog_many(rig, "other/", 16 * LIST_BUDGET_MIN, 100000);
+    catalog_many(rig, "new/", 1, 200000);
+    cr_expect_eq(expect_latest(rig, "17 read:new/* read:old/*", "new/00000", "old/00000"), 0);
+}
