@@ -12,6 +12,10 @@ export const SHOW_LIST = ["GET /", LIST, "GET /v1/access/*", FOLDERS, FOR_ME, "G
 /** Besides the WebSocket. */
 export const OPEN_DOCUMENT = [];
 
-/** An open list makes the next of these polls every POLL_MS, and then starts over. */
-export const POLLS = [[LIST], [LIST], [LIST], [LIST], [LIST], [LIST, FOLDERS, FOR_ME]];
-export const POLL_MS = 5000;
+/** What a list that nobody touches requests, and how long after the previous poll. The last poll repeats. */
+export const POLLS = [
+  { afterMs: 5000, requests: [LIST] },
+  { afterMs: 10000, requests: [LIST] },
+  { afterMs: 20000, requests: [LIST, FOR_ME] },
+  { afterMs: 30000, requests: [LIST, FOR_ME] },
+];

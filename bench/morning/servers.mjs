@@ -4,12 +4,15 @@ import { execFileSync, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import fs from "node:fs";
+import https from "node:https";
 import { tmpdir } from "node:os";
+import { text as readText } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { Browser, PORT } from "./browser.mjs";
 import { documentsOf, grantsOf, Login, times } from "./company.mjs";
 
+export const PORT = 9338;
+const PORT_BEHIND_EDGES = 9337;
 const PATIENCE_MS = 600000;
 const HOCUSPOCUS = fileURLToPath(new URL("../serve/peers/hocuspocus_morning.mjs", import.meta.url));
 
@@ -32,60 +35,96 @@ execute("openssl", "req -x509 -newkey rsa:2048 -nodes -subj /CN=docs -keyout tls
 fs.writeFileSync(`${folder}/cluster.key`, randomBytes(32).toString("hex"), { mode: 0o600 });
 fs.writeFileSync(`${folder}/jwks.json`, JSON.stringify(login.jwks));
 
+/** Starts a program that ends with this process. */
+export function startProcess([program, ...words], stdio) {
+  children.push(spawn(program, words, { cwd: folder, env, stdio }));
+  return children.at(-1);
+}
+
+export const sum = (numbers) => numbers.reduce((total, number) => total + number, 0);
+const readProc = (path) => fs.readFileSync(`/proc/${path}`, "utf8");
+
+/** Returns the processor time of "PID" or "PID/task/THREAD". */
+export const cpuMsOf = (path) => 10 * sum(readProc(`${path}/stat`).split(") ")[1].split(" ", 13).slice(11).map(Number));
+
+const tlsThreadsOf = (pid) => fs.readdirSync(`/proc/${pid}/task`).map((thread) => `${pid}/task/${thread}`)
+  .filter((path) => readProc(`${path}/comm`) === "tls\n");
+
+/** The processes at one address: the main one, and then its edges. */
 class Server {
   host;
-  #command;
-  #child;
+  #commands;
+  #children = [];
+  #agent = new https.Agent({ keepAlive: true, rejectUnauthorized: false });
   #log = "";
 
-  constructor(host, command) {
+  constructor(host, ...commands) {
     this.host = host;
-    this.#command = command;
+    this.#commands = commands;
   }
 
   async start() {
-    const [program, ...words] = this.#command;
-    this.#child = spawn(program, words, { cwd: folder, env, stdio: ["ignore", "ignore", "pipe"] });
-    this.#child.stderr.on("data", (text) => (this.#log = (this.#log + text).slice(-2000)));
-    children.push(this.#child);
+    this.#log = "";
+    this.#children = this.#commands.map((command) => startProcess(command, ["ignore", "ignore", "pipe"]));
+    for (const { stderr } of this.#children) stderr.on("data", (text) => (this.#log += text));
+    await this.#waitUntil("all edges have found the node", () =>
+      this.#log.split("node_found").length >= this.#commands.length);
     await this.waitFor("GET /readyz");
     return this;
   }
 
+  /** Sends a request such as "GET /", and resolves to the body of the answer. Rejects unless it succeeds. */
+  async request(line, { token, type, body } = {}) {
+    const [method, path] = line.split(" ");
+    const headers = { ...(token && { Authorization: `Bearer ${token}` }), ...(type && { "Content-Type": type }) };
+    const request = https.request({ host: this.host, port: PORT, agent: this.#agent, method, path, headers });
+    const [response] = await once(request.end(body), "response");
+    const text = await readText(response);
+    if (response.statusCode >= 300) throw new Error(`${line} failed: ${text}`);
+    return text;
+  }
+
   /** Repeats a request until it gets a complete answer. */
-  async waitFor(line, token) {
-    const browser = new Browser(this.host);
-    for (const end = Date.now() + PATIENCE_MS; Date.now() < end; await sleep(100)) {
+  waitFor(line, token) {
+    return this.#waitUntil(`${line} is answered`, () =>
+      this.request(line, { token }).then((text) => !text.includes('"incomplete"'), () => false));
+  }
+
+  async #waitUntil(what, condition) {
+    for (const end = Date.now() + PATIENCE_MS; !(await condition()); await sleep(100)) {
       this.#checkRunning();
-      const response = await browser.request(line, { token });
-      if (response?.status === 200 && !response.text().includes('"incomplete"')) return browser.close();
+      if (Date.now() > end) throw new Error(`gave up waiting until ${what}:\n${this.#log.slice(-2000)}`);
     }
-    throw new Error(`${line} got no answer in time:\n${this.#log}`);
   }
 
   #checkRunning() {
-    if (this.#child.exitCode !== null || this.#child.signalCode) throw new Error(`a server has ended:\n${this.#log}`);
+    if (this.#children.some(({ exitCode, signalCode }) => exitCode !== null || signalCode))
+      throw new Error(`a server has ended:\n${this.#log.slice(-2000)}`);
   }
 
   async stop(signal = "SIGTERM") {
     this.#checkRunning();
-    this.#child.kill(signal);
-    await once(this.#child, "exit");
+    this.#agent.destroy();
+    for (const child of this.#children) child.kill(signal);
+    await Promise.all(this.#children.map((child) => once(child, "exit")));
   }
 
-  /** Returns the processor time of all threads and of the main one, the memory without files, and the descriptors. */
+  /** Returns the processor time of all threads, the main one and those for TLS, and the memory without files. */
   usage() {
     this.#checkRunning();
-    const { pid } = this.#child;
-    const read = (path) => fs.readFileSync(`/proc/${pid}/${path}`, "utf8");
-    const cpuMs = (path) =>
-      read(path).split(") ")[1].split(" ", 13).slice(11).reduce((ms, ticks) => ms + 10 * ticks, 0);
+    const pids = this.#children.map(({ pid }) => pid);
     return {
-      cpuMs: cpuMs("stat"),
-      mainMs: cpuMs(`task/${pid}/stat`),
-      bytes: 1024 * /RssAnon:\s+(\d+)/.exec(read("status"))[1],
-      descriptors: fs.readdirSync(`/proc/${pid}/fd`).length,
-      descriptorsMax: Number(/open files\s+(\d+)/.exec(read("limits"))[1]),
+      cpuMs: { all: sum(pids.map(cpuMsOf)), main: cpuMsOf(`${pids[0]}/task/${pids[0]}`),
+        tls: sum(pids.flatMap(tlsThreadsOf).map(cpuMsOf)) },
+      bytes: sum(pids.map((pid) => 1024 * /RssAnon:\s+(\d+)/.exec(readProc(`${pid}/status`))[1])),
+    };
+  }
+
+  /** Returns the most descriptors that one process has open, and its limit. Counting them disturbs a measurement. */
+  countDescriptors() {
+    return {
+      descriptors: Math.max(...this.#children.map(({ pid }) => fs.readdirSync(`/proc/${pid}/fd`).length)),
+      descriptors_max: Number(/open files\s+(\d+)/.exec(readProc(`${this.#children[0].pid}/limits`))[1]),
     };
   }
 }
@@ -94,13 +133,16 @@ export class WeftNode extends Server {
   #binary;
   #data;
 
-  /** Nodes with the same number have the same address and data. */
-  constructor(binary, number, options = []) {
+  /** Nodes with the same number have the same address and data. With edges, everybody connects through those. */
+  constructor(binary, number, options = [], edges = 0) {
     const host = addressOf(number);
-    super(host, [binary, "serve", "--data", host, "--node", `node-${number}`, "--listen", `${host}:${PORT}`,
+    const serve = [binary, "serve", "--data", host];
+    const front = ["--listen", `${host}:${PORT}`, "--tls-cert", "tls.crt", "--tls-key", "tls.key"];
+    const behind = ["--listen", `${host}:${PORT_BEHIND_EDGES}`, "--public-url", `https://${host}:${PORT}`];
+    const node = [...serve, "--node", `node-${number}`, ...(edges > 0 ? behind : front),
       "--gossip", `tcp://${host}:9339`, "--admin", `${host}:9340`, "--cluster-key", "cluster.key",
-      "--tls-cert", "tls.crt", "--tls-key", "tls.key",
-      "--auth-issuer", login.issuer, "--auth-client", "weft", "--auth-jwks", "jwks.json", ...options]);
+      "--auth-issuer", login.issuer, "--auth-client", "weft", "--auth-jwks", "jwks.json", ...options];
+    super(host, node, ...times(edges, () => [...serve, "--edge", ...front]));
     this.#binary = binary;
     this.#data = `./${host}`;
   }
@@ -112,7 +154,7 @@ export class WeftNode extends Server {
       ["POST /v1/access/grant", { token: manager, body: JSON.stringify(grant) }]);
     await this.#sendAll(documentsOf(people), ({ name, author, content, ...attrs }) =>
       [`PUT /v1/docs/${encodeURIComponent(name)}`, { token: login.tokenOf(author),
-        headers: "Content-Type: application/vnd.weft.rich+json\r\n",
+        type: "application/vnd.weft.rich+json",
         body: JSON.stringify({ type: "doc", attrs, content }) }]);
     await this.waitForIndex();
   }
@@ -122,15 +164,9 @@ export class WeftNode extends Server {
   }
 
   async #sendAll(items, requestOf) {
-    const browser = new Browser(this.host);
     await Promise.all(times(32, async () => {
-      while (items.length > 0) {
-        const [line, options] = requestOf(items.pop());
-        const response = await browser.request(line, options);
-        if (!(response?.status < 300)) throw new Error(`${line} failed: ${response?.text()}`);
-      }
+      while (items.length > 0) await this.request(...requestOf(items.pop()));
     }));
-    browser.close();
   }
 }
 

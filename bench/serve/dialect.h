@@ -10,9 +10,10 @@
 #include "base/bytes.h"
 
 enum {
-    DIALECT_SAID_BYTES = 17408, // more than any client sends at once, with the longest token
-    DIALECT_NAME_BYTES = 40,    // of a document, and a NUL
-    DIALECT_TYPED_BYTES = 12,   // text of an edit
+    DIALECT_SAID_BYTES = 17408,   // more than any client sends at once, with the longest token
+    DIALECT_NAME_BYTES = 40,      // of a document, and a NUL
+    DIALECT_TYPED_BYTES = 12,     // text of an edit, at most
+    DIALECT_PRESENCE_BYTES = 160, // at most
 };
 
 /// Frames that a client is about to send.
@@ -27,6 +28,15 @@ struct talker {
     uint64_t agent;  // of its edits; not 0
     uint32_t number; // of its last edit, from 1
     uint32_t room;
+    uint32_t typed;     // length of its text, in the server's unit
+    uint32_t presences; // that it has sent
+};
+
+/// How a client introduces itself. Zero is the default for each field.
+struct greeting {
+    struct span credential; // borrowed
+    uint32_t disks;         // up to which it wants acks
+    bool has_session;       // like the page, it sends a secret by which a node would know it again
 };
 
 enum heard {
@@ -42,6 +52,7 @@ enum heard {
 struct answer {
     enum heard heard;
     uint32_t number;
+    uint32_t disks;  // of an ack
     const char *why; // of a refusal; static
     struct span url; // borrowed from the message
 };
@@ -52,11 +63,13 @@ struct dialect {
     bool names_path;         // whether the path ends with the document's name
     bool acks;               // whether the server says when edits are on a disk
     /// Joins the document. NULL: the request was enough.
-    void (*greet)(struct said *said, const struct talker *talker);
+    void (*greet)(struct said *said, const struct talker *talker, const struct greeting *greeting);
     /// Understands a message, and may answer it.
     struct answer (*hear)(struct said *said, struct talker *talker, struct span message);
     /// Types behind what it typed before.
-    void (*type)(struct said *said, struct talker *talker, const char text[DIALECT_TYPED_BYTES]);
+    void (*type)(struct said *said, struct talker *talker, struct span text);
+    /// Shows its name and caret to the others; NULL: not implemented.
+    void (*presence)(struct said *said, struct talker *talker, struct span json);
     /// Keeps a silent connection; NULL: not needed.
     void (*ping)(struct said *said);
 };
@@ -67,14 +80,24 @@ extern const struct dialect dialect_socketio;
 extern const struct dialect dialect_ywebsocket;
 extern const struct dialect dialect_hocuspocus;
 
-/// Sets the token that weft's clients send when they connect.
-/// @param credential Borrowed for as long as there are clients; empty: none.
-void dialect_set_credential(struct span credential);
+/// Writes the HTTP request for a WebSocket.
+void dialect_upgrade(struct said *said_out, const struct dialect *dialect,
+                     const struct talker *talker, const char *host, uint16_t port,
+                     const char *path);
 
 enum opcode { OPCODE_TEXT = 1, OPCODE_BINARY = 2, OPCODE_CLOSE = 8, OPCODE_PING = 9, OPCODE_PONG };
 enum { FRAME_HEAD_MAX = 8 };
 
 /// Adds a frame under the mask 0, which leaves the bytes as they are (RFC 6455, 5.2).
 void say(struct said *said, enum opcode opcode, const void *bytes, size_t size);
+
+struct server_frame {
+    uint8_t opcode;
+    struct span payload; // borrowed
+};
+
+/// Decodes the first frame in `bytes`.
+/// @return its size; 0 if it is not complete.
+size_t dialect_decode_frame(struct server_frame *frame_out, struct span bytes);
 
 #endif

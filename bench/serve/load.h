@@ -105,6 +105,10 @@ struct load {
     char error[LOAD_ERROR_BYTES]; // of the first connection that failed
 };
 
+/// Sets the token that clients send when they connect.
+/// @param credential Borrowed for as long as there are clients; empty: none.
+void load_set_credential(struct span credential);
+
 uint64_t load_now_ns(void);
 
 /// Looks up the address of `target->url`.

@@ -86,7 +86,7 @@ static bool type_edit(struct load *load, uint64_t due_ns)
     }
     uint32_t missing = load->joined_of[writer->document] - 1 + dialect->acks;
     snprintf(text, sizeof(text), "~%010u~", load->first_number + load->edit_count);
-    dialect->type(&said, &writer->talker, text);
+    dialect->type(&said, &writer->talker, span_of_text(text));
     load->edits[load->edit_count] = (struct load_edit){
         .due_ns = due_ns,
         .author = index,

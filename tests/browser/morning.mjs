@@ -5,15 +5,16 @@ import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import net from "node:net";
+import { dirname } from "node:path";
 import tls from "node:tls";
 import { fileURLToPath } from "node:url";
-import { PORT } from "../../bench/morning/browser.mjs";
-import { OPEN_DOCUMENT, POLL_MS, POLLS, SHOW_LIST, SIGN_IN } from "../../bench/morning/page.mjs";
-import { addressOf, login, WeftNode } from "../../bench/morning/servers.mjs";
+import { OPEN_DOCUMENT, POLLS, SHOW_LIST, SIGN_IN } from "../../bench/morning/page.mjs";
+import { addressOf, login, PORT, WeftNode } from "../../bench/morning/servers.mjs";
 import { launch, there } from "./support/browser.mjs";
 import { until } from "./support/cluster.mjs";
 import { run } from "./support/tap.mjs";
 
+const TICK_MS = 5000; // of the list's timer
 const SOCKET = "WebSocket";
 const WORKER = "GET /sw.js"; // the browser decides when it checks this, and how often
 const ORIGIN = `http://${addressOf(2)}:${PORT}`;
@@ -46,10 +47,14 @@ function record(outer) {
 }
 
 // Runs in the page. The test decides when it polls, and learns how many requests it had under way at once.
-function instrument(pollMs) {
+function instrument(tickMs) {
   const { setInterval, fetch } = window;
-  const state = (window.test = { polls: [], open: 0, mostOpen: 0 });
-  window.setInterval = (work, ms) => (ms === pollMs ? -state.polls.push(work) : setInterval(work, ms));
+  const state = (window.test = { tick: null, open: 0, mostOpen: 0 });
+  window.setInterval = (work, ms) => {
+    if (ms !== tickMs) return setInterval(work, ms);
+    state.tick = work;
+    return -1;
+  };
   window.fetch = async (url, options) => {
     if (!/v1\/(?!cluster)/.test(url)) return fetch(url, options); // a timer may ask for the members at any time
     state.mostOpen = Math.max(state.mostOpen, ++state.open);
@@ -72,8 +77,27 @@ async function expectRequests(page, name, expected) {
     `${name} in bench/morning/page.mjs is not what the page requests:\n${JSON.stringify(made, null, 2)}`);
 }
 
+async function expectPolls(page, polls) {
+  for (const poll of polls) {
+    for (let ms = TICK_MS; ms <= poll.afterMs; ms += TICK_MS) {
+      await page.evaluate(() => window.test.tick());
+      await expectRequests(page, "POLLS", ms === poll.afterMs ? poll.requests : []);
+    }
+  }
+}
+
+// Somebody returns to the list. It is refreshed at once, and then often for as long as they use it.
+async function comeBack(page) {
+  await page.keyboard.press("Shift");
+  await expectRequests(page, "SHOW_LIST", SHOW_LIST.filter((line) => /docs|folders/.test(line)));
+  for (const x of [1, 2, 3]) {
+    await page.mouse.move(x, 1);
+    await expectPolls(page, POLLS.slice(0, 1));
+  }
+}
+
 async function visit(page) {
-  await page.addInitScript(instrument, POLL_MS);
+  await page.addInitScript(instrument, TICK_MS);
   await page.goto(ORIGIN);
   await page.waitForSelector("#documents li a");
   await page.waitForFunction(() => navigator.serviceWorker.controller?.state === "activated");
@@ -87,10 +111,8 @@ async function visit(page) {
 
   await page.goto(ORIGIN, { waitUntil: "commit" });
   await expectRequests(page, "SIGN_IN with SHOW_LIST", [...SIGN_IN, ...SHOW_LIST]);
-  for (const poll of POLLS) {
-    await page.evaluate(() => window.test.polls.forEach((work) => work()));
-    await expectRequests(page, "POLLS", poll);
-  }
+  await expectPolls(page, [...POLLS, POLLS.at(-1)]);
+  await comeBack(page);
   assert.equal(await page.evaluate(() => window.test.mostOpen), 1, "the list needs more than one connection");
   await page.click("#documents li a");
   await page.waitForSelector("#paper [contenteditable=true] h2");
@@ -114,9 +136,13 @@ async function theBenchmarkMakesTheRequestsOfThePage() {
 
 function inASmallMorningEverybodyGetsIn() {
   const program = fileURLToPath(new URL("../../bench/morning/morning.mjs", import.meta.url));
-  const { arrived, failed, ready_ms: ready } = JSON.parse(execFileSync(process.execPath,
-    [program, "--binary", process.env.WEFT_BINARY, "--people", "180", "--seconds", "2", "--patience", "100", "third"]));
-  assert.deepEqual([arrived, ready.count, failed], [60, 60, 0]);
+  const binary = process.env.WEFT_BINARY;
+  const output = execFileSync(process.execPath, [program, "--binary", binary, "--people", "180", "--seconds", "3",
+    "--load", `${dirname(binary)}/bench/bench_morning`, "--patience", "100", "third", "everybody"]);
+  const runs = String(output).trim().split("\n").map((line) => JSON.parse(line));
+  assert.deepEqual(runs.map(({ arrived, ready_ms: ready, failed }) => [arrived, ready.count, failed]),
+    [[60, 60, 0], [180, 180, 0]]);
+  assert.ok(runs[1].key_ms.count > 0, "no key reached a reader");
 }
 
 await run([theBenchmarkMakesTheRequestsOfThePage, inASmallMorningEverybodyGetsIn],

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: MIT
+// Somebody who comes to work in the morning.
+//
+//   signs in -> sees the list -+-> stays there, and the page polls
+//                              +-> opens a document -> types, or reads what another person types
+//
+// Editors keep no replica: they get the whole document, and append to their own text. Times count
+// from when something was due, so a busy benchmark makes them worse, never better.
+#ifndef WEFT_BENCH_MORNING_PERSON_H
+#define WEFT_BENCH_MORNING_PERSON_H
+
+#include <jansson.h>
+#include <uv.h>
+
+#include "bench/latency.h"
+#include "bench/morning/connection.h"
+#include "bench/serve/dialect.h"
+
+#define MS_NS UINT64_C(1000000)
+
+/// What all people share. It lives as long as the process.
+struct crowd {
+    // From the plan, which load.mjs describes:
+    const struct dialect *dialect;
+    json_t *hosts; // of the servers that are running
+    int port;
+    json_t *sign_in, *show_list, *open_document, *polls;
+    uint64_t patience_ns;
+
+    bool is_leaving; // nobody types or polls any more
+    json_t *etags;   // by request
+
+    uint32_t failed;
+    uint64_t ready_at_failure;     // how many were ready when the first one failed
+    json_t *failures;              // counts by reason
+    json_t *typists;               // what was acked, for each connection of a typist
+    uint32_t complete, incomplete; // answers to "For me"
+    struct latency ready, key, list, reconnect;
+};
+
+/// A timer that remembers when it was due.
+struct alarm {
+    uv_timer_t timer;
+    uint64_t due_ns;
+};
+
+/// One WebSocket to one document.
+struct editor {
+    struct connection *connection; // NULL: none
+    struct talker talker;
+    bool is_upgraded;
+    bool has_document;
+    uint32_t durable;    // keys that were acked as on the node's disk
+    uint32_t replicated; // and as on at least two disks
+    size_t letters_seen;
+};
+
+struct person {
+    // Borrowed, and set before person_arrive(); all other fields are zero.
+    struct crowd *crowd;
+    const char *address;
+    const char *host;
+    const char *token;
+    const char *document;        // NULL: they stay on the list
+    struct weft_buffer *letters; // uint64_t: when each letter of the document was due, in ns
+    bool types;
+
+    bool is_ready;
+    bool has_failed;
+    uint64_t waiting_since_ns; // to get in, to get back in, or for a poll
+    struct alarm patience, retry, key, caret, poll;
+    SSL_SESSION *session;
+    struct connection *http; // NULL: none
+    bool is_http_reused;
+    const json_t *requests; // sent one after the other
+    size_t request_index;
+    size_t poll_index;
+    struct editor editor;
+};
+
+/// Starts the visit. Exits if this process lacks memory or descriptors, now or later.
+void person_arrive(struct person *person, uint64_t due_ns);
+/// Returns whether they still wait for their document, for a key, or for an ack.
+bool person_is_waiting(const struct person *person);
+/// Reports their acks. If they are still waiting, they have failed.
+void person_leave(struct person *person);
+
+#endif
