@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
+import { openTab } from "./support/account.mjs";
 import { Way } from "./support/network.mjs";
 import {
   becomes, colleague, create, inspectBoth, leave, node, ready, request, runWithTeam, setOffline, TEXT, weft,
@@ -16,13 +17,6 @@ const row = (page, title) => page.locator(`#documents a:has(.name:text-is('${tit
 const linkFor = (name) => `${node.origin}/#k=${weft("link", "*", "write", "--name", name).split("#k=")[1]}`;
 const hasImage = (page) => page.waitForFunction(() => document.querySelector("#paper .image img")?.naturalWidth > 0);
 const endSignIn = (page) => page.evaluate(() => localStorage.setItem("weft.passes", "[]"));
-
-async function openTab(page, url) {
-  const tab = await page.context().newPage();
-  tab.on("pageerror", (error) => page.errors.push(error.stack));
-  await tab.goto(url);
-  return tab;
-}
 
 // Waits until the storage says that a document has unsent edits.
 const isSaved = (page, name) => becomes(() => page.evaluate(async (key) => {

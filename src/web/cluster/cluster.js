@@ -2,7 +2,7 @@
 // The cluster page. While it is visible, it polls all nodes every two seconds, and compares documents now and then.
 import { ownNode, withoutShard } from "../editor/shell/address.js";
 import { authorization } from "../editor/account/passes.js";
-import { $, element, query, queryAll } from "../editor/shell/dom.js";
+import { $, element, hasSignedOut, query, queryAll } from "../editor/shell/dom.js";
 import { moment, plural } from "../editor/shell/words.js";
 import { Documents } from "./documents.js";
 import { bars, drawBars, drawLinks } from "./draw.js";
@@ -13,6 +13,7 @@ import { pollShards } from "./shards.js";
 /** @import { ClusterNode } from "./nodes.js" */
 
 authorizeWith(() => authorization(true).catch(() => ({}))); // the cookie can only view
+addEventListener("storage", () => hasSignedOut() && location.reload());
 
 const POLL_MS = 2000;
 const COMPARE_MS = 8000;

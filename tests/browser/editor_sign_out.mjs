@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: MIT
+// A browser has one person, and signing out ends everything. These people have links; login_defaults.mjs has a login.
+import assert from "node:assert/strict";
+import {
+  answer, append, clickSignOut, EDITOR, expectNothingSaved, isCached, openTab, seesNotice, statusWithCookie,
+} from "./support/account.mjs";
+import { Way } from "./support/network.mjs";
+import {
+  becomes, colleague, create, leave, node, ready, request, runWithTeam, select, setOffline, visit, weft,
+} from "./support/team.mjs";
+
+const addressOf = (name) => `${node.origin}/?doc=${name}`;
+const linkTo = (name, ...words) => `${addressOf(name)}#k=${weft("link", ...words).split("#k=")[1]}`;
+const put = (...names) => Promise.all(names.map((name) => request(name, "", { method: "PUT", body: "Notes\n" })));
+const authorOf = (name, text) => weft("blame", name).split("\n").find((line) => line.includes(text))?.split("\t")[4];
+const lastTab = (page) => page.context().pages().at(-1);
+
+async function editing(opening) {
+  const page = await opening;
+  await page.waitForSelector(EDITOR);
+  return page;
+}
+
+async function writesAs(page, author, text) {
+  await append(page, `${text}\n`);
+  await becomes(() => authorOf(new URL(page.url()).searchParams.get("doc"), text), author);
+}
+
+async function bothAreSignedOut(page, tab, traces) {
+  await Promise.all([seesNotice(page, "You've signed out."), seesNotice(tab, "You signed out in another tab.")]);
+  for (const each of [page, tab]) await expectNothingSaved(each, traces);
+}
+
+async function signingOutSendsEditsAndEndsAllTabs() {
+  await put("budget", "salaries");
+  const page = await editing(colleague("Anna", "write", "budget"));
+  const tab = await openTab(page, addressOf("salaries"));
+  await append(tab, "Just typed");
+  await clickSignOut(page);
+
+  await bothAreSignedOut(page, tab, /Anna|budget|salaries/);
+  assert.equal(authorOf("salaries", "Just typed"), "Anna");
+  await leave(page);
+}
+
+async function signingOutOnASilentNetworkAsksOnceAboutTheEditsOfAllTabs() {
+  await put("train", "tunnel");
+  const way = await Way.to(node);
+  try {
+    const page = await editing(colleague("Anna", "write", "train", { at: way }));
+    const tab = await editing(openTab(page, `${way.origin}/?doc=tunnel`));
+    await isCached(page);
+    way.cut();
+    for (const each of [page, tab]) await append(each, "Unsent");
+
+    assert.match(await answer(page, "accept", () => clickSignOut(page)), /unsent changes to 2 documents\./);
+    await bothAreSignedOut(page, tab, /Anna|train|tunnel/);
+    await leave(page);
+  } finally {
+    await way.stop();
+  }
+}
+
+// As rc.2 has set it, and as some proxies do.
+async function anHttpOnlyCookieEndsWithTheNextVisit() {
+  await put("older");
+  const page = await editing(colleague("Anna", "write", "older")), context = page.context();
+  await context.addCookies((await context.cookies()).map((cookie) => ({ ...cookie, httpOnly: true })));
+  await isCached(page);
+  await node.kill();
+  await clickSignOut(page).then(() => seesNotice(page, "You've signed out.")).finally(() => node.start());
+
+  await page.reload();
+  await page.waitForSelector("#none >> text=You need a link");
+  assert.equal(await statusWithCookie(page, "older"), 401);
+  await leave(page);
+}
+
+async function aGuestsTabSaysWhoHasSignedInAndCancelKeepsTheEditsOfBoth() {
+  await put("visitors", "agenda");
+  const guest = await editing(visit(linkTo("visitors", "visitors", "write")));
+  await setOffline(guest, true);
+  await append(guest, "From a guest");
+  guest.on("dialog", (dialog) => dialog.accept()); // the reload may come before the edit is saved
+  const anna = await openTab(guest, linkTo("agenda", "*", "write", "--name", "Anna"));
+  await seesNotice(guest, "Anna has signed in on this browser.");
+  await setOffline(anna, false);
+
+  assert.match(await answer(anna, "dismiss", () => clickSignOut(anna)), /unsent changes to 1 document\./);
+  await anna.keyboard.press("Escape");
+  await writesAs(anna, "Anna", "Still here");
+
+  assert.match(await answer(anna, "accept", () => clickSignOut(anna)), /unsent changes to 1 document\./);
+  await bothAreSignedOut(anna, guest, /Anna|visitors|agenda/);
+  assert.equal(authorOf("visitors", "From a guest"), undefined);
+  await leave(guest);
+}
+
+async function aGuestSignsOutAndIsAskedAboutAnUnsentComment() {
+  await create("offer", "The price\n");
+  const page = await ready(await visit(linkTo("offer", "offer", "write")));
+  const tab = await editing(openTab(page, addressOf("offer")));
+  await page.evaluate(() => localStorage.setItem("weft.asked", "true")); // for a name
+  await select(page, "price");
+  await page.keyboard.press("Control+Alt+m");
+  await page.fill("#cards textarea", "Too high");
+
+  assert.match(await answer(page, "accept", () => clickSignOut(page)), /lose 1 unsent comment\./);
+  await bothAreSignedOut(page, tab, /offer|price|Too high/);
+  await leave(page);
+}
+
+async function signingOutAsksAboutARecoveryCopy() {
+  await put("dropped");
+  const page = await editing(colleague("Anna", "write", "dropped"));
+  await setOffline(page, true);
+  await append(page, "Only here");
+  await request("dropped", "", { method: "DELETE" });
+  await setOffline(page, false);
+  await page.waitForSelector("#gone_back");
+  await page.goto(node.origin);
+
+  assert.match(await answer(page, "accept", () => page.click("#list .sign_out")), /recovery copies/);
+  await seesNotice(page, "You've signed out.");
+  await expectNothingSaved(page, /Anna|dropped/);
+  await leave(page);
+}
+
+async function anotherPersonsLinkAsksFirst() {
+  await put("annas", "bertas");
+  const anna = await editing(visit(linkTo("annas", "annas", "write", "--name", "Anna")));
+  const openLink = () => openTab(anna, linkTo("bertas", "bertas", "write", "--name", "Berta"));
+  const statuses = (page) => Promise.all(["annas", "bertas"].map((name) => statusWithCookie(page, name)));
+
+  assert.equal(await answer(anna, "dismiss", openLink), "Sign out Anna, and continue as Berta?");
+  await lastTab(anna).waitForSelector("text=You need a link to open this document");
+  assert.deepEqual(await statuses(anna), [200, 403]);
+  await writesAs(anna, "Anna", "Still Anna");
+
+  await Promise.all([answer(anna, "accept", openLink), seesNotice(anna, "You signed out in another tab.")]);
+  await writesAs(lastTab(anna), "Berta", "I agree");
+  assert.deepEqual(await statuses(anna), [403, 200]);
+  assert.equal((await anna.evaluate(() => indexedDB.databases())).length, 1);
+  await leave(anna);
+}
+
+async function aGuestsLinkAndOnesOwnOnlyAddRights() {
+  await put("first", "second", "shared");
+  const anna = await editing(visit(linkTo("first", "first", "write", "--name", "Anna")));
+  await writesAs(await openTab(anna, linkTo("shared", "shared", "write")), "Anna", "With a guest's link");
+  assert.equal(await statusWithCookie(anna, "first"), 200);
+  await writesAs(await openTab(anna, linkTo("second", "second", "write", "--name", "Anna")), "Anna", "With her own");
+  await leave(anna);
+}
+
+async function theFirstManagerIsAskedBeforeLosingTheOnlyWayIn() {
+  await put("rules");
+  const page = await editing(visit(linkTo("rules")));
+  const invitation = `${node.origin}/#k=${weft("link", "*", "write", "--name", "Berta").split("#k=")[1]}`;
+  assert.match(await answer(page, "dismiss", () => openTab(page, invitation)), /the manager.* Berta\?.* only way in/);
+  assert.match(await answer(page, "dismiss", () => clickSignOut(page)), /^Sign out\?.* only way in/);
+  assert.equal(await page.textContent("#signed_in span"), "Signed in as the manager");
+  await lastTab(page).reload();
+  await lastTab(page).waitForSelector("#invite");
+
+  await answer(page, "accept", () => clickSignOut(page));
+  await bothAreSignedOut(page, lastTab(page), /rules/);
+  await leave(page);
+}
+
+async function aLinkIsTriedAgainUntilTheNodeIsReady() {
+  await put("later");
+  const page = await editing(colleague("Anna", "write", "later", { serviceWorkers: "block" }));
+  await page.context().route("**/v1/pass", (route) => route.fulfill({ status: 503 }));
+  const tab = await openTab(page, linkTo("later", "*", "write", "--name", "Berta"));
+  await seesNotice(tab, "Until then, you're signed in as Anna.");
+
+  assert.match(await answer(tab, "accept", () => page.context().unrouteAll()), /continue as Berta/);
+  await tab.waitForSelector("#people .you[aria-label='You: Berta']");
+  await writesAs(tab, "Berta", "At last");
+  await leave(page);
+}
+
+await runWithTeam([
+  signingOutSendsEditsAndEndsAllTabs,
+  signingOutOnASilentNetworkAsksOnceAboutTheEditsOfAllTabs,
+  anHttpOnlyCookieEndsWithTheNextVisit,
+  aGuestsTabSaysWhoHasSignedInAndCancelKeepsTheEditsOfBoth,
+  aGuestSignsOutAndIsAskedAboutAnUnsentComment,
+  anotherPersonsLinkAsksFirst,
+  aGuestsLinkAndOnesOwnOnlyAddRights,
+  theFirstManagerIsAskedBeforeLosingTheOnlyWayIn,
+  aLinkIsTriedAgainUntilTheNodeIsReady,
+  signingOutAsksAboutARecoveryCopy,
+]);
