@@ -269,7 +269,7 @@ Test(golden, an_initial_text_in_pieces_has_the_same_operations)
     weft_doc_destroy(docs[1]);
 }
 
-Test(golden, held_slots_keep_their_times_and_those_of_0_10_are_readable)
+Test(golden, held_slots_keep_their_times_and_are_readable_without_them)
 {
     static const uint8_t current[] = "\x92\xa3"
                                      "4-6\x94\xa3"

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The compatibility promise (docs/reference/specification.md): this build opens what each release wrote. make.mjs
-// describes the files.
+// describes the files. Two folders are special:
+//
+//     before-1.0     a directory and a backup of weft 0.10, which are refused
+//     1.0-upgraded   that directory after 1.0.0-rc.2 has served it, and Berta has edited her old comment there
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
@@ -82,7 +85,29 @@ async function sendsOfflineEdits(version, node, { links, browser }) {
   }
 }
 
-await run(readdirSync(here).filter((name) => /^\d/.test(name)).flatMap((version) => Object.values({
+async function olderDataIsRefusedWithAdvice() {
+  const node = await startNode(), version = "before-1.0";
+  const refusal = { stderr: /serve it once with weft 1\.0\.0-rc\.2/ };
+  try {
+    await node.kill();
+    rmSync(node.data, { recursive: true });
+    assert.throws(() => restore(node, version), refusal);
+    assert.throws(() => node.weft(["cat", fileOf(version, "backup.gz"), "notes"]), refusal);
+
+    mkdirSync(node.data, { mode: 0o700, recursive: true });
+    assert.deepEqual(readdirSync(node.data), []);
+    unpack(node, version);
+    const before = readFileSync(join(node.data, "data.mdb"));
+    for (const command of [["check"], ["ls"], ["serve", "--data"]])
+      assert.throws(() => node.weft([...command, node.data]), refusal, command[0]);
+    assert(before.equals(readFileSync(join(node.data, "data.mdb"))), "the data has changed");
+  } finally {
+    await node.stop();
+  }
+}
+
+const versions = readdirSync(here).filter((name) => /^\d/.test(name));
+await run([olderDataIsRefusedWithAdvice, ...versions.flatMap((version) => Object.values({
   [`a directory and links of ${version} work`]: () => withNode(version, unpack, hasEverything),
   [`a backup of ${version} can be restored`]: () => withNode(version, restore, hasEverything),
   [`a browser of ${version} shows and sends its offline edits`]: () =>
@@ -91,4 +116,4 @@ await run(readdirSync(here).filter((name) => /^\d/.test(name)).flatMap((version)
     [`an archive of ${version} can be read`]: () =>
       withNode(version, () => {}, (...args) => readsArchive(version, ...args)),
   }),
-})));
+}))]);

@@ -103,7 +103,7 @@ void sim_room_work(struct sim_room *room);
 /// Takes a message of this room.
 /// @param sent_us When the node sent it.
 void sim_room_message(struct sim_room *room, const struct wire_message *message, uint64_t sent_us);
-/// Whether the client understands WIRE_UNSAVED. Every third one is like those of weft 0.10.
+/// Whether the client understands WIRE_UNSAVED. Every third one does not.
 bool sim_room_knows_unsaved(const struct sim_room *room);
 bool sim_room_is_settled(const struct sim_room *room);
 

@@ -54,7 +54,7 @@ struct store_lmdb_options {
 ///
 /// @param store_out Owned by the caller: store_lmdb_close().
 /// @param error At least STORE_LMDB_ERROR_BYTES; on failure one line that says what and why.
-/// @return WEFT_OK, WEFT_CONFLICT (another process writes there), WEFT_UNSUPPORTED (newer format),
+/// @return WEFT_OK, WEFT_CONFLICT (another process writes there), WEFT_UNSUPPORTED (other format),
 /// WEFT_MALFORMED (damaged or truncated), WEFT_NOT_FOUND (read-only, and there is no store),
 /// WEFT_STORAGE (the system refused something) or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status store_lmdb_open(struct store_lmdb **store_out,

@@ -443,7 +443,7 @@ Test(comments, renewing_leaves_out_what_is_too_large_and_says_so)
     struct rig *rig = start();
     const uint32_t counts[] = {4000, 1, 2};
     const size_t sizes[] = {14000, 20000, 1};
-    for (size_t i = 0; i < 3; i++) { // as 0.10 has accepted them
+    for (size_t i = 0; i < 3; i++) { // as if another node had accepted them
         struct weft_buffer delta;
         struct weft_apply_result result;
         encode(&delta, doc_at(rig),

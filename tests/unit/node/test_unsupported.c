@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // What a node does with a format that it cannot read. The bytes are those of
-// tests/golden/collected.txt, which weft 0.9 wrote.
+// tests/golden/collected.txt.
 #include <criterion/criterion.h>
 #include <string.h>
 
