@@ -20,12 +20,15 @@ export class Arrival {
   ended;
   end = () => {};
 
-  /** @param {WeftDocument} doc */
-  constructor(doc) {
+  /**
+   * @param {WeftDocument} doc
+   * @param {() => boolean} hasPreview
+   */
+  constructor(doc, hasPreview) {
     let isLate = false;
     const update = () => {
       const isAway = isLate || doc.status === "reconnecting" || doc.status === "disconnected";
-      const isShown = isAway && !doc.loading && findEarly() === null;
+      const isShown = isAway && !doc.loading && findEarly() === null && !hasPreview();
       showMessage(isShown);
       if (isShown) $("name").textContent = rememberedTitle(doc.name);
       $("absent_connect").hidden = !doc.offline;

@@ -13,6 +13,7 @@ import { isUnwritten } from "./kinds.js";
 import { findEarly } from "../shell/early_text.js";
 
 /** @import { WeftDocument } from "../../client/index.js" */
+/** @import { Row } from "../list/documents.js" */
 
 const POLL_MS = 2000; // for viewers, who have no replica
 
@@ -23,6 +24,8 @@ export class Heading {
   #data = {};
   /** @type {string | null} a title that was typed before the document was ready for it */
   #typed = null;
+  /** @type {Row | null} has the title during a preview */
+  #row = null;
   #before = ""; // the title when the field got the focus
   #timer = 0; // while polling
   #closed = new AbortController();
@@ -61,7 +64,7 @@ export class Heading {
 
   /** What people call the document. */
   get title() {
-    return titleOf(this.doc.name, this.#typed ?? this.#data.title);
+    return titleOf(this.doc.name, this.#typed ?? this.#data.title ?? this.#row?.title);
   }
 
   get trashed() {
@@ -76,8 +79,10 @@ export class Heading {
   /**
    * Call this when the user's right changes. isViewer: they cannot open the document, but may be able to view it.
    * @param {boolean} isViewer
+   * @param {Row | null} row the document's row in the list, during a preview
    */
-  update(isViewer) {
+  update(isViewer, row) {
+    this.#row = row;
     if (isViewer && this.#timer === 0) this.#poll();
     if (!isViewer) this.#stopPolling();
     this.#show();
@@ -145,7 +150,7 @@ export class Heading {
     // The first frame has a title, which stays until the document is loaded.
     if (findEarly() !== null && !("title" in this.#data) && query($("headline"), "p").textContent) return;
     const { doc, title, trashed } = this;
-    const writes = mayWrite(doc.access) && this.#timer === 0;
+    const writes = mayWrite(doc.access) && this.#timer === 0 && this.#row === null;
     const isUntitled = title === UNTITLED && isRandomName(doc.name) && !(this.#typed ?? this.#data.title);
     for (const field of fields()) {
       if (field !== document.activeElement || !writes) field.value = isUntitled ? "" : title;

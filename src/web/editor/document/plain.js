@@ -122,6 +122,19 @@ class Text {
     returnFocusWith(view.contentDOM, () => refocus(view));
   }
 
+  /** The caret's index in the text as it is shown. */
+  get caret() {
+    return this.view.state.selection.main.head;
+  }
+
+  /** @returns {Place} */
+  get place() {
+    const { scrollDOM, documentTop, state } = this.view;
+    const edge = scrollDOM.getBoundingClientRect().top - documentTop;
+    const { from, top } = this.view.lineBlockAtHeight(edge);
+    return { top: scrollDOM.scrollTop, line: state.doc.lineAt(from).number - 1, below: top - edge, caret: this.caret };
+  }
+
   /**
    * Scrolls to where the reader was.
    * @param {Place} place
@@ -188,19 +201,6 @@ export class Editor extends Text {
   set hidden(hidden) {
     this.dom.hidden = hidden;
     this.view.requestMeasure();
-  }
-
-  /** The caret's index in the text as it is shown. */
-  get caret() {
-    return this.view.state.selection.main.head;
-  }
-
-  /** @returns {Place} */
-  get place() {
-    const { scrollDOM, documentTop, state } = this.view;
-    const edge = scrollDOM.getBoundingClientRect().top - documentTop;
-    const { from, top } = this.view.lineBlockAtHeight(edge);
-    return { top: scrollDOM.scrollTop, line: state.doc.lineAt(from).number - 1, below: top - edge, caret: this.caret };
   }
 
   get selectedText() {
