@@ -72,6 +72,7 @@ PARTS = {
     "web": (120, f"{PAGE}/web.mjs -o ndjson", "--opened 4 --keys 200", "--opened 1 --keys 5", json_lines),
     "editors": (40, f"{COMPARE} --editors", "", "", json_lines),
     "aging": (40, "node bench/compare/aging.mjs", "0 30 365 1095", "0 5", json_lines),
+    "aging_page": (90, f"{PAGE}/aging.mjs", "3 0 1095", "1 5", json_lines),
     "core": (30, "build/weft bench core -o ndjson", "--seconds 0.2", "--seconds 0.01 friendsforever", json_lines),
     "store": serve("store", 40, "-d 100000", "-d 300"),
     "search": (240, f"{PAGE}/search.mjs", "20000", "200 1", json_lines),
