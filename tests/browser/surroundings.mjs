@@ -11,6 +11,7 @@ import { join } from "node:path";
 
 import { connect } from "../../src/web/client/index.js";
 import { modules, WebSocket } from "../client/support.mjs";
+import { answer, clickSignOut, expectNothingSaved, seesNotice } from "./support/account.mjs";
 import { launch, there } from "./support/browser.mjs";
 import { env, until } from "./support/cluster.mjs";
 import { run } from "./support/tap.mjs";
@@ -120,7 +121,7 @@ async function theClientEditsAndReadsTheHistory() {
   }
 }
 
-async function thePageStaysBelowItsPathAndOpensOffline() {
+async function thePageStaysBelowItsPathAndWorksOffline() {
   const context = await browser.newContext(), page = await context.newPage(), requested = [];
   context.on("request", (request) => requested.push(request.url()));
   weft(["put", WEFT, "team/page", "-"], { input: "Page" });
@@ -138,6 +139,9 @@ async function thePageStaysBelowItsPathAndOpensOffline() {
   await context.setOffline(true);
   await page.goto(`${WEFT}/?doc=team%2Fpage`);
   await page.waitForSelector(`${TEXT}[contenteditable=true]:has-text("Pages")`);
+  await answer(page, "accept", () => clickSignOut(page));
+  await seesNotice(page, "You've signed out.");
+  await expectNothingSaved(page, /team|passes/);
   assert.deepEqual(requested.filter((url) => url.startsWith("http") && !url.startsWith(`${WEFT}/`)), []);
   await context.close();
 }
@@ -160,7 +164,7 @@ else {
   try {
     await start();
     await run([commandsWorkAndLinksHaveThePath, theClientEditsAndReadsTheHistory,
-      thePageStaysBelowItsPathAndOpensOffline, withoutWebSocketsThePageShowsTheTextAndNamesTheCause]);
+      thePageStaysBelowItsPathAndWorksOffline, withoutWebSocketsThePageShowsTheTextAndNamesTheCause]);
   } finally {
     await browser?.close();
     await Promise.all(children.map((child) => child.kill() && once(child, "exit")));
