@@ -52,7 +52,7 @@ def serve(scenario, seconds, full="", quick="-s 1"):
 
 # name: (seconds on two cores, command, arguments, arguments with --quick, parser).
 PARTS = {
-    "morning": (360, "node bench/morning/morning.mjs", "", "--people 360 --seconds 6", json_lines),
+    "morning": (360, "node bench/morning/morning.mjs", "", "--people 360 --seconds 6 --patience 60", json_lines),
     "hold": serve("hold", 150, "-s 10", "-s 2 --connections 2000"),
     "storm": serve("storm", 35),
     "readers": serve("readers", 50),
