@@ -1,26 +1,18 @@
 // SPDX-License-Identifier: MIT
-// What apps do with the client: they open many documents with a token each, close them early, and keep them in Vue.
+// What apps do with the client: they open many documents with a token each, replace tokens, close documents early,
+// and keep them in Vue.
 import assert from "node:assert/strict";
-import { createHmac } from "node:crypto";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 
 import { ref } from "../../src/web/node_modules/@vue/reactivity/index.js";
-import { Cluster, until } from "../browser/support/cluster.mjs";
+import { nextTurn, until } from "../browser/support/cluster.mjs";
+import { Way } from "../browser/support/network.mjs";
+import { signToken, startWithSecret } from "../browser/support/product.mjs";
 import { run } from "../browser/support/tap.mjs";
-import { Device, sameText } from "./support.mjs";
+import { Device, next, sameText, synced } from "./support.mjs";
 
-const SECRET = "5e".repeat(32), folder = mkdtempSync(join(tmpdir(), "weft-apps-"));
-writeFileSync(join(folder, "secret"), SECRET, { mode: 0o600 });
-const cluster = await Cluster.start(1, { options: ["--auth-secret", join(folder, "secret")] }), [node] = cluster.nodes;
-
-function token(pattern, right = "write") {
-  const now = Math.floor(Date.now() / 1000), part = (value) => Buffer.from(JSON.stringify(value)).toString("base64url");
-  const claims = { aud: "weft", sub: "ada", name: "Ada", iat: now, exp: now + 600, weft: { [pattern]: right } };
-  const signed = `${part({ alg: "HS256" })}.${part(claims)}`;
-  return `${signed}.${createHmac("sha256", SECRET).update(signed).digest("base64url")}`;
-}
+const cluster = await startWithSecret(), [node] = cluster.nodes;
+const way = await Way.to(node); // heal() drops its sockets
+const token = (pattern, right = "write") => signToken("ada", { [pattern]: right });
 
 const request = (name, method = "GET") =>
   fetch(`${node.origin}/v1/docs/${name}`, { method, headers: { Authorization: `Bearer ${token("*", "manage")}` } });
@@ -100,9 +92,137 @@ async function editsThatCannotBeSentStayAsTheyAre() {
   await device.stop();
 }
 
+// ---------------------------------------------------------------------------------------------------- replaced tokens
+
+async function writeName(doc) {
+  await until(`${doc.name} is writable`, () => doc.access === "write");
+  doc.text.insert(0, doc.name);
+  await arrives(doc.name, doc.name);
+}
+
+async function openMany(device, prefix, options) {
+  const docs = await Promise.all(Array.from({ length: 30 }, (_, n) => device.open(`${prefix}${n}`, options)));
+  for (const doc of docs) await synced(doc);
+  return docs;
+}
+
+async function theLatestFunctionIsCalledOnceForAllDocumentsThatShareIt() {
+  const device = new Device(way), calls = [];
+  const docs = await openMany(device, "latest", { token: () => token("latest*") });
+  for (const render of [1, 2, 3]) {
+    const shared = () => (calls.push(render), token("latest*"));
+    for (const doc of docs) doc.token = shared;
+    await docs[0].http();
+  }
+  way.heal();
+  await Promise.all(docs.map(writeName));
+  assert.deepEqual([calls, device.errors], [[3], []]);
+  await device.stop();
+}
+
+async function aNewStringOrListIsSentAtOnce() {
+  const device = new Device(way), doc = await device.open("rights", { token: () => token("rights", "read") });
+  await synced(doc);
+  for (const [right, wrap] of [["write", String], ["comment", Array.of], ["read", Array.of], ["write", String]]) {
+    doc.token = wrap(token("rights", right));
+    await until(`the right is ${right}`, () => doc.access === right);
+  }
+  way.heal();
+  await writeName(doc);
+  await device.stop();
+}
+
+async function aFunctionIsCalledAtOnceIfTheTokenWasClearedFirst() {
+  const device = new Device(node), doc = await device.open("cleared", { token: () => token("cleared", "read") });
+  await synced(doc);
+  doc.token = null;
+  doc.token = () => token("cleared");
+  await writeName(doc);
+  assert.deepEqual(device.errors, []);
+  await device.stop();
+}
+
+async function aGoodTokenOpensADocumentThatWasRefused() {
+  let count = 0;
+  for (const bad of [null, "nonsense", () => "nonsense", token("other"), () => token("other")])
+    for (const good of [token("refused*"), () => token("refused*")]) {
+      const device = new Device(node), doc = await device.open(`refused${count++}`, { token: bad });
+      await until("it is refused", () => device.errors.some(({ permanent }) => permanent));
+      doc.token = good;
+      await writeName(doc);
+      await device.stop();
+    }
+}
+
+async function aTokenThatIsReplacedWhileItIsFetchedIsNotTheLastToBeTried() {
+  for (const good of [token("race*"), () => token("race*")]) {
+    let respond;
+    const device = new Device(node);
+    const doc = await device.open(`race-${typeof good}`, { token: () => new Promise((done) => (respond = done)) });
+    doc.token = good;
+    respond(token("other"));
+    await writeName(doc);
+    await device.stop();
+  }
+}
+
+async function refusalsThatCauseNewFunctionsDoNotFloodTheBackend() {
+  const device = new Device(node), doc = await device.open("flood", { token: () => "nonsense" });
+  await until("it is refused", () => doc.status === "disconnected");
+  const render = () => (doc.token = () => "nonsense"), start = performance.now();
+  doc.on("status", render);
+  render();
+  await next(doc, "error");
+  await next(doc, "error");
+  assert(performance.now() - start > 4000, "the second try waits");
+  await device.stop();
+}
+
+async function documentsThatSharedATokenGetOneEach() {
+  const device = new Device(node), docs = await openMany(device, "each", { token: token("each*", "read") });
+  for (const doc of docs) {
+    doc.token = token(doc.name);
+    await nextTurn();
+  }
+  await Promise.all(docs.map(writeName));
+  assert.deepEqual(device.errors, []);
+  await device.stop();
+}
+
+async function aReplacedTokenThatDoesNotWorkIsReported() {
+  for (const [reason, bad] of [["unauthorized", "nonsense"], ["unauthorized", null], ["no_token", () => null]]) {
+    const name = `bad-${typeof bad}`, device = new Device(node), doc = await device.open(name, { token: token(name) });
+    await writeName(doc);
+    doc.token = bad;
+    assert.equal((await next(doc, "error")).reason, reason);
+    doc.text.insert(0, "kept: ");
+    doc.token = token(name);
+    await arrives(name, `kept: ${name}`);
+    await device.stop();
+  }
+}
+
+async function closedDocumentsAreSentWithTheLatestToken() {
+  const device = new Device(node);
+  await writeOffline(device, "later-closed", "on the train");
+  let staleCalls = 0;
+  const doc = await device.open("later-open", { token: () => String(++staleCalls), connect: false });
+  doc.token = () => token("later*");
+  doc.connect();
+  await arrives("later-closed", "on the train");
+  assert.equal(staleCalls, 0);
+  await device.stop();
+}
+
 await run([
   aPageOpensMoreDocumentsAndTokensThanOneConnectionAllows, aDocumentAndItsPartsWorkInVue,
   aCursorIsFoundAgainFromItsJson, anOpenDocumentSendsTheEditsOfClosedOnes, editsThatCannotBeSentStayAsTheyAre,
+  theLatestFunctionIsCalledOnceForAllDocumentsThatShareIt, aNewStringOrListIsSentAtOnce,
+  aFunctionIsCalledAtOnceIfTheTokenWasClearedFirst,
+  aGoodTokenOpensADocumentThatWasRefused, aTokenThatIsReplacedWhileItIsFetchedIsNotTheLastToBeTried,
+  refusalsThatCauseNewFunctionsDoNotFloodTheBackend, documentsThatSharedATokenGetOneEach,
+  aReplacedTokenThatDoesNotWorkIsReported, closedDocumentsAreSentWithTheLatestToken,
 ]);
+await way.stop();
 await cluster.stop();
-rmSync(folder, { recursive: true });
+process.exit(); // a test that fails leaves its documents reconnecting

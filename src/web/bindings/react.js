@@ -71,8 +71,8 @@ function follow(doc, show) {
 
 /**
  * Keeps a document open while the component is mounted, and re-renders whenever its state changes. Changing `id`, `url`
- * or `user` opens another document. A new `token` or `author` takes effect at once; other options apply only to the
- * next document.
+ * or `user` opens another document. A new `token` or `author` is passed on to the open one, and a token function may be
+ * written inline. Other options apply only to the next document.
  *
  * @param {string} id
  * @param {WeftOptions} [options]

@@ -74,6 +74,8 @@ function hasIndexeddb() {
   }
 }
 
+const countTokens = (documents) => new Set([...documents].flatMap(({ token }) => token)).size;
+
 // All documents that a user opens at the same nodes share one socket, each with its own token, as far as a node's
 // limits allow. Opening the same document twice takes two sockets. open(name) opens another one with the same options.
 // Documents that were redirected share a socket for each shard. from: the connection that redirected this one.
@@ -83,7 +85,7 @@ function sessionFor(name, token, wanted, open, from) {
     Object.entries(wanted).every(([option, value]) => key[option] === value) &&
     documents.size < DOCUMENTS_MAX &&
     ![...documents].some((document) => document.name === name) &&
-    new Set([...documents, { token }].flatMap((each) => each.token)).size <= TOKENS_MAX;
+    countTokens([...documents, { token }]) <= TOKENS_MAX;
   const shared = [...connections].find(fits);
   if (shared !== undefined) return shared;
   const documents = new Set();
@@ -93,7 +95,7 @@ function sessionFor(name, token, wanted, open, from) {
     ...wanted,
     urls: wanted.urls.split(" "),
     previous: from?.session,
-    tokens: () => signers().map(({ token }) => token),
+    signers,
     firstName: () => [...documents][0]?.name,
     changed: () => {
       connection.searched.clear();
@@ -186,15 +188,16 @@ export function connect(url, name, options = {}) {
   if (typeof name !== "string" || name === "") throw new TypeError("weft: connect() needs a document name");
   const { token = null, WebSocket = globalThis.WebSocket } = options;
   if (WebSocket === undefined) throw new TypeError("weft: WebSocket is not available; pass one as an option");
-  const connectionTo = (shard, from) =>
+  const latestOptions = () => ({ ...options, token: document.token });
+  const connectionTo = (token, shard, from) =>
     sessionFor(
       name,
       token,
       { urls: urls.join(" "), user, WebSocket, replicas, shard },
-      (other) => connect(url, other, { ...options, connect: true }),
+      (other) => connect(url, other, { ...latestOptions(), connect: true }),
       from,
     );
-  let connection = connectionTo(null);
+  let connection = connectionTo(token, null);
   const { session } = connection;
   const isSaved = storage !== false && (storage || hasIndexeddb());
   const sendsClosed = isSaved && options.sendClosed !== false;
@@ -216,9 +219,10 @@ export function connect(url, name, options = {}) {
       tabs: tabs ?? (storage === undefined && hasIndexeddb()),
       scope: database,
       left: (left) => leave(connection, left),
+      hasTooManyTokens: () => connection.documents.size > 1 && countTokens(connection.documents) > TOKENS_MAX,
       move: (shard) => {
         const from = connection;
-        connection = connectionTo(shard, from);
+        connection = connectionTo(document.token, shard, shard && from);
         connection.documents.add(document);
         leave(from, document, true);
         return connection.session;
@@ -228,7 +232,7 @@ export function connect(url, name, options = {}) {
   });
   connection.documents.add(document);
   if (sendsClosed) {
-    const search = () => document.offline || searchStorage(connection, url, options, store).catch(() => {});
+    const search = () => document.offline || searchStorage(connection, url, latestOptions(), store).catch(() => {});
     document.on("loading", search);
     document.on("search", search);
   }

@@ -75,9 +75,9 @@ async function fetchAtShard(base, path, options) {
  * @param {Omit<RequestInit, "headers"> & { headers?: Record<string, string> }} options
  * @returns {Promise<Response>}
  */
-export async function requestAs({ name, token }, { address, credentials }, what, options) {
-  const path = what.startsWith("/") ? what : `/v1/docs/${encodeURIComponent(name)}${what && `/${what}`}`;
-  const given = await credentials.textsOf(token);
+export async function requestAs(document, { address, credentials }, what, options) {
+  const path = what.startsWith("/") ? what : `/v1/docs/${encodeURIComponent(document.name)}${what && `/${what}`}`;
+  const given = await credentials.textsOf(document);
   const all = given.some(fitsHeader) ? given.filter(fitsHeader) : given;
   const send = (text) =>
     fetchAtShard(
