@@ -40,8 +40,9 @@ export const Weft = Extension.create({
       options: { document, content, ...options },
     } = this;
     if (!document) throw new TypeError("weft: use Weft.configure({ document }) with the result of connect()");
-    if (editor.extensionManager.extensions.some(({ name }) => name === "undoRedo" || name === "history"))
-      console.warn("weft: Tiptap's history conflicts with Weft's; use StarterKit.configure({ undoRedo: false })");
+    for (const { name } of editor.extensionManager.extensions)
+      if (name === "undoRedo" || name === "history")
+        console.warn(`weft: Tiptap's history conflicts with Weft's; use StarterKit.configure({ ${name}: false })`);
     const json = typeof content === "string" ? createDocument(content, editor.schema).toJSON() : content;
     return [weft(document, { ...options, content: json })];
   },
