@@ -88,6 +88,7 @@ def words_are_found_as_people_type_them():
     spellings = {  # typed: written
         "profit": "pro\ufb01t", "co2": "CO₂", "oeuvre": "Œuvre", "encyclopaedia": "encyclopædia", "iban": "ＩＢＡＮ",
         "versicherung": "Ver\u00adsiche\u00adrung", "احمد": "أحمد", "カード": "ｶｰﾄﾞ", "محمد": "\ufdf4",
+        "日本人": "\u2f47本\u2f08", "ㅎㅎ": "ㅋㅋㅎㅎ",
         **{word: unicodedata.normalize("NFD", word) for word in ("회의록", "がっこう", "Việt")},
     }
     with Cluster(1).start() as (node,):
