@@ -288,6 +288,7 @@ def formulas_survive_rewording():
             "We pay {0} a head {1}": [paragraph(text("We pay "), cost, text(" a head "), smile)],
             "It is {1} per guest {0}": [paragraph(text("It is "), smile, text(" per guest "), cost)],
             "{0}\n\n- **{1}** Yes": [paragraph(cost), items([paragraph(bold, text(" Yes"))])],
+            "It is $5 + {0} in US$": [paragraph(text("It is $5 + "), cost, text(" in US$"))],
             "It is {1}": [paragraph(text("It is "), smile)],
             "That is  per guest": [paragraph(text("That is "), cost, text(" per guest "), smile)],
         }.items():
@@ -366,6 +367,8 @@ def headings_have_addresses():
         put(node, "scripts", MARKDOWN, "# Știri\n# Έργο\n# Ảnh\n# Երևան։")
         equal(re.findall('id="user-content-(.*?)"', get(node, "scripts", HTML)), ["știri", "έργο", "ảnh", "երևան"],
               "ids in other scripts")
+        put(node, "turkish", MARKDOWN, "# İzmir\n[as on GitHub and in the editor](#i\u0307zmir)")
+        equal(re.findall('user-content-(.*?)"', get(node, "turkish", HTML)), ["izmir"] * 2, "an id and its link")
         put(node, "numbers", MARKDOWN, "# A\n# A\n# A 1\n# A 2\n# A")
         equal(re.findall('id="user-content-(.*?)"', get(node, "numbers", HTML)), ["a", "a-1", "a-1-1", "a-2", "a-3"],
               "ids of headings that end with a number")

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/spans.h"
+#include "rich/formats/impl.h"
 
 #define CODE_INDENT 4 // columns; a line that is indented this far continues a block
 
@@ -86,11 +87,12 @@ bool verbatim_closes_math(uint8_t before, uint8_t after)
            !(after >= 'A' && after <= 'Z');
 }
 
-/// Returns whether math has run into code, a link or a signal, which must not be cut in two.
+/// Returns whether math has run into code, a link, a signal or a placeholder, which are no math.
 static bool is_foreign(struct span text, size_t index)
 {
     return text.data[index] == '`' || begins(skip(text, index), "](http") ||
-           begins(skip(text, index), VERBATIM_SIGNAL);
+           begins(skip(text, index), VERBATIM_SIGNAL) ||
+           begins(skip(text, index), PLACEHOLDER_START);
 }
 
 /// $x$, $$x$$ and $`x`$.
