@@ -77,4 +77,17 @@ def prometheus():
             process.wait()
 
 
-run(prometheus)
+def wrong_clock():
+    """all three nodes measure a difference between their clocks, but the alert names only the wrong one"""
+    series = [{"series": f'{metric}{{instance="{node}"}}', "values": f"{value}+0x5"} for node in "abc"
+              for metric, value in (("weft_clock_skew_seconds", 120), ("weft_members", 2),
+                                    ("weft_clock_wrong", int(node == "c")))]
+    check = {"expr": 'count by (instance) (ALERTS{alertname="WeftClockWrong", alertstate="firing"})',
+             "eval_time": "3m", "exp_samples": [{"labels": '{instance="c"}', "value": 1}]}
+    test = {"rule_files": [f"{FOLDER}/alerts.yml"],
+            "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [check]}]}
+    subprocess.run(["promtool", "test", "rules", "/dev/stdin"], input=json.dumps(test).encode(), check=True,
+                   stdout=subprocess.DEVNULL)
+
+
+run(prometheus, wrong_clock)
