@@ -23,7 +23,6 @@ export class People {
   lastFailureMs = 0; // when the last bad round began
   thrownOut = 0; // connections of typists that ended although their node kept running
   canSave = true; // false: people keep writing, but only reading has to work
-  replicas; // the disks that programs wait for
   #connect;
   #machines;
   #typists = [];
@@ -138,11 +137,9 @@ export class People {
   }
 
   async #write() {
-    const { replicas } = this;
     const body = randomBytes(10000).toString("hex"); // soon uses up the free pages on a full disk
-    const { status, headers } = await http(urlOf(`new-${++this.#serial}`), { method: "PUT", body, replicas });
-    if (status !== 200 && status !== 201) return `write ${status}`;
-    return !replicas || headers["x-weft-durability"].startsWith("replicated") ? null : "write on one disk";
+    const { status } = await http(urlOf(`new-${++this.#serial}`), { method: "PUT", body });
+    return status < 300 ? null : `write ${status}`;
   }
 
   async #type(doc) {

@@ -7,6 +7,7 @@
 //   start       starts the cluster in its own way
 //   isOrdinary  it is no fault, so nobody may get a wrong answer, or be thrown out of a node that keeps running
 import { until } from "../browser/support/cluster.mjs";
+import { expect } from "../browser/support/tap.mjs";
 import { http, Machine } from "./site.mjs";
 
 export async function startAll({ machines }) {
@@ -38,16 +39,17 @@ async function killTwo({ machines }) {
 }
 
 const setClockBack = ({ machines }) => machines[0].setFaults({ clockOffsetS: -120 });
-const fillOneDisk = ({ machines }) => machines[0].fillDisk();
 const hangOneDisk = ({ machines }) => machines[0].setFaults({ syncMs: 1e9 });
+
+async function fillOneDisk({ machines, people }) {
+  await machines[0].fillDisk();
+  await people.areServed(6);
+  expect(!people.failures["typing unsaved"], "typists were sent back");
+}
 
 async function fillAllDisks({ machines, people }) {
   people.canSave = false;
-  for (const machine of machines) machine.fillDisk();
-  for (const { name, url } of machines) {
-    const write = () => http(`${url}/v1/docs/${Math.random()}`, { method: "PUT", body: "x".repeat(100000) });
-    await until(`${name} is full`, async () => (await write()).status === 507);
-  }
+  await Promise.all(machines.map((machine) => machine.fillDisk()));
 }
 
 function slowAllDisks({ machines, people }) {
@@ -55,7 +57,7 @@ function slowAllDisks({ machines, people }) {
   for (const machine of machines) machine.setFaults({ syncMs: 4000 });
 }
 
-async function restartAfterCrashLoop({ machines, people }) {
+async function restartAfterCrashLoop({ machines }) {
   // On another port, the proxy does not find the node, so it makes no edit in these lives.
   const settings = machines[2].settings.map((word) => word.replace(":9338", ":9348"));
   for (let life = 0; life < 40; life++) {
@@ -65,7 +67,8 @@ async function restartAfterCrashLoop({ machines, people }) {
   }
   await machines[2].restart();
   await machines[0].restart();
-  people.replicas = 2;
+  const { headers } = await http(`${machines[0].url}/v1/docs/plan`, { method: "PUT", body: "text", replicas: 2 });
+  expect(headers["x-weft-durability"]?.startsWith("replicated"), "an edit does not reach two disks");
 }
 
 async function restartInTurn({ machines, people, weft }) {

@@ -75,7 +75,7 @@ export class Machine {
   async start(settings = this.settings) {
     const faults = [`LD_PRELOAD=${FOLDER}/faults.so`, `FAULTS_FILE=${this.disk}.faults`];
     const command = [this.binary, "serve", "--data", `${this.disk}/data`, "--node", this.name,
-      "--admin", `${this.address}:9340`, ...settings];
+      "--admin", `${this.address}:9340`, "--search", "off", ...settings]; // an index would free space on a full disk
     this.#process = spawn("ip", ["netns", "exec", this.name, "env", ...faults, ...command],
       { env, stdio: ["ignore", "ignore", "inherit"] });
     await this.#waitFor("healthz");
@@ -116,8 +116,11 @@ export class Machine {
       shell(`ip netns exec ${this.name} iptables -A INPUT -p tcp ${end} 9339 -j DROP`);
   }
 
-  fillDisk() {
+  /** Fills the disk, and then the free pages of the data file. */
+  async fillDisk() {
     shell(`! cat /dev/zero >${this.disk}/filler`);
+    const write = () => http(`${this.url}/v1/docs/${Math.random()}`, { method: "PUT", body: "x".repeat(100000) });
+    await until(`${this.name} is full`, async () => (await write()).status === 507);
   }
 
   setFaults({ clockOffsetS = 0, syncMs = 0 }) {
