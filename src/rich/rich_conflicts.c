@@ -130,6 +130,8 @@ static enum weft_status read_sides(struct scan *scan)
             return status;
         scan->sides[i].version = version;
     }
+    if (scan->index->moves_root == RICH_NONE)
+        return WEFT_OK; // formatting conflicts only with moves
     for (uint32_t note = 0; note < scan->index->notes.count; note++) {
         enum conflict_side side = side_of(scan, note);
         if (side != CONFLICT_SIDES && is_formatting(scan->index, rich_note_at(scan->index, note)) &&
@@ -151,6 +153,25 @@ static bool has_formatted(const struct side *side, struct rich_index *index,
     return overlaps(&side->boxes, box, box + 1) ||
            overlaps(&side->elements, rich_marks_rank(index->rga, moved.first),
                     rich_marks_rank(index->rga, moved.first + moved.length - 1) + 1);
+}
+
+// ------------------------------------------------------------------------------------------ tables
+
+// Returns whether a side has deleted a row or a column. `box` may be any atom, or RICH_NOTHING.
+static bool has_hidden(const struct scan *scan, enum conflict_side side, uint64_t box)
+{
+    const struct rich_pair *pair = rich_index_pair(scan->index, box, NOTES_SHOWN);
+    return pair && side_of(scan, pair->note) == side &&
+           !rich_index_flag(scan->index, box, NOTES_SHOWN);
+}
+
+static bool has_deleted_cell(void *context, enum conflict_side side, struct weft_id line)
+{
+    const struct scan *scan = context;
+    struct rich_index *index = scan->index;
+    uint64_t cell = rich_index_ref(index, rich_index_atom(index->rga, line), NOTES_PARENT);
+    return has_hidden(scan, side, rich_index_ref(index, cell, NOTES_PARENT)) ||
+           has_hidden(scan, side, rich_index_ref(index, cell, NOTES_COLUMN));
 }
 
 // ------------------------------------------------------------------------------------------- moves
@@ -207,12 +228,13 @@ enum weft_status rich_conflicts_visit(const struct conflict_search *search)
     enum weft_status status = rich_index_open(&scan.index, search->doc);
     if (status)
         return status;
-    if (scan.index->moves_root == RICH_NONE)
+    if (scan.index->moves_root == RICH_NONE && scan.index->formatting == 0)
         return conflicts_visit(search);
     struct rga *rga = scan.index->rga;
-    struct conflict_search with_moves = *search;
-    with_moves.visit = visit_hunk;
-    with_moves.context = &scan;
+    struct conflict_search rich = *search;
+    rich.visit = visit_hunk;
+    rich.has_deleted_cell = has_deleted_cell;
+    rich.context = &scan;
     weft_buffer_init(&scan.moves, &rga->allocator);
     weft_buffer_init(&scan.copies, &rga->allocator);
     for (int i = 0; i < CONFLICT_SIDES; i++) {
@@ -222,7 +244,7 @@ enum weft_status rich_conflicts_visit(const struct conflict_search *search)
     }
     status = read_sides(&scan);
     if (status == WEFT_OK)
-        status = conflicts_visit(&with_moves);
+        status = conflicts_visit(&rich);
     for (int i = 0; i < CONFLICT_SIDES; i++) {
         weft_buffer_finish(&scan.sides[i].boxes);
         weft_buffer_finish(&scan.sides[i].elements);

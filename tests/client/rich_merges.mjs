@@ -301,6 +301,38 @@ async function aProgramsTextStaysOutOfABlockThatWasAddedSinceItsBase() {
   }
 }
 
+async function aDeletedRowOrColumnThatComesBackIsReportedOnce() {
+  const edits = [
+    (ben) => ben.at("|300|"),
+    (ben) => ben.at("300|").change((tr) => tr.split(tr.selection.from)),
+    (ben) => ben.at("300|").change((tr) => tr.setSelection(TextSelection.create(tr.doc, tr.selection.from + 4))),
+  ];
+  const play = (remove, edit, ...rows) => Scene.play([table(...rows, "hall|70|")], async (scene, ada, ben) => {
+    remove(ada.at("300|").view.state, ada.view.dispatch);
+    edit(ben).type("475");
+    await scene.sync();
+    scene.reported("475");
+  });
+  for (const above of ["bus|900|", "bus|900|paid"])
+    for (const edit of edits) await play(deleteRow, edit, above, "lunch|300|");
+  for (const edit of edits.slice(0, 2)) await play(deleteColumn, edit, "|300|");
+}
+
+const aDeletedItemThatComesBackIsReported = () => Scene.play([list(item("a"), item("b"))], async (scene, ada, ben) => {
+  ada.change((tr) => tr.delete(1, 6));
+  ben.at("|a|").type("tea");
+  await scene.shows(list(item("tea"), item("b")));
+  scene.reported("tea");
+});
+
+const writingAroundADeletedRowIsNoConflict = () => Scene.play([table("a", "b", "c")], async (scene, ada, ben) => {
+  deleteRow(ada.at("b|").view.state, ada.view.dispatch);
+  addRowAfter(ben.at("a|").type("1").at("|c").type("3").at("b|").view.state, ben.view.dispatch);
+  ben.change((tr) => tr.insertText("new", tr.selection.from + 6));
+  await scene.shows(table("a1", "new", "3c"));
+  scene.reported();
+});
+
 const aProgramDeletesTheRowThatWasMoved = () => Scene.play([table("|a", "|b", "|c")], async (scene, ada) => {
   moveTableRow({ from: 1, to: 0 })(ada.at("b|").view.state, ada.view.dispatch);
   await scene.sync();
@@ -424,6 +456,8 @@ await run([
   acceptingWinsOverAProgramThatRejects, aProgramThatAcceptsWinsOverRejecting, falseNotesMakeNobodyElseEdit,
   textAtTheEndOfABlockStaysOutOfNewBlocks, theDeletedEndOfABlockComesBackInThatBlock,
   aProgramTypesIntoAnEmptyCellBesideANewOne, aLineThatAProgramDeletesFromThePlainTextKeepsLateText,
+  aDeletedRowOrColumnThatComesBackIsReportedOnce, aDeletedItemThatComesBackIsReported,
+  writingAroundADeletedRowIsNoConflict,
   aProgramDeletesTheRowThatWasMoved, aDeletedEmptyCellIsNotMovedIntoAHole,
   aProgramsTextStaysOutOfABlockThatWasAddedSinceItsBase,
 ], { eachMs: 60000 });

@@ -13,6 +13,7 @@
 // 2. in hunks that deleted line breaks have joined, with the same exception; or
 // 3. in two neighbouring hunks in which the sides agree, so that one change was applied twice.
 //
+// In rich text, new text in a block that the other side has deleted is a conflict too.
 // rich/rich_conflicts.h adds the conflicts of moves.
 // See docs/decisions/0230-conflicts-are-shown.md. May include: base, weft/.
 #ifndef WEFT_DOC_HISTORY_CONFLICTS_H
@@ -52,6 +53,8 @@ struct conflict_search {
     struct span versions[CONFLICT_SIDES]; // untrusted
     /// Any status other than WEFT_OK ends the search. It must not change the document.
     enum weft_status (*visit)(void *context, const struct conflict_hunk *hunk);
+    /// NULL for plain text. Returns whether a side has deleted the table cell of a line break.
+    bool (*has_deleted_cell)(void *context, enum conflict_side side, struct weft_id line);
     void *context;
 };
 

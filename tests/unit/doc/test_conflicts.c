@@ -160,6 +160,7 @@ Test(conflicts, changes_of_different_words_and_lines_are_none)
     expect("a 120\nz", "a 1[2]{5}", "a 120{\nnew line}", "");
     expect("a\nz", "a{\nours}", "a{\ntheirs}", "");
     expect("a\nb\nc\nz", "a[\nb]", "a\nb[\nc]", "");
+    expect("a\nb\n", "a\n[b\n]", "a\nb\n{c\n}", "");
     expect("今天下雨，明天晴", "[今]{昨}", "今天下雨，[明]{后}", "");
 }
 
