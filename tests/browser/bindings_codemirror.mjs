@@ -24,6 +24,27 @@ async function typedTextStaysTogetherWhileOthersTypeAtTheCursor(page) {
   await page.waitForFunction(() => editors[0].shown() === docs[0].text.toString());
 }
 
+async function enterActsAtTheEndOfALineWhileSomebodyTypesThere(page) {
+  for (const [caret, pauseMs, wanted] of [[2, 0, "We post\n"], [2, 3000, "We\npost"], [1, 0, "W\ne post"]]) {
+    await page.evaluate(() => make(["codemirror", "plain"]));
+    await page.evaluate(([at, laterMs]) => {
+      let nowMs = Date.now();
+      Date.now = () => nowMs;
+      editors[0].edit(0, 0, "We");
+      editors[0].select(at, at);
+      editors[0].focus();
+      exchange(docs);
+      docs[1].text.replace(2, 0, " post");
+      exchange(docs);
+      nowMs += laterMs;
+    }, [caret, pauseMs]);
+    await page.keyboard.press("Enter");
+    await page.evaluate(() => void (Date.now = () => new Date().getTime()));
+    const text = await page.evaluate(() => editors[0].shown());
+    expect(text === wanted, JSON.stringify(text));
+  }
+}
+
 // The view measures itself after each.
 async function aBurstOfRemoteEditsIsShownInFewUpdates(page) {
   await page.evaluate(() => make(["patient", "plain"]));
@@ -432,6 +453,7 @@ await testBinding("bindings_codemirror_page.js", [
   aNameCoversTheTextOnlyOnArrivalOrHover,
   namesBesideTheTextAreLevelWithTheirCarets,
   aCaretIsResentWhenOthersTypeAtIt,
+  enterActsAtTheEndOfALineWhileSomebodyTypesThere,
   pastedTextHasUniformLineEndingsAndNoLoneSurrogates,
   aRefusedEditIsRevertedInTheView,
   appFiltersApplyOnlyToLocalTyping,

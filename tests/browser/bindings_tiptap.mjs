@@ -110,8 +110,78 @@ async function pastedAndDraggedContentArrives() {
   await allShow(`doc(paragraph("one "), paragraph("three!"), ${table}, paragraph("z", italic("two")))`);
 }
 
+// Ben puts his caret after "We", and Ada types on from there. The clock stands still meanwhile.
+async function behindATypist(name, content, play) {
+  await twoPeople(name, content);
+  await page.evaluate(() => {
+    globalThis.nowMs = Date.now();
+    Date.now = () => nowMs;
+  });
+  try {
+    await place("ada", "We");
+    await place("ben", "We");
+    await adaTypes(" post");
+    await play();
+  } finally {
+    await page.evaluate(() => void (Date.now = () => new Date().getTime()));
+  }
+}
+
+async function adaTypes(text) {
+  await page.evaluate((keys) => {
+    const { view } = people.ada.editor;
+    for (const key of keys) view.dispatch(view.state.tr.insertText(key));
+  }, text);
+  await until("Ben sees it", async () => (await shown())[1].includes(text));
+}
+
+const allHaveLines = (wanted) => until(`all have ${wanted}`, async () => {
+  const texts = await page.evaluate(() => Object.values(people).map(({ editor }) => editor.getText()));
+  for (const text of texts) assert.equal(text.trim().replace(/\n+/g, "|"), wanted);
+  return true;
+});
+
+async function enterBehindATypistLeavesHerSentenceWhole() {
+  const blocks = { list: "<ul><li>We<li>end</ul>", cell: "<table><tr><td>We<td>end</table>",
+    break: "<p>We<br>end</p>", code: "<pre>We\nend</pre>" };
+  for (const [name, content] of Object.entries(blocks))
+    await behindATypist(`typist-${name}`, content, async () => {
+      await page.keyboard.press("Enter");
+      await page.keyboard.type("Ask");
+      await adaTypes("pone");
+      await allHaveLines("We postpone|Ask|end");
+    });
+}
+
+const soItDoesIfAKeymapComesBeforeThePlugin = () => behindATypist("typist-keymap", "<p>We</p>", async () => {
+  await page.evaluate(() => prependKeymap("ben"));
+  await page.keyboard.press("Enter");
+  await allShow('doc(paragraph("We post"), paragraph)');
+});
+
+async function otherwiseKeysActAtTheCaret() {
+  const joinLines = async () => {
+    await page.evaluate(() => people.ada.editor.commands.joinForward());
+    await allHaveLines("We postend");
+  };
+  const scenes = {
+    paused: ["<p>We</p>", () => page.evaluate(() => (nowMs += 3000)), "We| post"],
+    placed: ["<p>We</p>", () => place("ben", "po"), "We po|st"],
+    erased: ["<p>We</p>", () => page.keyboard.press("Backspace"), "W| post"],
+    inside: ["<p>We it</p>", () => {}, "We| post it"],
+    joined: ["<p>We</p><p>end</p>", joinLines, "We| postend"],
+  };
+  for (const [name, [content, prepare, wanted]] of Object.entries(scenes))
+    await behindATypist(`caret-${name}`, content, async () => {
+      await prepare();
+      await page.keyboard.press("Enter");
+      await allHaveLines(wanted);
+    });
+}
+
 await run([threePeopleWriteWhileOneIsOfflineAndANodeIsKilled,
   aMoveOfTheCaretSurvivesAnEditThatArrivesBeforeItIsReported, aCompositionSurvivesEditsOnItsLine,
-  pastedAndDraggedContentArrives], { skip });
+  pastedAndDraggedContentArrives, enterBehindATypistLeavesHerSentenceWhole, soItDoesIfAKeymapComesBeforeThePlugin,
+  otherwiseKeysActAtTheCaret], { skip });
 await page?.close();
 await cluster?.stop();

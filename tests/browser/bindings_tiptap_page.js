@@ -2,6 +2,8 @@
 // The page of bindings_tiptap.mjs: Tiptap editors side by side, each with its own client.
 import { Editor } from "@tiptap/core";
 import { TableKit } from "@tiptap/extension-table";
+import { baseKeymap } from "@tiptap/pm/commands";
+import { keymap } from "@tiptap/pm/keymap";
 import StarterKit from "@tiptap/starter-kit";
 import { Weft } from "../../src/web/bindings/tiptap.js";
 import { connect } from "../../src/web/client/index.js";
@@ -38,6 +40,9 @@ globalThis.place = (id, word, select = false) => {
   });
   editor.view.focus();
 };
+
+/** Gives a person ProseMirror's own keymap, ahead of all other plugins. */
+globalThis.prependKeymap = (id) => void people[id].editor.registerPlugin(keymap(baseKeymap), (a, all) => [a, ...all]);
 
 /** What each editor shows, in ProseMirror's short notation. */
 globalThis.shown = () => Object.values(people).map(({ editor: { state: { doc } } }) => (doc.check(), String(doc)));

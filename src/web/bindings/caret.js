@@ -17,6 +17,9 @@ const NAME_MAX = 40; // characters of a name that are shown
 const NAMED_MS = 2000;
 const REST_MS = 5000; // typing after a pause this long shows the name again
 
+/** Enter takes a colleague to be typing for this long after her last key. */
+export const TYPING_MS = 2000;
+
 /**
  * The other people who have a cursor that an editor shows.
  * @param {import("../client/index.js").WeftDocument} doc

@@ -19,6 +19,7 @@ import { mayWrite } from "./access.js";
 import { batchOf } from "./batch.js";
 import { peopleOf } from "./caret.js";
 import { Carets, theme } from "./codemirror_carets.js";
+import { enterBehindTypist } from "./codemirror_typist.js";
 import { LineEnds, shown } from "./line_ends.js";
 
 /** @import { AnnotationType, Extension } from "@codemirror/state" */
@@ -425,6 +426,7 @@ export function weft(doc, options = {}) {
   };
   const extensions = [
     plugin,
+    enterBehindTypist(catchUp),
     Prec.highest(settings.access.of(mayWrite(doc) ? [] : READ_ONLY)),
     // Pasted text has the line ends of its source, and may contain half a surrogate pair.
     EditorView.clipboardInputFilter.of((text) => text.replace(/\r\n?/g, "\n").replace(LONE_SURROGATE, "\ufffd")),

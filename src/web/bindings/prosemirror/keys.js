@@ -22,6 +22,7 @@ import { PluginKey } from "prosemirror-state";
  * @property {RecordedChange | null} change the latest of a list of changes to write
  * @property {DecorationSet} decorations
  * @property {boolean} touched whether the user has placed the caret
+ * @property {number | null} passedMs if the user left the caret at the end of a line: when others last typed behind it
  */
 
 /**
