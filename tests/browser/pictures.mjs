@@ -108,7 +108,7 @@ async function takeConflict() {
     await page.keyboard.type(price);
   }
   await setOffline(berta, false);
-  await anna.waitForSelector(".conflict-details");
+  await anna.getByRole("button", { name: "Details" }).click();
   await leave(berta);
   await anna.setViewportSize({ width: 1280, height: 720 });
   await anna.waitForSelector(".weft-caret", { state: "detached" });

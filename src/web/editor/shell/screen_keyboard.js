@@ -6,6 +6,7 @@ const KEYBOARD_PX = 120; // the browser's own bars, which come and go, are small
 
 /**
  * Keeps all of an element visible. Does nothing while the user has zoomed in.
+ * Sets the CSS variable --keyboard to the height that is covered below it.
  * @param {HTMLElement} page
  */
 export function fitAboveKeyboard({ style }) {
@@ -15,6 +16,8 @@ export function fitAboveKeyboard({ style }) {
     const covered = seen.scale < 1.01 && document.documentElement.clientHeight - seen.height > KEYBOARD_PX;
     style.height = covered ? `${seen.height}px` : "";
     style.translate = covered ? `0 ${seen.offsetTop}px` : "";
+    const belowPx = document.documentElement.clientHeight - seen.height - seen.offsetTop;
+    document.body.style.setProperty("--keyboard", covered ? `${belowPx}px` : "");
   };
   for (const event of ["resize", "scroll"]) seen.addEventListener(event, fit);
 }
