@@ -15,14 +15,15 @@ const passed = StateField.define({
   update(passedMs, tr) {
     const { startState, newSelection, newDoc } = tr;
     const { head, empty } = newSelection.main;
-    if (!tr.docChanged) return newSelection.eq(startState.selection) ? passedMs : null;
+    if (!tr.docChanged) return tr.selection ? null : passedMs;
     if (!tr.annotation(Transaction.remote) || tr.selection || !empty || newSelection.ranges.length > 1) return null;
 
     const [oldRest, rest] = [restOfLine(startState), newDoc.sliceString(head, newDoc.lineAt(head).to)];
     if (rest === oldRest) return passedMs;
     const wasAtEnd = oldRest === "" || passedMs !== null;
     const isJoined = newDoc.lines < startState.doc.lines;
-    return wasAtEnd && !isJoined ? Date.now() : null;
+    const isLoaded = startState.doc.length === 0 && newDoc.length > 1;
+    return wasAtEnd && !isJoined && !isLoaded ? Date.now() : null;
   },
 });
 

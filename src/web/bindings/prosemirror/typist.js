@@ -31,7 +31,7 @@ const isCaret = (/** @type {Selection} */ { empty, $head }) => empty && $head.pa
  * @param {EditorState} before
  */
 export function trackTypist(passedMs, tr, { selection, doc }) {
-  if (!tr.docChanged) return tr.selection.eq(selection) ? passedMs : null;
+  if (!tr.docChanged) return tr.selectionSet ? null : passedMs;
   const isOwn = !tr.getMeta(fromDocument) || tr.scrolledIntoView; // only the user's undo scrolls
   if (isOwn || !isCaret(selection) || !isCaret(tr.selection)) return null;
   if (tr.selection.$head.parent === selection.$head.parent) return passedMs;
