@@ -165,6 +165,14 @@ const commentsAndCaretsFollowAMovedItem = () => Scene.play(SHOPPING, async (scen
 
 const ERRANDS = [p("Plan"), p("Call the bank"), p("end")];
 
+const aSavedCursorCanFollowAMove = () => Scene.play([p("one"), p("two"), p("three")], async (scene, ada, { doc }) => {
+  const [start, moved, unmoved] = [0, 2, 6].map((index) => JSON.stringify(doc.cursor(index)));
+  dragToEnd(ada.at("one|"));
+  await scene.sync();
+  assert.equal(doc.text.toString().slice(doc.position(doc.followMove(moved))), "ne");
+  for (const cursor of [start, unmoved, "1.1.a", "nonsense"]) assert.equal(doc.followMove(cursor), null);
+});
+
 const lateTextStaysBehindAndBothAreTold = () => Scene.play(ERRANDS, async (scene, ada, ben) => {
   dragToEnd(ada.at("Call|"));
   ben.at("bank|").change((tr) => tr.insertText(" now"));
@@ -457,7 +465,7 @@ await run([
   textAtTheEndOfABlockStaysOutOfNewBlocks, theDeletedEndOfABlockComesBackInThatBlock,
   aProgramTypesIntoAnEmptyCellBesideANewOne, aLineThatAProgramDeletesFromThePlainTextKeepsLateText,
   aDeletedRowOrColumnThatComesBackIsReportedOnce, aDeletedItemThatComesBackIsReported,
-  writingAroundADeletedRowIsNoConflict,
+  writingAroundADeletedRowIsNoConflict, aSavedCursorCanFollowAMove,
   aProgramDeletesTheRowThatWasMoved, aDeletedEmptyCellIsNotMovedIntoAHole,
   aProgramsTextStaysOutOfABlockThatWasAddedSinceItsBase,
 ], { eachMs: 60000 });
