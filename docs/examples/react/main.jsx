@@ -45,17 +45,17 @@ function History({ doc }) {
     await load();
   }
   async function restore() {
-    await doc.history.restore(shown.version);
+    await doc.history.restore(shown.label);
     setShown(null);
   }
-  const show = async ({ label, version }) => setShown({ label, version, text: await doc.history.textAt(version) });
+  const show = async ({ label }) => setShown({ label, text: await doc.history.textAt(label) });
   return <details onToggle={load}>
     <summary>History</summary>
     <form onSubmit={save}>
       <input required maxLength={64} placeholder="Name this version" aria-label="Name" /> <button>Save</button>
     </form>
     <ul>{versions.map((each) =>
-      <li key={each.version + each.label}><button onClick={() => show(each)}>{each.label}</button></li>)}</ul>
+      <li key={each.label}><button onClick={() => show(each)}>{each.label}</button></li>)}</ul>
     {shown && <><pre>{shown.text}</pre><button onClick={restore}>Restore “{shown.label}”</button></>}
   </details>;
 }
