@@ -83,6 +83,20 @@ async function theEditorTakesOverWhereTheUserIsReading() {
   }
 }
 
+async function findKeepsTheFocusWhenTheEditorTakesOver() {
+  for (const [kind, query] of [["rich", "budget"], ["plain", "get"]]) { // CodeMirror's Find starts over
+    await createOld(`find-${kind}`, kind);
+    const page = await previewing("Finn", `find-${kind}`);
+    await page.keyboard.press("Control+f");
+    await page.keyboard.type("bud");
+    page.release();
+    await page.waitForSelector(EDITOR);
+    await page.keyboard.type("get");
+    assert.equal(await page.evaluate(() => document.activeElement.value), query);
+    await leave(page);
+  }
+}
+
 async function aLinkShowsTheWholeTextWhichOutlastsTheConnection() {
   await createOld("linked", "rich");
   const page = await onSlowLink("Ben", "linked");
@@ -134,6 +148,7 @@ async function thePreviewClosesIfTheRightEnds() {
 
 await runWithTeam([
   theEditorTakesOverWhereTheUserIsReading,
+  findKeepsTheFocusWhenTheEditorTakesOver,
   aLinkShowsTheWholeTextWhichOutlastsTheConnection,
   aLongYoungDocumentIsDownloadedOnlyOnce,
   thePreviewClosesIfTheDocumentIsDeleted,
