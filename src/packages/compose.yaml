@@ -29,6 +29,7 @@ services:
       WEFT_PUBLIC_URL: http://localhost:9338
   node-2:
     <<: *node
+    depends_on: [node-1]
     ports: ["127.0.0.1:9348:9338"]
     volumes: ["node-2:/data", "keys:/keys:ro"]
     environment:
@@ -39,6 +40,7 @@ services:
       WEFT_PUBLIC_URL: http://localhost:9348
   node-3:
     <<: *node
+    depends_on: [node-1]
     ports: ["127.0.0.1:9358:9338"]
     volumes: ["node-3:/data", "keys:/keys:ro"]
     environment:
@@ -47,6 +49,24 @@ services:
       WEFT_GOSSIP: tcp://node-3:9339
       WEFT_JOIN: tcp://node-1:9339
       WEFT_PUBLIC_URL: http://localhost:9358
+  welcome: # writes the first document, once
+    build: *build
+    depends_on: [node-1]
+    volumes: ["keys:/keys"]
+    environment: {URL: "http://node-1:9338", no_proxy: node-1}
+    entrypoint:
+      - sh
+      - -ec
+      - |
+        test ! -e /keys/welcomed || exit 0
+        curl -fs -o /dev/null --retry 60 --retry-delay 1 --retry-all-errors $$URL/readyz
+        documents=$$(weft ls $$URL -o ndjson)
+        if test -z "$$documents"; then
+          weft put $$URL welcome /usr/share/weft/welcome.md --format markdown --author weft
+          curl -fsS -o /dev/null -X PATCH -H 'X-Weft-Author: weft' --json '{"title": "Welcome to weft"}' \
+            $$URL/v1/docs/welcome/data
+        fi
+        touch /keys/welcomed
 
 volumes:
   keys:
