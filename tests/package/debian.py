@@ -1,40 +1,14 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """The .deb in a container with a bare Debian (WEFT_DEBIAN) that boots systemd and has no network. Needs root."""
-import atexit
-import glob
-import os
 import re
-import subprocess
-import tempfile
-import time
 
+from machine import Machine
 from support import tap
 
-[PACKAGE] = glob.glob(os.path.join(os.environ["WEFT_PACKAGES"], "weft_*_amd64.deb"))
-SCRATCH = tempfile.TemporaryDirectory(prefix="weft-debian-")
-ROOT = os.path.join(SCRATCH.name, "root")
 URL = "http://127.0.0.1:9338"
-container = None
-
-
-def inside(command, code=0):
-    """What a command in the container prints, to both outputs. It must end with this code."""
-    words = ["nsenter", "-a", "-t", str(container), "env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin",
-             "sh", "-c", command]
-    done = subprocess.run(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
-    assert done.returncode == code, f"{command}: {done.returncode}\n{done.stdout}"
-    return done.stdout
-
-
-def wait(command, seconds=60):
-    """Waits until a command in the container succeeds."""
-    for _ in range(seconds * 5):
-        if subprocess.run(["nsenter", "-a", "-t", str(container), "sh", "-c", command], capture_output=True,
-                          check=False).returncode == 0:
-            return
-        time.sleep(0.2)
-    raise AssertionError(f"not within {seconds} s: {command}\n{inside('journalctl -u weft --no-pager | tail -n 20')}")
+machine = Machine()
+inside, wait = machine.run, machine.wait
 
 
 def started():
@@ -42,32 +16,9 @@ def started():
     wait(f"systemctl is-active weft && weft cluster members {URL}")
 
 
-def halt(runner, machine):
-    """Shuts the container down, and removes what it leaves on this machine."""
-    runner.terminate()
-    runner.wait()
-    subprocess.run(["rmdir", f"/run/systemd/nspawn/propagate/{machine}"], stderr=subprocess.DEVNULL, check=False)
-
-
 def boot():
     """a base Debian system with only the package's dependencies boots"""
-    global container
-    field = subprocess.run(["dpkg-deb", "-f", PACKAGE, "Depends"], capture_output=True, text=True, check=True).stdout
-    depends = ",".join(each.split()[0] for each in field.split(", "))
-    subprocess.run(["mmdebstrap", "--quiet", "--variant=minbase", f"--include=systemd-sysv,{depends}",
-                    os.environ["WEFT_DEBIAN"], ROOT], check=True)
-    subprocess.run(["cp", PACKAGE, f"{ROOT}/root/weft.deb"], check=True)
-    machine = f"weft-{os.getpid()}"
-    runner = subprocess.Popen(["systemd-nspawn", "--quiet", f"--directory={ROOT}", f"--machine={machine}", "--boot",
-                               "--private-network", "--register=no", "--keep-unit", "--console=pipe"],
-                              stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
-    atexit.register(halt, runner, machine)
-    while not container:
-        assert runner.poll() is None, "systemd-nspawn ended"
-        time.sleep(0.1)
-        found = subprocess.run(["pgrep", "-x", "-P", str(runner.pid), "systemd"], capture_output=True, check=False)
-        container = int(found.stdout or 0)
-    wait("systemctl is-system-running | grep -E 'running|degraded'")
+    machine.boot()
 
 
 def installs():
@@ -111,6 +62,19 @@ def backups():
     assert "Read-only file system" in inside(f"weft backup {URL} /tmp/monday", 4)
 
 
+def nightly_backups():
+    """the timer is off at first; it makes up for a missed night, replaces last week's file, and shows a failure"""
+    inside("! systemctl is-active weft-backup.timer && ! systemctl is-enabled weft-backup.timer")
+    inside("touch -d '2 days ago' /var/lib/systemd/timers/stamp-weft-backup.timer")
+    inside("systemctl enable --now weft-backup.timer")
+    wait("weft cat /var/backups/weft/weft-???.gz notes && systemctl is-active weft-backup | grep inactive")
+    inside(f"echo New | weft put {URL} news && systemctl start weft-backup")
+    assert inside("weft cat $(ls -t /var/backups/weft/weft-???.gz | head -n 1) news") == "New\n"
+
+    inside("chmod u-w /var/backups/weft; ! systemctl start weft-backup && systemctl is-failed weft-backup")
+    inside("chmod u+w /var/backups/weft")
+
+
 def links():
     """root creates the first link when others can reach the node"""
     inside("sed -i 's/^#listen/listen/' /etc/weft/weft.conf; systemctl restart weft")
@@ -135,7 +99,10 @@ def removes():
     """data and configuration survive a removal, but not a purge; backups survive both"""
     inside("systemctl enable --now weft; dpkg --remove weft; ! systemctl is-active weft")
     inside("test -e /var/lib/weft/data.mdb && test -e /etc/weft/weft.conf")
+    inside("! systemctl is-active weft-backup.timer")
+    inside("dpkg -i /root/weft.deb && systemctl is-active weft-backup.timer")
     inside("dpkg --purge weft; ! test -e /var/lib/weft && ! test -e /etc/weft && test -e /var/backups/weft/monday")
+    assert inside("find /etc -name 'weft*'") == ""
 
 
-tap.run(boot, installs, keys, never_gives_up, backups, links, upgrades, removes)
+tap.run(boot, installs, keys, never_gives_up, backups, nightly_backups, links, upgrades, removes)
