@@ -3,7 +3,8 @@
 // If a test fails, change weft or the guide. Don't configure the other software to suit them.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { cp, mkdtemp, readFile, rm } from "node:fs/promises";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -17,11 +18,6 @@ import { signToken, startWithSecret } from "../browser/support/product.mjs";
 import { run } from "../browser/support/tap.mjs";
 
 const ARCHIVE = join(dirname(process.env.WEFT_CORE), "../weft-client.tgz");
-const PROJECTS = {
-  react: ["react@19", "react-dom@19", "@tiptap/react@3", "@tiptap/pm@3", "@tiptap/starter-kit@3"],
-  tiptap2: ["@tiptap/core@2", "@tiptap/pm@2", "@tiptap/starter-kit@2"],
-  blocknote: ["@blocknote/core@0.57", "--legacy-peer-deps"], // npm cannot resolve BlockNote's optional peers for Yjs
-};
 const HTML = '<!doctype html><meta charset="utf-8"><main></main><script type="module" src="/app.js"></script>';
 
 // The app's backend serves its page and signs tokens. The next `failures` requests for one get a proxy's error page.
@@ -50,13 +46,12 @@ async function snippet(guide, heading) {
   return code.replace(/https:\/\/docs\.example\.org|http:\/\/127\.0\.0\.1:9338/g, way.origin);
 }
 
-/** Builds and serves an app in one of PROJECTS. It is a development build, since only that has StrictMode. */
+/** Builds and serves an app in a project of stock_apps/. Only a development build has StrictMode. */
 async function deploy(project, contents) {
   const cwd = join(folder, project);
-  if (await mkdir(cwd, { recursive: true })) {
-    await writeFile(join(cwd, "package.json"), '{ "private": true }');
-    const flags = ["--prefer-offline", "--ignore-scripts", "--no-audit", "--no-fund"];
-    await promisify(execFile)("npm", ["install", ...flags, ARCHIVE, ...PROJECTS[project]], { cwd });
+  if (!existsSync(join(cwd, "node_modules/weft-client"))) {
+    await cp(new URL(`stock_apps/${project}`, import.meta.url), cwd, { recursive: true });
+    await promisify(execFile)("npm", ["install", "--ignore-scripts", "--no-audit", "--no-fund", ARCHIVE], { cwd });
   }
   const { outputFiles } = await esbuild.build({ stdin: { contents, loader: "jsx", resolveDir: cwd },
     bundle: true, format: "esm", jsx: "automatic", write: false });
