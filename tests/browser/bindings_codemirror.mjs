@@ -25,19 +25,20 @@ async function typedTextStaysTogetherWhileOthersTypeAtTheCursor(page) {
 }
 
 async function enterActsAtTheEndOfALineWhileSomebodyTypesThere(page) {
-  for (const [caret, pauseMs, wanted] of [[2, 0, "We post\n"], [2, 3000, "We\npost"], [1, 0, "W\ne post"]]) {
+  const scenes = [[2, 0, "We post\n"], [2, 3000, "We\npost"], [1, 0, "W\ne post"], [2, 0, "We\npost", "own app"]];
+  for (const [caret, pauseMs, wanted, writer] of scenes) {
     await page.evaluate(() => make(["codemirror", "plain"]));
-    await page.evaluate(([at, laterMs]) => {
+    await page.evaluate(([at, laterMs, who]) => {
       let nowMs = Date.now();
       Date.now = () => nowMs;
       editors[0].edit(0, 0, "We");
       editors[0].select(at, at);
       editors[0].focus();
       exchange(docs);
-      docs[1].text.replace(2, 0, " post");
+      docs[who === "own app" ? 0 : 1].text.replace(2, 0, " post");
       exchange(docs);
       nowMs += laterMs;
-    }, [caret, pauseMs]);
+    }, [caret, pauseMs, writer]);
     await page.keyboard.press("Enter");
     await page.evaluate(() => void (Date.now = () => new Date().getTime()));
     const text = await page.evaluate(() => editors[0].shown());

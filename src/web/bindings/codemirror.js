@@ -108,6 +108,7 @@ class Binding {
   timer;
   kind = ""; // of the edits in the current undo step
   hadFocus = false;
+  isLastEditRemote = false;
   refused = false; // the view has rejected the held edits, and they are retried in a moment
   comparing = true; // events are ignored: the whole text is about to be compared
   changed = -Infinity; // when the view last changed
@@ -256,6 +257,7 @@ class Binding {
 
   // An empty list of changes means that other people's cursors moved.
   receive({ changes: patches, origin, source }) {
+    this.isLastEditRemote = origin === "remote";
     if (source === this || this.destroyed || this.comparing) return;
     const changes = this.changesOf(patches);
     if (changes === null) {
@@ -426,7 +428,7 @@ export function weft(doc, options = {}) {
   };
   const extensions = [
     plugin,
-    enterBehindTypist(catchUp),
+    enterBehindTypist(catchUp, (view) => view.plugin(plugin)?.isLastEditRemote ?? false),
     Prec.highest(settings.access.of(mayWrite(doc) ? [] : READ_ONLY)),
     // Pasted text has the line ends of its source, and may contain half a surrogate pair.
     EditorView.clipboardInputFilter.of((text) => text.replace(/\r\n?/g, "\n").replace(LONE_SURROGATE, "\ufffd")),

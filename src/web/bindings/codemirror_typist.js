@@ -30,12 +30,13 @@ const passed = StateField.define({
 /**
  * Returns the extension. It runs before all keymaps, and leaves the key itself to them.
  * @param {(view: EditorView) => void} catchUp shows the edits that are held back
+ * @param {(view: EditorView) => boolean} isLastEditRemote
  */
-export const enterBehindTypist = (catchUp) => [
+export const enterBehindTypist = (catchUp, isLastEditRemote) => [
   passed,
   EditorView.domEventObservers({
     keydown({ key, altKey }, view) {
-      if (key !== "Enter" || altKey || view.composing) return;
+      if (key !== "Enter" || altKey || view.composing || !isLastEditRemote(view)) return;
       catchUp(view);
       const { state } = view;
       if (Date.now() - (state.field(passed) ?? -Infinity) <= TYPING_MS)

@@ -9,6 +9,9 @@ import { fromDocument, key } from "./keys.js";
 /** @import { EditorState, Selection, Transaction } from "prosemirror-state" */
 /** @import { EditorView } from "prosemirror-view" */
 
+// How Tiptap and BlockNote mark the text of an open menu, such as "@al". Enter picks from it; a move would close it.
+const MENU_QUERY = "[data-decoration-id]";
+
 /**
  * The text from the caret to the end of its line, with one UTF-16 unit for each position.
  * @param {Selection} selection
@@ -50,6 +53,6 @@ export function trackTypist(passedMs, tr, { selection, doc }) {
 export function moveBehindTypist(view) {
   const { selection, tr } = view.state;
   const passedMs = key.getState(view.state)?.passedMs ?? -Infinity;
-  if (tr.time - passedMs > TYPING_MS) return;
+  if (tr.time - passedMs > TYPING_MS || view.dom.querySelector(MENU_QUERY)) return;
   view.dispatch(tr.setSelection(TextSelection.create(tr.doc, selection.head + restOfLine(selection).length)));
 }
