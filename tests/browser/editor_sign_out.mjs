@@ -144,6 +144,24 @@ async function anotherPersonsLinkAsksFirst() {
   await leave(anna);
 }
 
+async function anotherPersonsLinkAsksEvenIfTheFirstHasEnded() {
+  await put("handover");
+  const page = await editing(visit(linkTo("handover", "*", "write", "--name", "Dora", "--for", "1h")));
+  const openLink = () => openTab(page, linkTo("handover", "handover", "write", "--name", "Berta"));
+  await setOffline(page, true);
+  await append(page, "Unsent");
+  await page.context().clock.setSystemTime(Date.now() + 2 * 3600 * 1000);
+
+  assert.match(await answer(page, "dismiss", openLink), /^Sign out Dora, .* Berta\?.* unsent changes to 1 document/);
+  assert.equal(await lastTab(page).textContent("#signed_in span"), "Your link no longer works");
+
+  await Promise.all([answer(page, "accept", openLink), seesNotice(page, "You signed out in another tab.")]);
+  await writesAs(lastTab(page), "Berta", "Mine");
+  assert.equal(authorOf("handover", "Unsent"), undefined);
+  assert.equal((await page.evaluate(() => indexedDB.databases())).length, 1);
+  await leave(page);
+}
+
 async function aGuestsLinkAndOnesOwnOnlyAddRights() {
   await put("first", "second", "shared");
   const anna = await editing(visit(linkTo("first", "first", "write", "--name", "Anna")));
@@ -188,6 +206,7 @@ await runWithTeam([
   aGuestsTabSaysWhoHasSignedInAndCancelKeepsTheEditsOfBoth,
   aGuestSignsOutAndIsAskedAboutAnUnsentComment,
   anotherPersonsLinkAsksFirst,
+  anotherPersonsLinkAsksEvenIfTheFirstHasEnded,
   aGuestsLinkAndOnesOwnOnlyAddRights,
   theFirstManagerIsAskedBeforeLosingTheOnlyWayIn,
   aLinkIsTriedAgainUntilTheNodeIsReady,
