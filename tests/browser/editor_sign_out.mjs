@@ -171,6 +171,17 @@ async function aGuestsLinkAndOnesOwnOnlyAddRights() {
   await leave(anna);
 }
 
+async function someoneWhoIsInvitedAgainSeesTheList() {
+  await put("welcome");
+  const page = await editing(colleague("Emil", "write", "welcome"));
+  weft("access revoke", "Emil");
+  for (const pattern of ["*", "narrow"]) {
+    const list = await openTab(page, linkTo("", pattern, "write", "--name", "Emil"));
+    await list.waitForSelector("#documents >> text=welcome");
+  }
+  await leave(page);
+}
+
 async function theFirstManagerIsAskedBeforeLosingTheOnlyWayIn() {
   await put("rules");
   const page = await editing(visit(linkTo("rules")));
@@ -208,6 +219,7 @@ await runWithTeam([
   anotherPersonsLinkAsksFirst,
   anotherPersonsLinkAsksEvenIfTheFirstHasEnded,
   aGuestsLinkAndOnesOwnOnlyAddRights,
+  someoneWhoIsInvitedAgainSeesTheList,
   theFirstManagerIsAskedBeforeLosingTheOnlyWayIn,
   aLinkIsTriedAgainUntilTheNodeIsReady,
   signingOutAsksAboutARecoveryCopy,
