@@ -153,7 +153,8 @@ async function anotherPersonsLinkAsksEvenIfTheFirstHasEnded() {
   await page.context().clock.setSystemTime(Date.now() + 2 * 3600 * 1000);
 
   assert.match(await answer(page, "dismiss", openLink), /^Sign out Dora, .* Berta\?.* unsent changes to 1 document/);
-  assert.equal(await lastTab(page).textContent("#signed_in span"), "Your link no longer works");
+  await page.click("#menu");
+  await page.waitForSelector("#signed_in >> text=Your link no longer works");
 
   await Promise.all([answer(page, "accept", openLink), seesNotice(page, "You signed out in another tab.")]);
   await writesAs(lastTab(page), "Berta", "Mine");
