@@ -188,7 +188,7 @@ static enum weft_status check_hunk(void *doc, const struct conflict_hunk *hunk)
 
 static void search(struct weft_doc *doc, struct span ours, struct span theirs)
 {
-    struct conflict_search search = {doc, WEFT_UTF8, {ours, theirs}, check_hunk, doc};
+    struct conflict_search search = {doc, WEFT_UTF8, {ours, theirs}, check_hunk, .context = doc};
     enum weft_status status = rich_conflicts_visit(&search);
     REQUIRE(status == WEFT_OK, "status %d", (int)status);
 }
