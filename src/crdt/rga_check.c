@@ -40,6 +40,7 @@ static const char *check_slot(struct check *check, uint32_t leaf_index, uint32_t
     uint32_t length = leaf_length(leaf, slot);
     if (length == 0)
         return "T1: no slot is empty";
+
     if (length > rga->text.length || iv > rga->text.length - length)
         return "T2: slots hold each element once";
     for (uint32_t i = iv; i < iv + length; i++) {
@@ -47,11 +48,13 @@ static const char *check_slot(struct check *check, uint32_t leaf_index, uint32_t
             return "T2: slots hold each element once";
         check->seen[i / 8] |= (uint8_t)(1u << i % 8);
     }
+
     if (leaf->op[slot] >= rga->log.ops.count)
         return "T3: a slot lies in one insert row";
     const struct op *op = oplog_at(&rga->log, leaf->op[slot]);
     if (op_kind(op) != WEFT_RUN_INSERT || iv < op->iv || iv + length > op->iv + op_length(op))
         return "T3: a slot lies in one insert row";
+
     if (slot > 0 && !leaf_visible(leaf, slot) && !leaf_visible(leaf, slot - 1) &&
         leaf->op[slot - 1] == leaf->op[slot] &&
         leaf->iv[slot - 1] + leaf_length(leaf, slot - 1) == iv)

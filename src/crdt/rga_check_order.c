@@ -243,11 +243,13 @@ const char *rga_check_order(struct rga *rga)
     size_t deleted_size = rga->text.length / 8 + 1;
     size_t atoms_size = (rows + 1) * sizeof(walk.atoms[0]);
     size_t undeleted_size = (size_t)(rga->log.atoms / 8 + 1);
+
     walk.heads = memory_alloc(&rga->allocator, heads_size);
     walk.stack = memory_alloc(&rga->allocator, stack_size);
     walk.deleted = memory_alloc(&rga->allocator, deleted_size);
     walk.atoms = memory_alloc(&rga->allocator, atoms_size);
     walk.undeleted = memory_alloc(&rga->allocator, undeleted_size);
+
     if (!walk.heads || !walk.stack || !walk.deleted || !walk.atoms || !walk.undeleted) {
         walk.broken = "there is no memory to check with";
     } else {
@@ -260,6 +262,7 @@ const char *rga_check_order(struct rga *rga)
         while (walk.depth > 0 && !walk.broken)
             step(&walk);
     }
+
     memory_free(&rga->allocator, walk.heads, walk.heads ? heads_size : 0);
     memory_free(&rga->allocator, walk.stack, walk.stack ? stack_size : 0);
     memory_free(&rga->allocator, walk.deleted, walk.deleted ? deleted_size : 0);

@@ -22,6 +22,7 @@ static bool parse(struct shard_line *line, struct span text)
         words[count++] = span_split(&text, ' ');
     if (count < 5 || !rule_parse_number(&line->number, words[count - 1]))
         return false;
+
     if (span_is(words[0], "shard")) {
         line->kind = SHARD_LINE_NODE;
         line->shard = words[1];
@@ -31,15 +32,18 @@ static bool parse(struct shard_line *line, struct span text)
         return count == 6 && shard_name_valid(line->shard) &&
                line->url.size <= PEER_NAME_BYTES_MAX && line->address.size <= PEER_NAME_BYTES_MAX;
     }
+
     line->kind = span_is(words[2], "at") ? SHARD_LINE_AT : SHARD_LINE_FROM;
     line->shard = words[3];
     if (!slot_set_parse(&line->slots, words[1]) || !shard_name_valid(line->shard))
         return false;
+
     if (count >= 7 && span_is(words[count - 3], "since")) {
         if (!rule_parse_number(&line->since_ms, words[count - 2]))
             return false;
         count -= 2;
     }
+
     if (count == 5)
         return line->kind == SHARD_LINE_AT || span_is(words[2], "from");
     line->to = words[5];

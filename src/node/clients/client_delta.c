@@ -149,6 +149,7 @@ static struct refusal survey_run(struct news *news, struct node *node,
     static const struct refusal forbidden = {.code = WIRE_FORBIDDEN,
                                              .reason = METRICS_REJECT_FORBIDDEN};
     struct notes_extent extent;
+
     if (item->right < RIGHT_WRITE && !may_comment(item, run))
         return forbidden;
     if (!(format_level_kinds(node->cluster.level) >> run->kind & 1))
@@ -159,11 +160,13 @@ static struct refusal survey_run(struct news *news, struct node *node,
         return client_delta_refusal(WEFT_LIMIT, &(struct weft_apply_result){0});
     if (run->kind >= WEFT_RUN_LABEL && run->kind <= WEFT_RUN_RECEIPT && run->length != 1)
         return invalid("a label, a name or a receipt must be one operation");
+
     news->passed_on |= item->sender.recorded && run->kind == WEFT_RUN_RECEIPT;
     if (!news->passed_on && run->agent != news->checked)
         news->passed_on = sender_is_other(&item->sender, item->room->doc, run->agent);
     news->checked = run->agent;
     news->comments.agents += run->seq == 0 && item->right < RIGHT_WRITE;
+
     if (!(WEFT_RICH_KINDS >> run->kind & 1))
         return (struct refusal){0};
     enum weft_status status = notes_measure(&extent, run, &node->allocator);
@@ -173,6 +176,7 @@ static struct refusal survey_run(struct news *news, struct node *node,
         news->expansion_bytes += extent.expansion_bytes;
     if (status || run->kind != WEFT_RUN_COMMENTS)
         return client_delta_refusal(status, &(struct weft_apply_result){0});
+
     news->creates_comments |= extent.creates;
     news->comments.notes += run->length + extent.mentions;
     news->comments.value_bytes += extent.value_bytes;

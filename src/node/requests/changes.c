@@ -156,6 +156,8 @@ static enum weft_status resume(struct node *node, struct follower *follower, str
         follower->number = journal_synced(node);
         return WEFT_OK;
     }
+
+    // An id is POSITION[~SLOTS][.AFTER].
     struct span start = span_split(&since, '.');
     enum weft_status status = decode_hex(&follower->after, since);
     if (status)
@@ -170,6 +172,7 @@ static enum weft_status resume(struct node *node, struct follower *follower, str
         return status;
     if (peer_decode(&position, span_of_buffer(&node->message)) || position.type != PEER_CHANGED)
         return WEFT_MALFORMED;
+
     if (compare_knows(node, position.checkpoint_incarnation, position.checkpoint)) {
         follower->number = position.checkpoint;
     } else if (is_ahead(node, position.feeds)) {
@@ -178,6 +181,7 @@ static enum weft_status resume(struct node *node, struct follower *follower, str
     } else if (!find_number(&follower->number, node, position.feeds)) {
         return start_listing(node, follower, true);
     }
+
     if (follower->after.size == 0 && follower->number == 0)
         return start_listing(node, follower, false); // which is faster than the whole journal
     follower->start.size = 0;
@@ -188,6 +192,7 @@ static enum weft_status resume(struct node *node, struct follower *follower, str
         follower->phase = slot_set_includes(covered, served) ? PHASE_CURRENT : PHASE_LISTING;
         return WEFT_OK;
     }
+
     if (!slot_set_includes(covered, served) || !slot_set_includes(served, covered))
         return start_listing(node, follower, false); // the rest of the list would have other slots
     follower->phase = PHASE_LISTING;

@@ -169,11 +169,13 @@ void watch_flush(struct node *node, struct room *room)
     if (list_is_empty(&room->watchers) || !room_clean(room) || room_load(node, room) ||
         !has_news(room))
         return;
+
     weft_buffer_init(&change, &node->allocator);
     weft_buffer_init(&texts[0], &node->allocator);
     weft_buffer_init(&texts[1], &node->allocator);
     bool lost = room->patches_lost || !put_change(node, &change, room);
     bool hides = node->guard && has_hidden_text(room->doc);
+
     for (struct list_node *link = room->watchers.first; link; link = link->next) {
         struct request *request = LIST_ITEM(link, struct request, stream);
         bool filtered = hides && request_only_views(node, &request->params);
@@ -187,6 +189,7 @@ void watch_flush(struct node *node, struct room *room)
         else if (text->size > 0 || put_text(node, text, room, true, filtered))
             send(node, request, text);
     }
+
     room->patches.size = 0;
     room->patches_lost = false;
     remember_sent(room);

@@ -166,6 +166,7 @@ static enum fate fate_of(struct prune *prune, struct document *document, uint64_
     struct span name = document_name(document);
     if (document->room && document->room->health == ROOM_DAMAGED)
         return ENTRY_RETAINED;
+
     if (document->through == UINT64_MAX && !document->room) {
         struct doc_store_head head;
         if (doc_store_head(&head, &node->storage.doc_store, name) == WEFT_OK)
@@ -174,12 +175,14 @@ static enum fate fate_of(struct prune *prune, struct document *document, uint64_
     // The journal kept entries of a damaged document. Load it to see whether it is still damaged.
     if (!document->retained && document->through != UINT64_MAX && document->through >= number)
         return ENTRY_REMOVED;
+
     struct room *room;
     if (prune->checkpoints >= prune->checkpoints_max ||
         (prune->checkpoints >= JOURNAL_PRUNE_CHECKPOINTS && !checkpoint_has_time(node)))
         return ENTRY_WAITS;
     if (may_use_worker(node) && task_must_load(node, name))
         return ENTRY_WAITS;
+
     prune->checkpoints++;
     enum weft_status status = room_open(node, name, &room);
     if (status)
@@ -237,6 +240,7 @@ void checkpoint_prune_journal(struct node *node, uint32_t checkpoints_max)
     bool is_due = crowded || erases || node->storage.journal_low < node->storage.journal_prune;
     if ((!journal_exceeds(node, JOURNAL_PRUNE_SHARE) && !is_due) || !journal_writable(node, NULL))
         return;
+
     struct prune prune = {.node = node,
                           .checkpoints_max = checkpoints_max,
                           .end = node->storage.journal_low,
@@ -245,6 +249,7 @@ void checkpoint_prune_journal(struct node *node, uint32_t checkpoints_max)
         doc_store_journal(&node->storage.doc_store, node->storage.journal_low, prune_visit, &prune);
     if (status == WEFT_OK)
         status = prune.status;
+
     if (prune.end > node->storage.journal_low && status == WEFT_OK)
         status = journal_put_meta(node, RECORD_META_JOURNAL, prune.end);
     if (erases && prune.end >= node->storage.journal_erase && status == WEFT_OK)
@@ -254,6 +259,7 @@ void checkpoint_prune_journal(struct node *node, uint32_t checkpoints_max)
             journal_fail(node);
         return;
     }
+
     if (prune.retained > 0)
         node_log(node, NODE_LOG_WARNING, "journal_kept", "entries=%u", prune.retained);
     journal_pruned(node, prune.end, prune.bytes, prune.entries);

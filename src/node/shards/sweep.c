@@ -158,9 +158,11 @@ bool sweep_run(struct node *node, void (*removed)(struct node *node, struct span
     if (!node->opened || node->draining || node->rooms.has_locked_slots ||
         node->now_ms < handover->retry_ms || (!node->access.map->is_moving && sweep->has_counted))
         return false;
+
     struct slot_set confirmed = sweep->has_counted ? find_confirmed(node) : (struct slot_set){0};
     struct slot_set empty = slot_set_difference(confirmed, sweep->occupied);
     confirmed = slot_set_intersection(confirmed, sweep->occupied);
+
     if (!sweep->is_running && node->now_ms >= sweep->next_ms &&
         (!sweep->has_counted || !slot_set_is_empty(confirmed))) {
         sweep->is_running = true;
@@ -171,6 +173,7 @@ bool sweep_run(struct node *node, void (*removed)(struct node *node, struct span
             journal_prune_all(node);
     }
     sweep->removing = slot_set_intersection(sweep->removing, confirmed);
+
     journal_reserve_begin(node);
     if (!slot_set_is_empty(empty))
         held_remove(node, empty);

@@ -182,6 +182,7 @@ static void replay_entry(struct replay *replay, uint64_t number, const struct re
     struct weft_apply_result result = {0};
     if (number <= replay->head->through)
         return;
+
     int order = weft_epoch_compare(&entry->epoch, &replay->head->epoch);
     if (order >= 0 && record_entry_is_newer(entry))
         replay->status = WEFT_UNSUPPORTED;
@@ -193,6 +194,7 @@ static void replay_entry(struct replay *replay, uint64_t number, const struct re
     }
     if (order != 0 || entry->kind != RECORD_DELTA)
         return;
+
     uint32_t runs_cut;
     enum weft_status status = weft_doc_apply_within(&result, &runs_cut, replay->doc, &replay->cuts,
                                                     entry->delta.data, entry->delta.size);
@@ -200,6 +202,7 @@ static void replay_entry(struct replay *replay, uint64_t number, const struct re
         replay->status = status;
         return;
     }
+
     replay->missing |=
         result.runs_missing > 0 &&
         !doc_store_is_left_out(replay->doc_store, replay->name, &entry->epoch, entry->delta);

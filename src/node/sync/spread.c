@@ -104,23 +104,27 @@ void spread_reply(struct node *node, struct member *member, const struct peer_me
         weft_buffer_finish(&member->spread.version);
         weft_buffer_init(&member->spread.version, &node->allocator);
     }
+
     if (message->response != PEER_STATUS_OK ||
         !spread_take(node, &message->epoch, message->entries, member && !member->contact)) {
         spread_failed(node, member);
         return;
     }
+
     // A member that is catching up may lack the list too.
     // The whole shard may have been away, so with other shards only their word counts.
     node->cluster.access_ready |=
         !message->more && (node->cluster.contact_count == 0 || (member && member->contact)) &&
         (was_complete(node) || (member && !(member->flags & PEER_CATCHING_UP)));
     node->pending_flags |= NODE_REPLICATED; // somebody may be waiting for this
+
     if (!member)
         return;
     if (weft_buffer_append(&member->spread.version, message->version.data, message->version.size))
         member->spread.retry_ms = node->now_ms + PULL_RETRY_MS;
     if (member->contact)
         member->contact->failures = 0;
+
     compare_clocks(node, member, message->wall_ms);
     member->spread.inflight = false;
     member->spread.synced =

@@ -224,10 +224,12 @@ void handle_get_file(struct node *node, struct request_id id, const struct reque
         request_refuse(node, id, WIRE_NO_DOCUMENT, "this document is in the trash");
         return;
     }
+
     weft_buffer_init(&bytes, &node->allocator);
     enum weft_status status = check_owner(node, params, record_key_span(&name));
     if (status == WEFT_OK)
         status = read_file(&bytes, node, record_key_span(&name));
+
     // The edit that adds an image often arrives before the image does.
     struct weft_epoch epoch;
     bool is_deleted = status == WEFT_NOT_FOUND &&
@@ -236,6 +238,7 @@ void handle_get_file(struct node *node, struct request_id id, const struct reque
     if (status == WEFT_NOT_FOUND && members_any(node) && !is_deleted &&
         (node->metrics.lag_entries > 0 || is_mentioned(node, params)))
         status = WEFT_BEHIND;
+
     if (status == WEFT_OK)
         respond_file(node, id, params, &bytes);
     else if (status == WEFT_NOT_FOUND)
@@ -266,6 +269,7 @@ static bool list_visit(void *context, struct span name, const struct doc_store_h
     struct json *json = listing->json;
     struct span document;
     struct span hash;
+
     if (record_file_split(&document, &hash, name) && shard_map_serves(listing->node, document)) {
         const struct document *known = documents_find(listing->node, name);
         const struct room *room = known && known->room && known->room->doc ? known->room : NULL;
@@ -281,6 +285,7 @@ static bool list_visit(void *context, struct span name, const struct doc_store_h
             listing->rows_left--;
         }
     }
+
     if (listing->rows_left > 0 && --listing->records_left > 0)
         return true;
     memcpy(listing->next.bytes, name.data, name.size);

@@ -102,6 +102,7 @@ bool request_read_stored_text(struct node *node, struct request_id id,
         head.structure_size == 0 || document_last(document) > head.through ||
         ((head.trashed || head.rich) && request_only_views(node, params)))
         return false;
+
     struct request_head headers = request_head_of(&head.epoch, &head.digest);
     if (has_token(node, params)) {
         if (!base_write_stored_token(&node->version, node, params->document, &head))
@@ -110,11 +111,13 @@ bool request_read_stored_text(struct node *node, struct request_id id,
     }
     if (respond_without_text(node, id, params, head.text_size, &headers, "durable"))
         return true;
+
     if (head.text_size > DOWNLOAD_STORED_BYTES_MAX ||
         doc_store_text(&text, &node->storage.doc_store, &head, params->document))
         return false;
     if (params->limit > 0 && span_begins(text, span_of_text("\n")))
         return false; // it may be rich, and then its beginning needs the formatting
+
     uint64_t size;
     if (params->limit > 0 && utf8_take(&size, text, params->limit))
         text.size = (size_t)size;
@@ -160,6 +163,7 @@ void handle_get_text(struct node *node, struct request_id id, const struct reque
         request_refuse_deleted(node, id, &room->head.epoch, "this document is in the trash");
         return;
     }
+
     if (weft_doc_digest(&digest, room->doc)) {
         request_refuse(node, id, WIRE_INTERNAL, NULL);
         return;
@@ -170,10 +174,12 @@ void handle_get_text(struct node *node, struct request_id id, const struct reque
         base_write_token(&node->version, room, (struct span){0});
         head.version = span_of_buffer(&node->version);
     }
+
     if (params->format != DOC_FORMAT_TEXT) {
         respond_format(node, id, params, room, head, durability);
         return;
     }
+
     if (params->limit > 0 && request_respond_beginning(node, id, params, room, &head))
         return;
     uint64_t length = weft_doc_length(room->doc, WEFT_SCALARS);
@@ -184,6 +190,7 @@ void handle_get_text(struct node *node, struct request_id id, const struct reque
                              durability);
         return;
     }
+
     uint64_t text_size = weft_doc_length(room->doc, WEFT_UTF8);
     if (respond_without_text(node, id, params, text_size, &head, durability))
         return;
@@ -191,6 +198,7 @@ void handle_get_text(struct node *node, struct request_id id, const struct reque
         download_begin(node, id, params, room, &head);
         return;
     }
+
     weft_buffer_init(&body, &node->allocator);
     if (weft_doc_text(&body, room->doc))
         request_refuse(node, id, WIRE_INTERNAL, NULL);

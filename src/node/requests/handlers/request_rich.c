@@ -565,9 +565,11 @@ enum weft_status handle_add_comment(struct node *node, const struct request_para
         is_text(thread) ? (struct span){thread.data + 1, thread.size - 2} : span_of_text("");
     uint64_t from;
     uint64_t to;
+
     enum weft_status status = begin_commenting(&commenting, node, params, room, agent);
     if (status)
         return status;
+
     if (read_comment_id(&commenting.id, id) && (adds || resolves)) {
         status = find_comment(&commenting, id);
         if (status == WEFT_NOT_FOUND || (status == WEFT_OK && !commenting.is_thread))
@@ -577,6 +579,7 @@ enum weft_status handle_add_comment(struct node *node, const struct request_para
         return adds ? add_comment(&commenting, body, 0, 0)
                     : set_value(&commenting, NOTES_RESOLVED, resolved);
     }
+
     if (adds && read_number(&from, member_of(request, "\"from\"")) &&
         read_number(&to, member_of(request, "\"to\"")))
         return add_comment(&commenting, body, from, to);
