@@ -35,6 +35,13 @@ def one_node():
     assert kinds(text) == {"Service", "StatefulSet", "PodDisruptionBudget"}
 
 
+def joining():
+    """two pods that have lost their disks wait for the third, and adding more pods restarts none"""
+    addresses = " ".join(f"tcp://wiki-{number}.wiki-nodes:9339" for number in range(3))
+    for replicas in (3, 5):
+        assert f'WEFT_JOIN, value: "{addresses}"}}' in render(f"replicas={replicas}").stdout
+
+
 def restoring():
     """while a backup is restored onto the first node's disk, neither a node nor the backup job runs"""
     text = render("restore=weft-Mon.gz").stdout
@@ -55,4 +62,4 @@ def below_a_path():
     assert "has a path" in render("publicUrl=https://example.org/weft/").stderr
 
 
-tap.run(plain_file, one_node, restoring, upgrades, below_a_path)
+tap.run(plain_file, one_node, joining, restoring, upgrades, below_a_path)
