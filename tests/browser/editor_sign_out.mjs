@@ -163,6 +163,25 @@ async function anotherPersonsLinkAsksEvenIfTheFirstHasEnded() {
   await leave(page);
 }
 
+async function aGuestsLinkAsksIfThePersonsLinkHasExpired() {
+  await put("private", "leaflet");
+  const page = await editing(visit(linkTo("leaflet", "leaflet", "write", "--name", "Dora", "--for", "1h")));
+  const openLink = () => openTab(page, linkTo("leaflet", "leaflet", "write"));
+  await page.goto(linkTo("private", "private", "write"));
+  await setOffline(await editing(page), true);
+  await append(page, "Unsent");
+  await page.context().clock.setSystemTime(Date.now() + 2 * 3600 * 1000);
+
+  for (const choice of ["dismiss", "accept"])
+    assert.match(await answer(page, choice, openLink), /^Sign out Dora, .* a guest\?.* unsent changes to 1 document/);
+  await seesNotice(page, "You signed out in another tab.");
+  await editing(lastTab(page));
+  assert.equal(await statusWithCookie(page, "leaflet"), 200);
+  await page.goto(addressOf("private"));
+  await page.waitForSelector("text=You need a link to open this document");
+  await leave(page);
+}
+
 async function aGuestsLinkAndOnesOwnOnlyAddRights() {
   await put("first", "second", "shared");
   const anna = await editing(visit(linkTo("first", "first", "write", "--name", "Anna")));
@@ -180,6 +199,17 @@ async function someoneWhoIsInvitedAgainSeesTheList() {
     const list = await openTab(page, linkTo("", pattern, "write", "--name", "Emil"));
     await list.waitForSelector("#documents >> text=welcome");
   }
+  await leave(page);
+}
+
+async function someoneWhoIsInvitedAgainWithFewerRightsSeesTheList() {
+  await put("handbook");
+  const page = await editing(colleague("Fay", "write", "handbook"));
+  await page.goto("about:blank");
+  weft("access revoke", "Fay");
+  await put("news");
+  await page.goto(linkTo("", "*", "read", "--name", "Fay"));
+  await page.waitForSelector("#documents >> text=news");
   await leave(page);
 }
 
@@ -219,8 +249,10 @@ await runWithTeam([
   aGuestSignsOutAndIsAskedAboutAnUnsentComment,
   anotherPersonsLinkAsksFirst,
   anotherPersonsLinkAsksEvenIfTheFirstHasEnded,
+  aGuestsLinkAsksIfThePersonsLinkHasExpired,
   aGuestsLinkAndOnesOwnOnlyAddRights,
   someoneWhoIsInvitedAgainSeesTheList,
+  someoneWhoIsInvitedAgainWithFewerRightsSeesTheList,
   theFirstManagerIsAskedBeforeLosingTheOnlyWayIn,
   aLinkIsTriedAgainUntilTheNodeIsReady,
   signingOutAsksAboutARecoveryCopy,
