@@ -30,7 +30,7 @@ export const me = { name: "", color: "", device: remembered("device", newWord())
 
 /** @param {{ name?: string, color?: string }} identity */
 function setIdentity({ name, color }) {
-  const author = name || newGuest();
+  const author = name || myName() || newGuest(); // other tabs adopt it
   Object.assign(me, { name: isGuest(author) ? "Guest" : author, author, color: color ?? colorOf(author) });
   remember("me", { name: author, color: me.color });
 }
