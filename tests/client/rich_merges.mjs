@@ -326,6 +326,42 @@ async function aDeletedRowOrColumnThatComesBackIsReportedOnce() {
   for (const edit of edits.slice(0, 2)) await play(deleteColumn, edit, "|300|");
 }
 
+async function aRowOrColumnThatCameBackStaysWhenItIsEmptied() {
+  const backspace = (tr) => tr.delete(tr.selection.from - 1, tr.selection.from);
+  const clearCell = (tr) => tr.replaceWith(tr.selection.$from.before(), tr.selection.$from.after(), p());
+  const play = (remove, tableWith, without, erase) =>
+    Scene.play([table("bus|80", "hall|70")], async (scene, ada, ben) => {
+      remove(ada.at("80|").view.state, ada.view.dispatch);
+      ben.at("|80|").type("9");
+      await scene.shows(tableWith("9"));
+
+      ben.at("9|").change(erase);
+      await scene.shows(tableWith(""));
+      undo(ben);
+      await scene.shows(tableWith("9"));
+
+      ada.at("9|").change(backspace).type("96");
+      await scene.shows(tableWith("96"));
+      remove(ada.view.state, ada.view.dispatch);
+      await scene.shows(without);
+    });
+  for (const erase of [backspace, clearCell]) {
+    await play(deleteRow, (text) => table(`|${text}`, "hall|70"), table("hall|70"), erase);
+    await play(deleteColumn, (text) => table(`bus|${text}`, "hall|"), table("bus", "hall"), erase);
+  }
+}
+
+const undoingAllEditsInARowThatCameBackRemovesIt = () => Scene.play([table("a", "b")], async (scene, ada, ben) => {
+  deleteRow(ada.at("a|").view.state, ada.view.dispatch);
+  ben.at("a|").type("9");
+  await scene.sync();
+  ben.at("|9|").change((tr) => tr.deleteSelection());
+  await scene.shows(table("", "b"));
+  undo(ben);
+  undo(ben);
+  await scene.shows(table("b"));
+});
+
 const aDeletedItemThatComesBackIsReported = () => Scene.play([list(item("a"), item("b"))], async (scene, ada, ben) => {
   ada.change((tr) => tr.delete(1, 6));
   ben.at("|a|").type("tea");
@@ -465,6 +501,7 @@ await run([
   textAtTheEndOfABlockStaysOutOfNewBlocks, theDeletedEndOfABlockComesBackInThatBlock,
   aProgramTypesIntoAnEmptyCellBesideANewOne, aLineThatAProgramDeletesFromThePlainTextKeepsLateText,
   aDeletedRowOrColumnThatComesBackIsReportedOnce, aDeletedItemThatComesBackIsReported,
+  aRowOrColumnThatCameBackStaysWhenItIsEmptied, undoingAllEditsInARowThatCameBackRemovesIt,
   writingAroundADeletedRowIsNoConflict, aSavedCursorCanFollowAMove,
   aProgramDeletesTheRowThatWasMoved, aDeletedEmptyCellIsNotMovedIntoAHole,
   aProgramsTextStaysOutOfABlockThatWasAddedSinceItsBase,
