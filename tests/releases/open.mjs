@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
 // The compatibility promise (docs/reference/specification.md): this build opens what each release wrote. make.mjs
-// describes the files. Two folders are special:
+// describes the files. Three folders are special:
 //
 //     before-1.0     a directory and a backup of weft 0.10, which are refused
 //     1.0-upgraded   that directory after 1.0.0-rc.2 has served it, and Berta has edited her old comment there
+//     1.0-rc.1       recorded shortly before that release, at commit 7cdf3344
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
