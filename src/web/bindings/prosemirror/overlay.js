@@ -16,7 +16,8 @@ const OVERLAP_MAX = 64; // comments that are drawn on one character; drawing tak
 
 const STYLES = {
   ...styles,
-  ".weft-place": { position: "relative", userSelect: "none" },
+  // WebKit knows only the prefixed name. Without it, keys beside a caret on an empty line of code go to the line above.
+  ".weft-place": { position: "relative", userSelect: "none", WebkitUserSelect: "none" },
   ".weft-place > .weft-caret": { top: "0", bottom: "0", left: "0" },
   ".weft-selected": { backgroundColor: "color-mix(in srgb, var(--weft-color) 22%, transparent)" },
   ":where(.weft-comment)": { backgroundColor: "rgba(255, 200, 0, .3)" },
