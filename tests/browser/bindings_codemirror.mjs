@@ -28,12 +28,12 @@ async function enterActsAtTheEndOfALineWhileSomebodyTypesThere(page) {
   const scenes = [[2, 0, "We post\n"], [2, 3000, "We\npost"], [1, 0, "W\ne post"], [2, 0, "We\npost", "own app"]];
   for (const [caret, pauseMs, wanted, writer] of scenes) {
     await page.evaluate(() => make(["codemirror", "plain"]));
+    await page.evaluate(() => editors[0].focus());
+    await page.keyboard.type("We");
     await page.evaluate(([at, laterMs, who]) => {
       let nowMs = Date.now();
       Date.now = () => nowMs;
-      editors[0].edit(0, 0, "We");
       editors[0].select(at, at);
-      editors[0].focus();
       exchange(docs);
       docs[who === "own app" ? 0 : 1].text.replace(2, 0, " post");
       exchange(docs);
