@@ -6,5 +6,6 @@ cd "$(dirname "$0")/../.." || exit
 # An unpacked tarball may lie inside another repository.
 [ -e .git ] && commit=$(git rev-parse --short=7 HEAD 2>/dev/null) || { echo "$1"; exit; }
 changed=$(git status --porcelain --untracked-files=no | head -c 1)
-if [ -z "$changed" ] && [ "$(git log -1 --format=%s)" = "release: $1" ]; then echo "$1"; exit; fi
+subject=$(git log -1 --no-show-signature --format=%s)
+if [ -z "$changed" ] && [ "$subject" = "release: $1" ]; then echo "$1"; exit; fi
 echo "$1~dev.$(git rev-list --count HEAD)+g$commit${changed:+.changed}"

@@ -101,6 +101,14 @@ def release_knows_its_name():
             output(*git, "commit", "--no-gpg-sign", "--allow-empty", "-m", subject)
             assert (output(script, "1.2.3") == "1.2.3\n") == is_release, subject
 
+        # With this setting, git log prints what it thinks of a signature before the subject.
+        output(*git, "config", "log.showSignature", "true")
+        header = output(*git, "cat-file", "commit", "HEAD").partition("\n\n")[0]
+        signature = "-----BEGIN SSH SIGNATURE-----\n AAAA\n -----END SSH SIGNATURE-----"
+        Path(top, "signed").write_text(f"{header}\ngpgsig {signature}\n\nrelease: 1.2.3\n")
+        output(*git, "reset", output(*git, "hash-object", "-t", "commit", "-w", "signed").strip())
+        assert output(script, "1.2.3") == "1.2.3\n"
+
 
 def old_pids():
     """./dev down ends neither another program with a node's old pid, nor the node of another checkout"""
