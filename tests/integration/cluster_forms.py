@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """Nodes find each other from one address, and an edit through any of them reaches all."""
+import concurrent.futures
 import json
 import os
 import re
@@ -111,6 +112,29 @@ def verify_names_the_difference():
         result = weft("verify", "--all", "--nodes", urls, check=False)
         if result.returncode != 1:
             raise Failed(f"--all: exit {result.returncode}: {result.stdout} {result.stderr}")
+
+
+def verify_waits_for_a_deletion():
+    """weft verify --all accepts a document that is deleted while it waits, and checks those that follow"""
+    def requests():
+        return int(re.search(rb"^weft_http_requests_total (\d+)", slow.get("/metrics", port=9340).body, re.M)[1])
+
+    with Cluster(1) as one, Cluster(1) as other:
+        fast, slow = one.start()[0], other.start()[0]
+        urls = f"{fast.url},{slow.url}"
+        for node, name in ((slow, "gone"), (slow, "kept"), (fast, "kept")):
+            node.request("PUT", node.document(name), body=b"same\n", headers={"If-None-Match": "*"})
+        before = requests()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            verdict = pool.submit(weft, "verify", "--all", "--wait", "50s", "--nodes", urls)
+            wait_until(lambda: requests() > before + 8, 20, "verify has its lists, and retries")
+            weft("rm", slow.url, "gone")
+            weft("recovery", "rm", slow.url, "gone")
+            if b"are equal on 2 nodes" not in verdict.result().stderr:
+                raise Failed(verdict.result().stderr)
+        result = weft("verify", "gone", "--nodes", urls, check=False)
+        if result.returncode != 1 or b"none of these nodes" not in result.stderr:
+            raise Failed(f"by name: exit {result.returncode}: {result.stderr}")
 
 
 def membership():
@@ -345,7 +369,8 @@ def bench_clients_follow_documents_to_their_shard():
 
 run(a_new_node_copies_everything,
     edits_reach_all, a_fourth_node_joins_empty, a_node_says_how_to_add_one,
-    people_on_other_machines_are_told_where_to_go, verify_names_the_difference, membership, pages_of_members,
-    a_power_cut, a_data_directory_gives_access_to_its_node, bench_serve_reaches_every_client,
+    people_on_other_machines_are_told_where_to_go, verify_names_the_difference, verify_waits_for_a_deletion,
+    membership, pages_of_members, a_power_cut,
+    a_data_directory_gives_access_to_its_node, bench_serve_reaches_every_client,
     bench_serve_measures_a_store_and_a_slow_link, bench_clients_use_a_prefix,
     bench_clients_follow_documents_to_their_shard)

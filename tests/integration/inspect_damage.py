@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import random
+import shutil
 
 from support import archive
 from support.client import Editor
@@ -232,6 +233,10 @@ def verify_names_damage():
         code, table, said = outcome("verify", "a", "--nodes", f"{copy},{cluster[0].url}", "--wait", "300ms")
         expect((code, b"damaged or missing at" in table), (DAMAGED, True), table)
         expect(len(set(said.splitlines())), len(said.splitlines()), said)
+        twin = shutil.copytree(copy, f"{copy}.2")
+        for wanted in ("a", "--all"):  # the same damage on both sides is no agreement
+            code, table, said = outcome("verify", wanted, "--nodes", f"{copy},{twin}")
+            expect((code, b"damaged or missing at all" in table, "equal" in said), (DAMAGED, True, False), said)
 
 
 def verify_names_damaged_files():

@@ -196,7 +196,9 @@ static int compare_texts(struct verification *verification, const char *name, co
 
 // --------------------------------------------------------------------------------------- documents
 
-static int verify_document(struct verification *verification, const char *name, bool print_equal)
+/// @param is_named Whether the user named it. Otherwise it comes from a list, and all nodes may
+/// have deleted it since. That is no difference.
+static int verify_document(struct verification *verification, const char *name, bool is_named)
 {
     char digests[NODES_MAX][HEX_DIGEST_BYTES];
     char difference[900] = "";
@@ -205,13 +207,18 @@ static int verify_document(struct verification *verification, const char *name, 
     if (code != EXIT_FINE)
         return code;
     if (odd == 0 && digests[0][0] == '\0') {
-        return print_error(EXIT_DIFFERENT, "none of these nodes has a document \"%s\"", name);
-    } else if (odd != 0) {
+        if (has_met_damage())
+            report(verification, name, "damaged or missing at all nodes");
+        else if (is_named)
+            code = print_error(EXIT_DIFFERENT, "none of these nodes has a document \"%s\"", name);
+        return code;
+    }
+    if (odd != 0) {
         for (; odd < verification->count && code == EXIT_FINE && !difference[0]; odd++)
             if (strcmp(digests[odd], digests[0]) != 0)
                 code = find_difference(verification, name, odd, digests[0][0] != '\0',
                                        digests[odd][0] != '\0', difference, sizeof(difference));
-    } else {
+    } else if (is_named) {
         code = compare_texts(verification, name, digests[0], &odd);
         if (code == EXIT_FINE && odd != 0)
             snprintf(
@@ -221,7 +228,7 @@ static int verify_document(struct verification *verification, const char *name, 
     }
     bool equal = difference[0] == '\0';
     verification->different = verification->different || !equal;
-    if (code == EXIT_FINE && (!equal || print_equal))
+    if (code == EXIT_FINE && (!equal || is_named))
         output_row(&verification->output,
                    json_pack("{s:s, s:b, s:s, s:s}", "document", name, "equal", (int)equal,
                              "digest", digests[0], "difference", difference));
