@@ -130,7 +130,7 @@ def verify_waits_for_a_deletion():
             wait_until(lambda: requests() > before + 8, 20, "verify has its lists, and retries")
             weft("rm", slow.url, "gone")
             weft("recovery", "rm", slow.url, "gone")
-            if b"are equal on 2 nodes" not in verdict.result().stderr:
+            if b"1 document is equal on 2 nodes" not in verdict.result().stderr:
                 raise Failed(verdict.result().stderr)
         result = weft("verify", "gone", "--nodes", urls, check=False)
         if result.returncode != 1 or b"none of these nodes" not in result.stderr:

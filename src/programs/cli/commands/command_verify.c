@@ -30,6 +30,7 @@ struct verification {
     struct shards shards;
     uint64_t wait_ms;
     uint64_t copies_until_ms; // how long to wait for all recovery copies, or all files
+    size_t deleted_count;     // documents that were listed, but that no node has any more
     struct output output;
     bool different;
     bool ignores_receipts;
@@ -211,6 +212,8 @@ static int verify_document(struct verification *verification, const char *name, 
             report(verification, name, "damaged or missing at all nodes");
         else if (is_named)
             code = print_error(EXIT_DIFFERENT, "none of these nodes has a document \"%s\"", name);
+        else
+            verification->deleted_count++;
         return code;
     }
     if (odd != 0) {
@@ -458,7 +461,9 @@ static int verify_all(struct verification *verification)
     struct remote *first = NULL; // of those that are reached by URL
     for (size_t i = verification->count; i-- > 0;)
         first = verification->nodes[i].kind == &source_url ? &verification->nodes[i].remote : first;
+    verification->deleted_count = 0;
     int code = verify_listed(verification, list_documents, verify_name, &documents);
+    documents -= verification->deleted_count;
     if (code == EXIT_FINE && first)
         code = remote_call(first, &(struct remote_request){.path = {"/v1/recovery?limit=1"}});
     if (code == EXIT_FINE && first && (first->status == 401 || first->status == 403)) {
