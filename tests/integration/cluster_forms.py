@@ -115,7 +115,7 @@ def verify_names_the_difference():
 
 
 def verify_waits_for_a_deletion():
-    """weft verify --all accepts a document that is deleted while it waits, and checks those that follow"""
+    """weft verify --all accepts a document that is deleted while it waits, and does not count it"""
     def requests():
         return int(re.search(rb"^weft_http_requests_total (\d+)", slow.get("/metrics", port=9340).body, re.M)[1])
 
