@@ -236,7 +236,7 @@ def verify_names_damage():
         twin = shutil.copytree(copy, f"{copy}.2")
         for wanted in ("a", "--all"):  # the same damage on both sides is no agreement
             code, table, said = outcome("verify", wanted, "--nodes", f"{copy},{twin}")
-            expect((code, b"damaged or missing at all" in table, "equal" in said), (DAMAGED, True, False), said)
+            expect((code, b"missing everywhere" in table, "equal" in said), (DAMAGED, True, False), said)
 
 
 def verify_names_damaged_files():

@@ -209,7 +209,7 @@ static int verify_document(struct verification *verification, const char *name, 
         return code;
     if (odd == 0 && digests[0][0] == '\0') {
         if (has_met_damage())
-            report(verification, name, "damaged or missing at all nodes");
+            report(verification, name, "damaged or missing everywhere");
         else if (is_named)
             code = print_error(EXIT_DIFFERENT, "none of these nodes has a document \"%s\"", name);
         else
