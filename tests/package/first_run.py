@@ -89,6 +89,29 @@ def own_services():
         assert "disabling the service haproxy" in said, said
 
 
+def on_ubuntu():
+    """on Ubuntu, ./dev test installs no Chromium, runs the other tests, and says what it has left out"""
+    with other_machine() as (folder, env):
+        script = (SOURCE / "dev").read_text(encoding="utf-8")
+        (folder / "dev").write_text(script.replace("/etc/os-release", "os-release"), encoding="utf-8")
+        (folder / "os-release").write_text("ID=ubuntu\nID_LIKE=debian\n", encoding="ascii")
+        for path in Path(env["PATH"]).glob("chromium*"):
+            path.unlink()
+        for name, body in {
+            "dpkg-query": "", "npm": "", "ninja": "", "systemctl": "", "sudo": 'exec "$@"',
+            "apt-get": 'case "$*" in *chromium*) exit 100; esac',
+            "meson": 'echo "$@" >>build/build.ninja',
+            "python3": "echo 7 0 0",  # counts the results
+        }.items():
+            add_tool(env, name, body)
+        for tier in ([], ["rest"]):
+            said = output("bash", folder / "dev", "test", *tier, env=env)
+            assert "SKIPPED: all tests in a browser" in said and "passed, 0 failed, 1 skipped" in said, said
+
+        add_tool(env, "chromium", "")
+        assert "7 passed, 0 failed, 0 skipped" in output("bash", folder / "dev", "test", env=env)
+
+
 def release_knows_its_name():
     """only the commit "release: VERSION" gets that version, and it needs no tag"""
     with tempfile.TemporaryDirectory() as top:
@@ -154,4 +177,4 @@ def hardened():
         assert word in said, word
 
 
-run(up_and_down, own_services, release_knows_its_name, old_pids, left_out, tarball_in_a_repository, hardened)
+run(up_and_down, own_services, on_ubuntu, release_knows_its_name, old_pids, left_out, tarball_in_a_repository, hardened)
