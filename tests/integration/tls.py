@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """Browsers and programs reach a node over TLS as they would without it."""
+import contextlib
 import http.client
 import os
 import signal
@@ -188,4 +189,26 @@ def idle_connections():
         editor.wait_acked()
 
 
-run(people_and_programs, certificates, idle_connections)
+def clients_that_left():
+    """a busy node signs no handshake for a client that has given up meanwhile"""
+    with Cluster(1) as cluster:
+        certificate, key = make_certificate(cluster.folder, "one")
+        node, hello = start(cluster, certificate, key), ssl.MemoryBIO()
+        with contextlib.suppress(ssl.SSLWantReadError):
+            trust(certificate).wrap_bio(ssl.MemoryBIO(), hello).do_handshake()
+
+        node.pause()
+        os.waitid(os.P_PID, node.process.pid, os.WSTOPPED)
+        gone, waiting = (socket.create_connection((node.address, 9338), timeout=60) for _ in range(2))
+        data = hello.read()
+        for client in (gone, waiting):
+            client.sendall(data)
+        gone.shutdown(socket.SHUT_WR)
+        node.resume()
+
+        assert waiting.recv(1) == b"\x16"
+        with contextlib.suppress(ConnectionResetError):
+            assert gone.recv(1) == b""
+
+
+run(people_and_programs, certificates, idle_connections, clients_that_left)
