@@ -18,7 +18,7 @@ struct change {
     uint64_t number; // in the journal
     uint32_t name_at;
     uint16_t name_size;
-    bool superseded; // a later change in this log has the same name
+    bool superseded; // by a later change of the same name, or the log's only reader has used it
 };
 
 struct change_log {

@@ -167,3 +167,25 @@ Test(search, a_query_indexes_no_documents_of_other_people)
     cr_assert(is_complete(rig, "ben read:note1", words));
     cr_assert_eq(indexed_characters, strlen(text));
 }
+
+/// Counts the allocations of Ben's query, while so many notes of others wait to be indexed.
+static uint64_t count_allocations(const char *node, uint32_t count)
+{
+    const struct request_params words = {.endpoint = &endpoint_list_documents,
+                                         .search = rig_text("word")};
+    struct rig *rig = rig_start_guarded(node, NULL);
+    rig->search = &counter;
+    rig_restart(rig);
+    for (int second = 0; second < 3; second++)
+        type_as(rig, MANAGER, count);
+    cr_assert(is_complete(rig, "ben read:plan", words));
+
+    uint64_t before = rig->memory.calls;
+    cr_assert(is_complete(rig, "ben read:plan", words));
+    return rig->memory.calls - before;
+}
+
+Test(search, a_query_does_not_copy_the_list_of_changed_documents)
+{
+    cr_assert_eq(count_allocations("a", 200), count_allocations("b", 1));
+}
