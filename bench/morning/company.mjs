@@ -67,13 +67,14 @@ export function grantsOf(people) {
 
 /**
  * Returns { document, types }: what somebody does after signing in. In each team, one person types while three watch,
- * two stay on the list, one reads the handbook, and the rest read the team's other documents.
+ * two stay on the list, one reads the handbook, and the rest read the team's other documents. Without the page
+ * there is no list, so those two read too.
  */
-export function planOf(person) {
+export function planOf(person, withPage) {
   const team = teamOf(person);
   const seat = person % TEAM_SIZE;
   if (seat < 4) return { document: `${prefixOf(team)}doc0`, types: seat === 0 };
-  if (seat < 6) return { document: null };
+  if (seat < 6 && withPage) return { document: null };
   if (seat === 6) return { document: `handbook/page${team % HANDBOOK_PAGES}` };
   return { document: `${prefixOf(team)}doc${1 + (seat % (TEAM_DOCUMENTS - 1))}` };
 }

@@ -13,9 +13,8 @@ const NO_PAGE = { SIGN_IN: [], SHOW_LIST: [], OPEN_DOCUMENT: [], POLLS: [] };
 function planPeople(count, hosts, withPage) {
   const random = randomFrom(3);
   const rooms = new Map();
-  const numbers = shuffled(times(count, (number) => number)).filter((number) => withPage || planOf(number).document);
-  return numbers.map((number) => {
-    const { document, types = false } = planOf(number);
+  return shuffled(times(count, (number) => number)).map((number) => {
+    const { document, types = false } = planOf(number, withPage);
     if (!rooms.has(document)) rooms.set(document, rooms.size);
     return { address: addressOf(101 + Math.floor(OFFICES * random())), host: hosts[number % hosts.length],
       token: login.tokenOf(number), document: document ?? undefined, room: rooms.get(document), types };
@@ -24,14 +23,15 @@ function planPeople(count, hosts, withPage) {
 
 /**
  * Lets so many `people` arrive within `seconds` at `hosts`, which run `server`: "weft" or "hocuspocus". Without the
- * page, those who would stay on the list do not come. Calls onPhase(name, pid of the load) as each of these begins:
+ * page, they open only their WebSockets. Calls onPhase(name, pid of the load) as each of these begins:
  *
  *   arriving
  *   kill     only with `kills`: two thirds have come, and now expect the last host to die
- *   peak     the last ninth come, unless too many have failed
- *   working  everybody is ready or has failed; lasts a ninth of `seconds`
+ *   peak     the last ninth come
+ *   working  everybody is ready or has failed, or the last one is two minutes late; lasts a ninth of `seconds`
  *   leaving  people wait for the last keys and acks
  *
+ * Nobody gives up. `failed` counts those who only got in late (`late_ms`), and those with other `failures`.
  * Resolves to the figures, and to `typists`: { document, token, agent, durable, replicated } for each of their
  * connections, with the numbers of keys that were acked at those levels.
  */

@@ -10,7 +10,8 @@
 
 #include "person.h"
 
-#define CHECK_NS (20 * MS_NS) // between two looks at somebody who waits
+#define CHECK_NS (20 * MS_NS)         // between two looks at somebody who waits
+#define ADMISSION_NS (120000 * MS_NS) // the longest wait after the last person's patience
 
 struct morning {
     json_t *plan;
@@ -18,7 +19,6 @@ struct morning {
     struct person *people;       // in order of arrival
     struct weft_buffer *letters; // of each document
     size_t count;
-    size_t arrived;
     uint64_t arriving_ns;
     bool kills;
     uv_timer_t timer;
@@ -92,12 +92,12 @@ static void work_until(struct morning *morning, uint64_t end_ns)
     }
 }
 
-/// Returns when everybody is ready or has failed. Once a tenth have failed, nobody else comes.
+/// Returns when everybody is ready or has failed, or ADMISSION_NS have passed.
 static void arrive(struct morning *morning)
 {
     struct crowd *crowd = &morning->crowd;
     uint64_t start_ns = uv_hrtime();
-    for (size_t i = 0; i < morning->count && 10 * (size_t)crowd->failed < morning->count; i++) {
+    for (size_t i = 0; i < morning->count; i++) {
         uint64_t due_ns = start_ns + morning->arriving_ns / morning->count * i;
         work_until(morning, due_ns);
         if (i == morning->count * 2 / 3 && morning->kills) {
@@ -106,11 +106,13 @@ static void arrive(struct morning *morning)
         }
         if (i == morning->count * 8 / 9)
             puts("peak");
-        person_arrive(&morning->people[morning->arrived++], due_ns);
+        person_arrive(&morning->people[i], due_ns);
     }
 
-    for (size_t i = 0; i < morning->arrived; i++)
-        while (!morning->people[i].is_ready && !morning->people[i].has_failed)
+    uint64_t end_ns = uv_hrtime() + crowd->patience_ns + ADMISSION_NS;
+    for (size_t i = 0; i < morning->count; i++)
+        while (!morning->people[i].is_ready && !morning->people[i].has_failed &&
+               uv_hrtime() < end_ns)
             work_until(morning, uv_hrtime() + CHECK_NS);
 }
 
@@ -119,10 +121,10 @@ static void leave(struct morning *morning)
 {
     uint64_t end_ns = uv_hrtime() + morning->crowd.patience_ns;
     morning->crowd.is_leaving = true;
-    for (size_t i = 0; i < morning->arrived; i++)
+    for (size_t i = 0; i < morning->count; i++)
         while (person_is_waiting(&morning->people[i]) && uv_hrtime() < end_ns)
             work_until(morning, uv_hrtime() + CHECK_NS);
-    for (size_t i = 0; i < morning->arrived; i++)
+    for (size_t i = 0; i < morning->count; i++)
         person_leave(&morning->people[i]);
 }
 
@@ -134,22 +136,22 @@ static void add_latency(json_t *figures, const char *key, const struct latency *
         return;
     double p50 = (double)latency_quantile(latency, 0.5) / 1e6;
     double p99 = (double)latency_quantile(latency, 0.99) / 1e6;
+    double max = (double)latency->max_ns / 1e6;
     json_int_t count = (json_int_t)latency->count;
-    json_object_set_new(figures, key,
-                        json_pack("{sI sf sf}", "count", count, "p50", p50, "p99", p99));
+    json_object_set_new(
+        figures, key,
+        json_pack("{sI sf sf sf}", "count", count, "p50", p50, "p99", p99, "max", max));
 }
 
 static void print_figures(const struct morning *morning)
 {
     const struct crowd *crowd = &morning->crowd;
     json_t *figures =
-        json_pack("{si si sO sO s{si si}}", "arrived", (int)morning->arrived, "failed",
-                  crowd->failed, "failures", crowd->failures, "typists", crowd->typists, "for_me",
-                  "complete", crowd->complete, "incomplete", crowd->incomplete);
-    if (crowd->failed > 0)
-        json_object_set_new(figures, "ready_at_failure",
-                            json_integer((json_int_t)crowd->ready_at_failure));
+        json_pack("{si si sO sO s{si si}}", "arrived", (int)morning->count, "failed", crowd->failed,
+                  "failures", crowd->failures, "typists", crowd->typists, "for_me", "complete",
+                  crowd->complete, "incomplete", crowd->incomplete);
     add_latency(figures, "ready_ms", &crowd->ready);
+    add_latency(figures, "late_ms", &crowd->late);
     add_latency(figures, "key_ms", &crowd->key);
     add_latency(figures, "list_ms", &crowd->list);
     add_latency(figures, "reconnect_ms", &crowd->reconnect);

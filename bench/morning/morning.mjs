@@ -14,6 +14,9 @@ Prints a line of JSON for each run and server. Without RUN, it does all of these
   sockets    at that rate for a third of the time, but only the WebSockets; also with Hocuspocus
   kill       at that rate for a third of the time, at three nodes, one of which is killed
   everybody  the whole company arrives at one node with three edges
+  rush       the same, but only the WebSockets; also with Hocuspocus
+
+People who fail are a result. The exit code is 1 only if a run breaks off, or if an acked key is lost.
 
   --binary PATH  the weft to measure; default build/weft
   --load PATH    the program that plays the people; default build/bench/bench_morning
@@ -22,7 +25,7 @@ Prints a line of JSON for each run and server. Without RUN, it does all of these
   --patience S   after which somebody who waits has failed; default 10`;
 
 const EDGES = 3;
-const RUNS = { third, sockets, kill, everybody };
+const RUNS = { third, sockets, kill, everybody, rush };
 
 function readArguments() {
   const text = (value) => ({ type: "string", default: value });
@@ -47,6 +50,7 @@ function readArguments() {
 }
 
 const { binary, load, company, morningSeconds, patienceMs, runs } = readArguments();
+const whole = { people: company, seconds: morningSeconds };
 const brief = { people: Math.round(company / 9), seconds: morningSeconds / 3 };
 
 // Returns how much of a core each kind of thread used between two samples.
@@ -68,6 +72,7 @@ async function measure(server, options) {
   return {
     people: options.people,
     seconds: options.seconds,
+    processes: server.processCount,
     ...figures,
     cpu_ms: (working.cpuMs.all - arriving.cpuMs.all) / figures.arrived,
     load_cpu_ms: (working.cpuMs.load - arriving.cpuMs.load) / figures.arrived,
@@ -99,13 +104,21 @@ async function* third() {
 }
 
 async function* everybody() {
-  yield { edges: EDGES, ...await measure(await startColdNode(EDGES), { people: company, seconds: morningSeconds }) };
+  yield { edges: EDGES, ...await measure(await startColdNode(EDGES), whole) };
 }
 
-async function* sockets() {
-  yield measure(await startColdNode(), { ...brief, withPage: false });
+async function* compareSockets(size, edges) {
+  yield measure(await startColdNode(edges), { ...size, withPage: false });
   const peer = await startHocuspocus(company);
-  yield { server: "hocuspocus", ...await measure(peer, { ...brief, withPage: false, server: "hocuspocus" }) };
+  yield { server: "hocuspocus", ...await measure(peer, { ...size, withPage: false, server: "hocuspocus" }) };
+}
+
+function sockets() {
+  return compareSockets(brief, 0);
+}
+
+function rush() {
+  return compareSockets(whole, EDGES);
 }
 
 const readVarint = (bytes, at) => (bytes[at] < 128 ? bytes[at] : bytes[at] - 128 + 128 * readVarint(bytes, at + 1));
@@ -148,11 +161,11 @@ async function* kill() {
 }
 
 const rounded = (_, value) => (typeof value === "number" ? Math.round(100 * value) / 100 : value);
-let hasFailed = false;
+let hasLost = false;
 for (const run of runs) {
   for await (const { server = "weft", ...figures } of RUNS[run]()) {
     console.log(JSON.stringify({ run, server, ...figures }, rounded));
-    hasFailed ||= server === "weft" && (figures.failed > 0 || figures.lost > 0);
+    hasLost ||= figures.lost > 0;
   }
 }
-process.exit(hasFailed ? 1 : 0);
+process.exit(hasLost ? 1 : 0);

@@ -32,8 +32,7 @@ static void fail(struct person *person, const char *why)
     if (person->has_failed)
         return;
     person->has_failed = true;
-    if (crowd->failed++ == 0)
-        crowd->ready_at_failure = crowd->ready.count;
+    crowd->failed++;
     json_int_t count = json_integer_value(json_object_get(crowd->failures, why));
     json_object_set_new(crowd->failures, why, json_integer(count + 1));
 }
@@ -132,8 +131,8 @@ static void become_ready(struct person *person)
     uint64_t now_ns = uv_hrtime();
     person->is_ready = true;
     person->poll.due_ns = now_ns;
-    uv_timer_stop(&person->patience.timer);
-    latency_add(&person->crowd->ready, now_ns - person->waiting_since_ns);
+    person->ready_after_ns = now_ns - person->waiting_since_ns;
+    latency_add(&person->crowd->ready, person->ready_after_ns);
 }
 
 // -------------------------------------------------------------------------------------- the editor
@@ -438,22 +437,15 @@ static void proceed(struct person *person)
         person->editor.connection = dial(person, editor);
 }
 
-static void lose_patience(uv_timer_t *timer)
-{
-    fail(timer->data, "not ready in time");
-}
-
 void person_arrive(struct person *person, uint64_t due_ns)
 {
-    struct alarm *alarms[] = {&person->patience, &person->retry, &person->key, &person->caret,
-                              &person->poll};
+    struct alarm *alarms[] = {&person->retry, &person->key, &person->caret, &person->poll};
     for (size_t i = 0; i < sizeof(alarms) / sizeof(alarms[0]); i++) {
         uv_timer_init(uv_default_loop(), &alarms[i]->timer);
         alarms[i]->timer.data = person;
     }
 
-    person->patience.due_ns = person->waiting_since_ns = due_ns;
-    advance(&person->patience, lose_patience, person->crowd->patience_ns / MS_NS);
+    person->waiting_since_ns = due_ns;
     begin_requests(person, person->crowd->sign_in);
 }
 
@@ -470,7 +462,14 @@ bool person_is_waiting(const struct person *person)
 
 void person_leave(struct person *person)
 {
-    if (person_is_waiting(person))
+    struct crowd *crowd = person->crowd;
+    if (!person->is_ready) {
+        fail(person, "never served");
+    } else if (person_is_waiting(person)) {
         fail(person, "missed a key or an ack");
+    } else if (!person->has_failed && person->ready_after_ns > crowd->patience_ns) {
+        crowd->failed++;
+        latency_add(&crowd->late, person->ready_after_ns);
+    }
     report_acks(person);
 }

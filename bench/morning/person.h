@@ -30,12 +30,12 @@ struct crowd {
     bool is_leaving; // nobody types or polls any more
     json_t *etags;   // by request
 
-    uint32_t failed;
-    uint64_t ready_at_failure;     // how many were ready when the first one failed
+    uint32_t failed;               // those in `failures`, and those in `late`
     json_t *failures;              // counts by reason
     json_t *typists;               // what was acked, for each connection of a typist
     uint32_t complete, incomplete; // answers to "For me"
     struct latency ready, key, list, reconnect;
+    struct latency late; // of those who waited too long to get in, and had no other failure
 };
 
 /// A timer that remembers when it was due.
@@ -66,9 +66,10 @@ struct person {
     bool types;
 
     bool is_ready;
-    bool has_failed;
+    bool has_failed;           // in another way than by being late
+    uint64_t ready_after_ns;   // since they arrived
     uint64_t waiting_since_ns; // to get in, to get back in, or for a poll
-    struct alarm patience, retry, key, caret, poll;
+    struct alarm retry, key, caret, poll;
     SSL_SESSION *session;
     struct connection *http; // NULL: none
     bool is_http_reused;
@@ -82,7 +83,7 @@ struct person {
 void person_arrive(struct person *person, uint64_t due_ns);
 /// Returns whether they still wait for their document, for a key, or for an ack.
 bool person_is_waiting(const struct person *person);
-/// Reports their acks. If they are still waiting, they have failed.
+/// Reports their acks. If they got in late or are still waiting, they have failed.
 void person_leave(struct person *person);
 
 #endif

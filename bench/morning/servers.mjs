@@ -63,6 +63,10 @@ class Server {
     this.#commands = commands;
   }
 
+  get processCount() {
+    return this.#commands.length;
+  }
+
   async start() {
     this.#log = "";
     this.#children = this.#commands.map((command) => startProcess(command, ["ignore", "ignore", "pipe"]));

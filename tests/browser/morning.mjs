@@ -134,17 +134,27 @@ async function theBenchmarkMakesTheRequestsOfThePage() {
   }
 }
 
-function inASmallMorningEverybodyGetsIn() {
+function runSmallMorning(...words) {
   const program = fileURLToPath(new URL("../../bench/morning/morning.mjs", import.meta.url));
   const binary = process.env.WEFT_BINARY;
   const output = execFileSync(process.execPath, [program, "--binary", binary, "--people", "180", "--seconds", "3",
-    "--load", `${dirname(binary)}/bench/bench_morning`, "--patience", "100", "third", "everybody"]);
-  const runs = String(output).trim().split("\n").map((line) => JSON.parse(line));
+    "--load", `${dirname(binary)}/bench/bench_morning`, ...words]);
+  return String(output).trim().split("\n").map((line) => JSON.parse(line));
+}
+
+function inASmallMorningEverybodyGetsIn() {
+  const runs = runSmallMorning("--patience", "100", "third", "everybody");
   assert.deepEqual(runs.map(({ arrived, ready_ms: ready, failed }) => [arrived, ready.count, failed]),
     [[60, 60, 0], [180, 180, 0]]);
   assert.ok(runs[1].key_ms.count > 0, "no key reached a reader");
 }
 
-await run([theBenchmarkMakesTheRequestsOfThePage, inASmallMorningEverybodyGetsIn],
+function latePeopleGetInAndAreCountedApart() {
+  const [{ ready_ms: ready, late_ms: late, failed, failures }] = runSmallMorning("--patience", "0.00001", "third");
+  const missed = failures["missed a key or an ack"] ?? 0; // they have no patience for the last key either
+  assert.deepEqual([ready.count, failed, late.count + missed], [60, 60, 60]);
+}
+
+await run([theBenchmarkMakesTheRequestsOfThePage, inASmallMorningEverybodyGetsIn, latePeopleGetInAndAreCountedApart],
   { skip: there() ? null : "no chromium" });
 process.exit();
