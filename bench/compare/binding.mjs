@@ -7,7 +7,8 @@ const { Schema } = await load("prosemirror-model"), { TextSelection } = await lo
 const { addRowAfter, tableNodes } = await load("prosemirror-tables");
 
 const ROWS = 200, COLUMNS = 5, RUNS = 4;
-const schema = new Schema({ nodes: {
+const EVERYWHERE_PARAGRAPHS_MAX = 1000; // with ten times as many, ProseMirror alone takes seconds to make the steps
+const schema = new Schema({ marks: { bold: {} }, nodes: {
   doc: { content: "block+" }, paragraph: { content: "text*", group: "block" }, text: {},
   ...tableNodes({ tableGroup: "block", cellContent: "block+" }) } });
 const times = (count, make) => Array.from({ length: count }, make);
@@ -28,6 +29,23 @@ async function timed(repeats, call) {
     await null; // clients store and send in a microtask
   }
   return median(spent);
+}
+
+function replaceWord(tr, word, replacement) {
+  const matches = [];
+  tr.doc.descendants(({ text }, pos) => {
+    if (text?.includes(word)) matches.push(pos + text.indexOf(word));
+  });
+  for (const pos of matches.reverse()) tr.insertText(replacement, pos, pos + word.length);
+  return tr;
+}
+
+// These transactions have a step for each block. Making the steps is not timed, because it would hide the binding.
+async function editEverywhere(view) {
+  const apply = (tr) => timed(1, () => view.dispatch(tr));
+  const replaceAll = await apply(replaceWord(view.state.tr, "dolor", "gaudium"));
+  const boldAll = await apply(view.state.tr.addMark(0, view.state.doc.content.size, schema.mark("bold")));
+  return { boldAll, replaceAll };
 }
 
 async function measure(peer, size) {
@@ -51,9 +69,10 @@ async function measure(peer, size) {
   const enter = await timed(places.length, tasks.enter);
   select(author.state.doc.content.size - 1000);
   const addRow = await timed(21, tasks.addRow);
+  const everywhere = size <= EVERYWHERE_PARAGRAPHS_MAX ? await editEverywhere(author) : {};
   give(take());
   if (!reader.state.doc.eq(author.state.doc)) throw new Error("the reader shows another document");
-  return { key, enter, open, addRow, paste };
+  return { key, enter, open, addRow, paste, ...everywhere };
 }
 
 const [peer, size] = process.argv.slice(2), runs = [];

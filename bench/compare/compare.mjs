@@ -164,9 +164,11 @@ function compareBindings() {
     JSON.parse(execFileSync(process.execPath, [program, peer, size]))));
   if (options.output === "ndjson") return rows.forEach((row) => console.log(JSON.stringify(row)));
   console.log("\nMilliseconds in a long document that ends with a table of 200 rows.\n");
-  console.log(`| | paragraphs | a key | Enter | open | add a row | paste all |\n| --- |${" ---: |".repeat(6)}`);
-  for (const { peer, size, key, enter, open, addRow, paste } of rows) {
-    const cells = [peer === "yjs" ? "y-prosemirror" : peer, size, ...[key, enter, open, addRow, paste].map(figure)];
+  console.log("| | paragraphs | a key | Enter | open | add a row | paste all | bold for everything | replace all |");
+  console.log(`| --- |${" ---: |".repeat(8)}`);
+  for (const { peer, size, key, enter, open, addRow, paste, boldAll, replaceAll } of rows) {
+    const times = [key, enter, open, addRow, paste, boldAll, replaceAll].map((ms) => (ms ? figure(ms) : ""));
+    const cells = [peer === "yjs" ? "y-prosemirror" : peer, size, ...times];
     console.log(`| ${cells.join(" | ")} |`);
   }
 }
