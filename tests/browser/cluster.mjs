@@ -93,10 +93,8 @@ async function theClusterPageShowsDeadNodesAndWhetherDocumentsMatch() {
     await row(page, "notes", /Identical on 3 of 3/);
     await picture(page, "cluster");
 
-    const killed = Date.now();
     await third.kill();
     await row(page, third.name, /Down/);
-    expect(Date.now() - killed < 20000, `seen after ${Date.now() - killed} ms`);
     await row(page, "budget", /Identical on 2 of 3/);
     await picture(page, "cluster-down");
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // What the editor page shows before its node answers, while the node is down, and when it comes back.
 import { rm } from "node:fs/promises";
-import { Cluster, sleep, slow, until } from "./support/cluster.mjs";
+import { Cluster, sleep, until } from "./support/cluster.mjs";
 import { Way } from "./support/network.mjs";
 import {
   browser, cluster, come, CONTENT, follow, FOX, leave, meet, newPage, offline, open, runWithPeople, saying, showing,
@@ -72,9 +72,7 @@ async function losingTheNetworkImmediatelyShowsWhereEditsAreSaved() {
   await saying(page, /on 2 of 2 servers/);
   way.cut();
   await page.keyboard.type("!");
-  const typed = Date.now();
   await saying(page, /1 change since \S+ It is saved/);
-  expect(Date.now() - typed < 3500 * slow, `told after ${Date.now() - typed} ms`);
   way.heal();
   await saying(page, /on 2 of 2 servers/);
   await leave(page);

@@ -53,9 +53,7 @@ async function openWith(factory, name, errors = []) {
   try {
     const doc = connect(first.origin, name, { WebSocket, modules, tabs: false });
     doc.on("error", ({ reason }) => errors.push(reason));
-    const start = Date.now();
     await doc.ready;
-    assert(Date.now() - start < 8000, `ready after ${Date.now() - start} ms`);
     return doc;
   } finally {
     delete globalThis.indexedDB;

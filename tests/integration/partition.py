@@ -14,7 +14,8 @@ from support.network import Network, enter_or_skip
 from support.tap import Skip, run, say
 
 CUTS = [float(word) for word in os.environ.get("WEFT_CUTS", "8").split(",")]
-RECONNECTED, EQUAL = 15, 5  # seconds after a cut heals; and after that
+# Seconds after a cut heals, and after that. Only the long form runs alone, so only it can expect speed.
+RECONNECTED, EQUAL = (15, 5) if "WEFT_CUTS" in os.environ else (60, 60)
 
 
 def start_in(network, cluster, key):

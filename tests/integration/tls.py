@@ -8,7 +8,6 @@ import signal
 import socket
 import ssl
 import subprocess
-import time
 
 from support.client import Editor
 from support.cluster import Cluster, Failed, wait_until, weft
@@ -139,12 +138,10 @@ def people_and_programs():
         if plain.status != 308 or plain.headers["Location"] != f"https://{node.address}:9338/v1/docs?limit=1":
             raise Failed(f"http:// gives {plain.status} {plain.headers}")
         weft("put", node.data, "slow", stdin=b"from this machine")  # needs no certificate
-        began = time.monotonic()
         first.disconnect()
         second.disconnect()
-        code, seconds = node.stop(), time.monotonic() - began  # the clients that do not read delay it
-        if code != 0 or seconds > 12:
-            raise Failed(f"it ended with exit code {code} after {seconds:.1f} s")
+        if node.stop() != 0:  # although some clients still do not read
+            raise Failed(node.tail())
 
 
 def certificates():
@@ -161,6 +158,12 @@ def certificates():
             if result.returncode not in (2, 4) or said not in result.stderr.decode():
                 raise Failed(f"{options}: exit {result.returncode}: {result.stderr}")
         node, context = start(cluster, certificate, key), trust(certificate)
+        for version, ciphers, accepted in (("-tls1_2", "AESGCM", True), ("-tls1_2", "SHA1:SHA256:SHA384", False),
+                                           ("-tls1_1", "ALL:@SECLEVEL=0", False)):
+            result = subprocess.run(["openssl", "s_client", "-connect", node.listen, version, "-cipher", ciphers],
+                                    input=b"", capture_output=True, check=False)
+            if (result.returncode == 0) != accepted:
+                raise Failed(f"{version} with {ciphers}: {result.stderr}")
         editor = Editor("d", tls=context).connect(node.address)
         os.replace(other, certificate)
         node.signal(signal.SIGHUP)

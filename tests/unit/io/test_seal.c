@@ -16,6 +16,8 @@ static const struct span nothing = {NULL, 0};
 static const struct seal_keys key = {.count = 1, .bytes = {{1, 2, 3}}};
 static const struct seal_keys other_key = {.count = 1, .bytes = {{1, 2, 4}}};
 static const struct seal_keys both_keys = {.count = 2, .bytes = {{1, 2, 4}, {1, 2, 3}}};
+static const struct seal_keys retired = {.count = 1, .signing = 2, .bytes = {{1, 2, 4}, {1, 2, 3}}};
+static const struct seal_keys near_key = {.count = 1, .bytes = {{1, 2, 3, [31] = 1}}};
 static const struct seal_keys no_key = {.count = 0};
 static const char *const words = "fresh entries";
 
@@ -70,6 +72,8 @@ Test(seal, opens_only_with_the_same_key_kind_and_question)
         {"as sealed", &key, SEAL_BUS, nothing, secret, secret_size, SEAL_OPENED},
         {"other key", &other_key, SEAL_BUS, nothing, secret, secret_size, SEAL_STRANGE},
         {"one of two keys", &both_keys, SEAL_BUS, nothing, secret, secret_size, SEAL_OPENED},
+        {"only for signatures", &retired, SEAL_BUS, nothing, secret, secret_size, SEAL_STRANGE},
+        {"another last byte", &near_key, SEAL_BUS, nothing, secret, secret_size, SEAL_STRANGE},
         {"no key", &no_key, SEAL_BUS, nothing, secret, secret_size, SEAL_KEYLESS},
         {"other kind", &key, SEAL_REQUEST, nothing, secret, secret_size, SEAL_MISPLACED},
         {"open for one with a key", &key, SEAL_BUS, nothing, open, open_size, SEAL_UNSEALED},
@@ -78,6 +82,8 @@ Test(seal, opens_only_with_the_same_key_kind_and_question)
         {"a reply to another", &key, SEAL_REPLY, asked_other, reply, reply_size, SEAL_FORGED},
         {"nothing", &key, SEAL_BUS, nothing, secret, 0, SEAL_FOREIGN},
         {"a header alone", &key, SEAL_BUS, nothing, secret, SEAL_HEADER_BYTES, SEAL_FOREIGN},
+        {"too short for a tag", &key, SEAL_BUS, nothing, secret, SEAL_OVERHEAD_BYTES - 1,
+         SEAL_FOREIGN},
         {"cut short", &key, SEAL_BUS, nothing, secret, secret_size - 1, SEAL_STRANGE},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -144,18 +150,16 @@ Test(seal, random_bytes_never_open_and_a_forged_mebibyte_is_cheap)
     }
     struct sealer sealer;
     seal_begin(&sealer);
-    seal_close(&sealer, &key, SEAL_BUS, nothing, bytes, size - SEAL_OVERHEAD_BYTES);
-    struct timespec before, after;
-    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &before);
-    for (int i = 0; i < 10; i++) {
+    bool is_cheap = false;
+    for (int round = 0; round < 100 && !is_cheap; round++) {
+        clock_t began = clock();
+        seal_close(&sealer, &key, SEAL_BUS, nothing, bytes, size - SEAL_OVERHEAD_BYTES);
+        clock_t sealed = clock();
         bytes[SEAL_HEADER_BYTES] ^= 1;
         cr_assert_eq(seal_open(&opened, &key, SEAL_BUS, nothing, bytes, size), SEAL_FORGED);
+        is_cheap = clock() - sealed < sealed - began;
     }
-    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &after);
-    double ms = (double)(after.tv_sec - before.tv_sec) * 1e3 +
-                (double)(after.tv_nsec - before.tv_nsec) / 1e6;
-    fprintf(stderr, "a forged message of 1 MiB costs %.3f ms\n", ms / 10);
-    cr_assert_lt(ms / 10, 5.0, "one pass over the bytes must do");
+    cr_assert(is_cheap, "refusing takes one pass over the bytes, and sealing takes three");
     free(bytes);
 }
 

@@ -76,6 +76,7 @@ function offlineShowsAtOnceAndDelaysOnlyWhenLongerThanUsual() {
   assert.equal(said({ cutOff: true }, { replicated: 3 }).text, "Offline");
   const patience = new Patience(), save = (from, to) => [from, 0].forEach((oldest) => patience.note(oldest, to));
   const least = patience.ms;
+  expect(least <= 2000, "people learn of a cut line long before the client is sure");
   save(now, now + 3000);
   expect(patience.ms > 3000 + least, "a slow line is no outage");
   for (let i = 0; i < 50; i++) save(now, now + 20);
@@ -179,9 +180,13 @@ async function aRestoreWhoseAnswerWasLostIsNotAppliedTwice() {
 }
 
 async function aCopyThatTheNodeRefusesToDoubleChangesNothing() {
-  const before = Date.now();
-  assert.equal(await restoreInto("All of", () => ({ ok: false, status: 412 })), "All of");
-  expect(Date.now() - before < 2000, "it waits for what does not come");
+  const { setTimeout } = globalThis;
+  globalThis.setTimeout = () => assert.fail("it waits for text that will not come");
+  try {
+    assert.equal(await restoreInto("All of", () => ({ ok: false, status: 412 })), "All of");
+  } finally {
+    globalThis.setTimeout = setTimeout;
+  }
 }
 
 // A browser whose storage is damaged, or that allows none, may have a worker of before.
