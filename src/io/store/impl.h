@@ -252,9 +252,7 @@ bool store_lmdb_dir_is_marked(const char *path);
 /// Returns why it is an error that a directory has no usable data file. Static.
 /// @return NULL if a new store may be created there.
 const char *store_lmdb_dir_why_not_new(const char *path);
-/// Syncs the directory's entries to disk.
-/// @return 0 or an errno.
-int store_lmdb_dir_sync(const char *path);
+/// Like store_lmdb_dir_sync(), for the directory above `path`.
 int store_lmdb_dir_sync_parent(const char *path);
 /// Checks everything that can be checked before data.mdb is mapped.
 /// @param fresh_out Whether there is no data file yet.

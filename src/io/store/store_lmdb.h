@@ -243,6 +243,10 @@ WEFT_MUST_USE enum weft_status store_lmdb_salvage(const char *to, const char *di
 /// Returns whether a process has the store in this directory open for writing.
 bool store_lmdb_dir_has_writer(const char *path);
 
+/// Syncs a directory's entries to disk.
+/// @return 0 or an errno.
+int store_lmdb_dir_sync(const char *path);
+
 /// Returns the name of a table in the file. Static.
 const char *store_lmdb_table_name(enum store_table table);
 

@@ -5,12 +5,14 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "io/store/store_lmdb.h"
 #include "programs/cli/command.h"
 
 // These are static because a signal handler needs them. Empty: there is none.
@@ -90,12 +92,21 @@ int temporary_file_open(FILE **file_out, const char *name)
                      : print_error(EXIT_REFUSED, "cannot write %s: %s", name, strerror(errno));
 }
 
+/// Makes a file's name survive a power loss. That is impossible in a directory that one may not read.
+static bool sync_name(const char *name)
+{
+    char copy[PATH_MAX];
+    snprintf(copy, sizeof(copy), "%s", name);
+    errno = store_lmdb_dir_sync(dirname(copy));
+    return errno == 0 || errno == EACCES;
+}
+
 int temporary_file_close(FILE *file, const char *name, int code)
 {
     if (file == stdout)
         return code;
-    if (code == EXIT_FINE &&
-        (fflush(file) != 0 || fsync(fileno(file)) != 0 || rename(partial, name) != 0))
+    if (code == EXIT_FINE && (fflush(file) != 0 || fsync(fileno(file)) != 0 ||
+                              rename(partial, name) != 0 || !sync_name(name)))
         code = print_error(EXIT_REFUSED, "cannot write %s: %s", name, strerror(errno));
     fclose(file);
     if (code != EXIT_FINE)
