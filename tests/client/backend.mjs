@@ -342,9 +342,12 @@ async function thePythonBackendSignsTokensAndEditsWhenAWebhookComes() {
   const credential = await (await fetch(`${url}/token?user=Bo`)).text();
   await request("PUT", "notes/team", "Due @today.", { credential });
   const body = JSON.stringify({ type: "document.changed", data: { document: "notes/team" } });
-  const headers = { "webhook-id": "1", "webhook-timestamp": `${Math.floor(Date.now() / 1000)}`,
-    "webhook-signature": "v1,A" };
-  assert.equal((await fetch(`${url}/webhook`, { method: "POST", headers, body })).status, 401);
+  for (const [signedBody, ageS] of [[`${body} `, 0], [body, 301]]) {
+    const time = `${Math.floor(Date.now() / 1000) - ageS}`;
+    const headers = { "webhook-id": "1", "webhook-timestamp": time,
+      "webhook-signature": `v1,${createHmac("sha256", HOOK_KEY).update(`1.${time}.${signedBody}`).digest("base64")}` };
+    assert.equal((await fetch(`${url}/webhook`, { method: "POST", headers, body })).status, 401);
+  }
   put("python.token", credential);
   startHook("--to", `${url}/webhook`, "--token", "python.token", "--secret", "hook.secret", "--all");
   await until("the date is there", async () => /^Due \d{4}-\d\d-\d\d\.$/.test(await request("GET", "notes/team")));

@@ -75,6 +75,7 @@ Test(http_head, refuses_ambiguous_requests)
         {HEAD("GET /", "Content-Length: 0x10\r\n"), 400},
         {HEAD("GET /", "Content-Length: 5, 5\r\n"), 400},
         {HEAD("GET /", "Content-Length:\r\n"), 400},
+        {HEAD("GET /", "Content-Length: 18446744073709551616\r\n"), 400},
         {HEAD("GET /", "Content-Length: 99999999999999999999\r\n"), 400},
         {HEAD("GET /", "Transfer-Encoding: gzip, chunked\r\n"), 501},
         {HEAD("GET /", "Transfer-Encoding: xchunked\r\n"), 501},
@@ -113,6 +114,10 @@ Test(http_head, is_bounded_in_bytes_and_lines)
     cr_assert_eq(http_head_parse(&head, (struct span){(uint8_t *)text, HTTP_HEAD_BYTES_MAX - 1}),
                  HTTP_HEAD_PARTIAL);
     cr_assert_eq(http_head_parse(&head, (struct span){(uint8_t *)text, HTTP_HEAD_BYTES_MAX}), 431);
+    strcpy(text + HTTP_HEAD_BYTES_MAX - 3, "\r\n\r\n");
+    cr_assert_eq(http_head_parse(&head, span_of(text)), 431);
+    strcpy(text + HTTP_HEAD_BYTES_MAX - 4, "\r\n\r\n");
+    cr_assert_eq(http_head_parse(&head, span_of(text)), HTTP_HEAD_WHOLE);
     size = (size_t)sprintf(text, "GET / HTTP/1.1\r\nHost: a\r\n");
     for (unsigned i = 0; i < HTTP_FIELDS_MAX; i++)
         size += (size_t)sprintf(text + size, "a: b\r\n");
@@ -195,6 +200,7 @@ Test(http_chunks, malformed_chunks_are_refused)
         "5\r\nhelloX",
         "5\r\nhello\rX",
         "-1\r\n",
+        "10000000000000000\r\n", // 2^64
         "ffffffffffffffffff\r\n",
         "5 ;\nhello",
         "0\r\nX\n",
@@ -232,10 +238,12 @@ Test(http_origin, accepts_only_its_own_allowed_and_local_origins)
     char own[80] = "";
     char own_local[96];
     char own_longer[96];
+    char own_elsewhere[96];
     gethostname(own, 64);
     own[strcspn(own, ".")] = '\0';
     snprintf(own_local, sizeof(own_local), "%s.local:9338", own);
     snprintf(own_longer, sizeof(own_longer), "%sx.local", own);
+    snprintf(own_elsewhere, sizeof(own_elsewhere), "%s.local.evil", own);
     const struct {
         const char *host;
         const char *origin; // NULL: none
@@ -264,6 +272,13 @@ Test(http_origin, accepts_only_its_own_allowed_and_local_origins)
         {"10.0.0.1:9338", "https://10.0.0.2:9338", true, false},
         {"10.0.0.1:9338", "https://docs-6.example.net", true, true},
         {"10.0.0.1:9338", "http://10.0.0.4", true, false},
+        {"10.0.0.1:9338", "https://docs.example.com.evil", true, false},
+        {"10.0.0.1:9338", "https://evil.docs.example.com", true, false},
+        {"10.0.0.1:9338", "https://docs.example.co", true, false},
+        {"10.0.0.1:9338", "http://docs.example.com:443", true, false},
+        {"docs.example.com.evil", NULL, false, true},
+        {"docs.example.co", NULL, false, true},
+        {own_elsewhere, NULL, false, true},
         {"10.0.0.1:9338", "", true, false},
         {"wiki:9338", "http://wiki:9338", false, true}, // anybody in this network can take these
         {"printer.LOCAL", NULL, false, true},
@@ -285,11 +300,18 @@ Test(http_origin, accepts_only_its_own_allowed_and_local_origins)
         cr_assert_eq(http_host_allowed(&origins, &head), cases[i].host_allowed, "case %zu", i);
         cr_assert_eq(http_origin_allowed(&origins, &head), cases[i].origin_allowed, "case %zu", i);
     }
-    // A program that is no browser may use the name of a container.
+}
+
+Test(http_origin, only_programs_may_use_the_name_of_a_container)
+{
+    static const char *const listed[] = {"https://docs.example.com"};
     struct http_origins origins = {.allowed = listed, .count = 1, .page = page_of_cluster};
     struct http_head head = {.fields[HTTP_HOST] = span_of("weft:9338")};
     cr_assert(http_host_allowed(&origins, &head));
     head.fields[HTTP_HOST] = span_of("evil.example");
+    cr_assert_not(http_host_allowed(&origins, &head));
+    head.fields[HTTP_HOST] = span_of("weft:9338");
+    head.fields[HTTP_ORIGIN] = span_of("http://weft:9338");
     cr_assert_not(http_host_allowed(&origins, &head));
     cr_assert(http_origin_is_valid("https://a:1") && http_origin_is_valid("*"));
     cr_assert(!http_origin_is_valid("a") && !http_origin_is_valid("https://a/b"));
