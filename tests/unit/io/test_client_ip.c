@@ -10,6 +10,7 @@
 #include <criterion/criterion.h>
 
 #define V2 "\r\n\r\n\0\r\nQUIT\n"
+#define THIRTY "123456789012345678901234567890"
 #define BYTES(text)                                                                                \
     {                                                                                              \
         (const uint8_t *)(text), sizeof(text) - 1                                                  \
@@ -76,7 +77,13 @@ Test(peer, headers_are_read_whole_or_not_at_all)
         {BYTES("PROXY UNKNOWN\r\n"), "::"},
         {BYTES(V2 "\x21\x11\0\x0c\xcb\0\x71\x07\x0a\0\0\1\1\2\3\4"), "203.0.113.7"},
         {BYTES(V2 "\x21\x11\0\x0f\xcb\0\x71\x07\x0a\0\0\1\1\2\3\4abc"), "203.0.113.7"},
-        {BYTES(V2 "\x20\0\0\0"), "::"}, // a health check
+        {BYTES(V2 "\x20\0\0\0"), "::"},                                   // a health check
+        {BYTES(V2 "\x21\x11\0\x0b\xcb\0\x71\x07\x0a\0\0\1\1\2\3"), "::"}, // a byte is missing
+        {BYTES(V2 "\x21\x21\0\x23" THIRTY "12345"), "::"},
+        {BYTES(V2 "\x21\x11\x10\x01"), NULL},
+        {BYTES("PROXY UNKNOWN " THIRTY THIRTY THIRTY "1\r\n"), "::"}, // 107 bytes
+        {BYTES("PROXY UNKNOWN " THIRTY THIRTY THIRTY "12\r\n"), NULL},
+        {BYTES("PROXY TCP4 " THIRTY THIRTY THIRTY " \r\n"), NULL},
         {BYTES("PROXY TCP4 somewhere 10.0.0.1 56324 443\r\n"), NULL},
         {BYTES(V2 "\x31\x11\0\x0c\xcb\0\x71\x07\x0a\0\0\1\1\2\3\4"), NULL},
         {BYTES(V2 "\x21\x11\xff\xff\xcb\0\x71\x07\x0a\0\0\1\1\2\3\4"), NULL},

@@ -84,6 +84,7 @@ Test(edge, arbitrary_bytes_decode_as_a_message_or_are_refused)
             copy[i / 256] = (uint8_t)i;
             int decoded = edge_message_decode(&message, (struct span){copy, size});
             cr_assert(decoded <= (int)size);
+            cr_assert(decoded <= 0 || (message.clients.size < size && message.rest.size < size));
         }
         for (uint32_t shorter = 0; shorter < size - 4; shorter++) {
             memcpy(copy, bytes.data + at, size);
@@ -93,6 +94,18 @@ Test(edge, arbitrary_bytes_decode_as_a_message_or_are_refused)
         free(copy);
     }
     weft_buffer_finish(&bytes);
+}
+
+Test(edge, sizes_and_kinds_are_bounded)
+{
+    struct edge_message message;
+    uint8_t bytes[] = {1, 0, 0, 0, EDGE_KINDS};
+    struct span span = {bytes, sizeof(bytes)};
+    cr_expect_eq(edge_message_decode(&message, span), -1);
+    endian_put_u32(bytes, EDGE_MESSAGE_BYTES_MAX - 4);
+    cr_expect_eq(edge_message_decode(&message, span), 0);
+    endian_put_u32(bytes, EDGE_MESSAGE_BYTES_MAX - 3);
+    cr_expect_eq(edge_message_decode(&message, span), -1);
 }
 
 static const char *page_of(void *context, uint32_t index)
