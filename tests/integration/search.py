@@ -230,6 +230,9 @@ def folders_colleagues_and_concerns_follow_the_rights():
         everybody = ["Ada", "Ben", "Cem", "Dana Lee", "Fay@Example.org", "invite"]
         for who, wanted in ((ada, everybody), (ben, ["Ada", "Ben"])):
             becomes("/v1/colleagues", who, lambda page: sorted(row["name"] for row in page["colleagues"]), wanted)
+        for right in ("read", "comment"):
+            page = other.get("/v1/colleagues", headers=bearer("Gil", f"*={right}"))
+            expect(b"Fay" in page.body, right == "comment", f"the right to {right} shows who was invited")
         rows, after = [], ""
         while after is not None:
             page = json.loads(other.get(f"/v1/colleagues?limit=1&after={after}", headers=ada).body)

@@ -92,7 +92,7 @@ int temporary_file_open(FILE **file_out, const char *name)
                      : print_error(EXIT_REFUSED, "cannot write %s: %s", name, strerror(errno));
 }
 
-/// Makes a file's name survive a power loss. That is impossible in a directory that one may not read.
+/// Makes a file's name survive a power loss. That is impossible in an unreadable directory.
 static bool sync_name(const char *name)
 {
     char copy[PATH_MAX];

@@ -58,6 +58,7 @@ Test(authorship, over_http_the_credential_names_the_author)
     const char *const cases[][3] = {
         {ADA, "", "Ada"},
         {EVE, "Ada", "Eve"},
+        {"Bo manage:notes write:*", "Ada", "Bo"},
         {"- write:notes", "Ada", "Ada (guest)"},
         {"- write:notes", "", "HTTP via a"},
         {"notes-app manage:*", "Ada", "Ada, through notes-app"},
@@ -68,7 +69,7 @@ Test(authorship, over_http_the_credential_names_the_author)
         cr_assert_lt(put_as(rig, cases[i][0], cases[i][1], text), 300);
         expect_last(rig, cases[i][2]);
     }
-    cr_expect_eq(rig->edited, 5, "Ada's second edit has the agent of her first");
+    cr_expect_eq(rig->edited, 6, "Ada's second edit has the agent of her first");
 }
 
 Test(authorship, the_x_weft_id_of_somebody_else_is_refused)
