@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """The files of src/packages with real proxies in front of three nodes, and with the metrics of a real node."""
+import contextlib
 import http.client
 import json
 import os
@@ -9,10 +10,12 @@ import re
 import subprocess
 import time
 
-from support import proxy as proxies
+from support import msgpack, proxy as proxies
+from support.client import HELLO, NODE_HELLO
 from support.cluster import BINARY, Cluster, Failed, environment, wait_until, weft
 from support.proxy import read
 from support.tap import run, say
+from support.websocket import Closed, WebSocket
 from support.writer import Writer
 
 
@@ -66,6 +69,24 @@ def reused_connections():
                 assert response.status == status, response.read()
                 response.read()
             connection.close()
+
+
+def sockets_on_used_connections():
+    """a connection that has carried a request becomes a WebSocket, because Apache and Varnish do not retry"""
+    with Cluster(1).start() as (node,):
+        def greet(*headers):
+            with contextlib.closing(http.client.HTTPConnection(node.address, 9338, timeout=60)) as used:
+                used.request("GET", "/v1/docs")
+                used.getresponse().read()
+                try:
+                    socket = WebSocket(node.address, 9338, 60, connection=used.sock, headers=headers)
+                except Closed as refusal:
+                    return refusal.reason
+                socket.send(msgpack.encode([HELLO, 0, "test", 0, None, 1]))
+                return msgpack.decode(socket.receive(60))[0]
+
+        assert greet() == NODE_HELLO
+        assert greet("Origin: https://elsewhere.example") == "HTTP/1.1 403 Forbidden"
 
 
 def nginx_with_shards():
@@ -163,4 +184,4 @@ def limits():
     assert setting("../debian/weft.service", "LimitNOFILE") >= 2 * 3 * at_node
 
 
-run(limits, advice, haproxy, nginx, reused_connections, nginx_with_shards, metrics)
+run(limits, advice, haproxy, nginx, reused_connections, sockets_on_used_connections, nginx_with_shards, metrics)

@@ -58,8 +58,8 @@ def is_readable(connection, seconds):
 
 
 class WebSocket:
-    def __init__(self, host, port, timeout=10.0, tls=None, source=None, **options):
-        self.socket = socket.create_connection((host, port), timeout, source and (source, 0))
+    def __init__(self, host, port, timeout=10.0, tls=None, source=None, connection=None, **options):
+        self.socket = connection or socket.create_connection((host, port), timeout, source and (source, 0))
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         if tls is not None:  # an ssl.SSLContext
             self.socket = tls.wrap_socket(self.socket, server_hostname=host)
