@@ -253,7 +253,7 @@ void watch_end(struct node *node, struct request *request)
     list_remove(&room->watchers, &request->stream);
     node->metrics.watchers--;
     if (list_is_empty(&room->watchers)) {
-        room->patches.size = 0;
+        weft_buffer_finish(&room->patches);
         room->patches_lost = false;
         room_collect_patches(room);
     }

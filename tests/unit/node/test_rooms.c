@@ -455,6 +455,58 @@ Test(rooms, a_damaged_record_affects_only_its_own_document)
     rig_join(rig, 0, "other");
 }
 
+Test(rooms, a_list_has_no_digest_for_a_quarantined_document_even_if_memory_is_short)
+{
+    struct node_limits limits = {.journal_bytes_max = 1, .documents_bytes_max = 1};
+    struct rig *rig = rig_start("a", &limits, NULL);
+    rig_put(rig, document, "damaged");
+    for (int i = 0; i < 4; i++)
+        rig_wait(rig, 100); // merged into snapshots
+    rig_restart(rig);
+    cr_assert(sim_store_damage(rig->store, STORE_SNAPSHOTS, rig_text(document)));
+    cr_assert_eq(rig_request(rig, &endpoint_put_text, document, "refused"), 503);
+    rig_greet(rig, 0, 0);
+    rig_join(rig, 0, "other");
+    rig_wait(rig, 1000);
+
+    cr_expect_eq(node_metrics(rig->node)->documents_quarantined, 1);
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_list_documents, .limit = 10});
+    cr_assert(strstr(rig->response.body, document));
+    cr_assert_not(strstr(rig->response.body, "digest"), "%s", rig->response.body);
+}
+
+/// Somebody types and pastes, a colleague reads along, and both leave.
+/// @return The memory that the node then uses without counting it.
+static int64_t hold_meeting(struct rig *rig, const char *name)
+{
+    static char paste[30000];
+    struct author author;
+    memset(paste, 'x', sizeof(paste) - 1);
+    author_init(&author, name, 7);
+    uint32_t room = rig_join(rig, 0, name);
+    rig_join(rig, 1, name);
+    for (int i = 0; i < 20; i++) {
+        author_type(&author, rig, 0, room, i == 0 ? paste : "x");
+        rig_settle(rig);
+    }
+    author_finish(&author);
+    for (uint32_t slot = 0; slot < 2; slot++)
+        rig_send(rig, slot, &(struct wire_message){.type = WIRE_LEAVE, .room = room});
+    rig_settle(rig);
+    return (int64_t)rig->memory.used - (int64_t)node_metrics(rig->node)->documents_bytes;
+}
+
+Test(rooms, a_closed_document_holds_only_the_memory_that_is_counted)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    rig_greet(rig, 0, 0);
+    rig_greet(rig, 1, 0);
+    hold_meeting(rig, "monday"); // the node's own buffers grow once
+    int64_t before = hold_meeting(rig, "tuesday");
+    int64_t growth = hold_meeting(rig, "wednesday") - before;
+    cr_assert_lt(growth, 4096, "%lld bytes are not counted", (long long)growth);
+}
+
 Test(rooms, a_new_node_with_little_memory_fetches_many_documents_in_batches)
 {
     enum { documents = 600 };
