@@ -201,6 +201,25 @@ def documents_are_restored():
         expect((node.text("deal"), weft("recovery", "ls", node.url).stdout), (None, b""), "after erasing")
 
 
+def quarantine_at_a_url():
+    """weft verify --all names each document that a running node has quarantined, and compares the others"""
+    with Cluster(1, OPTIONS).start() as (node,):
+        for name in ("agenda", "budget", "minutes", "plan"):
+            call(node, "PUT", name, f"The text of {name}")
+        write_snapshots(node)
+        weft("backup", node.data, backup := node.data + ".gz")
+        node.kill()
+        file = DataFile(node.data)
+        with file.changed():
+            for name in (b"agenda", b"minutes"):
+                file.flip(file.find("texts", name).at)
+        call(node.start(), "PUT", "plan", "Changed")
+        result = weft("verify", "--all", "--nodes", f"{node.url},{backup}", "--wait", "0s", "-o", "json", check=False)
+        found = {row["document"]: row["difference"] == "damaged" for row in json.loads(result.stdout)}
+        expect((result.returncode, found), (DAMAGED, {"agenda": True, "minutes": True, "plan": False}), "verify")
+        expect(weft("ls", node.url, check=False).returncode, DAMAGED, "ls")
+
+
 def damaged_keys():
     """a record under a wrong name does not make its document look missing, and both names can be cleared"""
     with Cluster(1, OPTIONS).start() as cluster:
@@ -356,4 +375,4 @@ def newer_is_not_damaged():
 
 
 run(seeded_damages, documents_are_restored, damaged_keys, other_records_are_repaired, clusters_repair_themselves,
-    damaged_access_list, backups_name_damage, lost_roots, newer_is_not_damaged)
+    damaged_access_list, backups_name_damage, lost_roots, newer_is_not_damaged, quarantine_at_a_url)

@@ -310,6 +310,37 @@ def credentials():
         same(b"shard c may still be running" in weft("shard", "rm", a.data, "c", check=False).stderr, True)
 
 
+def answers_of_proxies():
+    """a proxy's own answer does not pass for a node's, and a weak ETag is no damage"""
+    with Cluster(1).start() as (node,):
+        weft("put", node.url, "a", stdin=b"text")
+        weft("backup", node.data, backup := node.data + ".gz")
+
+        def proxy(start="", status=None):
+            def respond(request, body):
+                if status and request.requestline.startswith(start):
+                    return status, {}, b"<p>Not now"
+                code, fields, body = forward(node, request, body)
+                return code, {key: f"W/{value}" if key == "ETag" else value for key, value in fields}, body
+            return server(node.address, respond)
+
+        with proxy() as url:
+            says("dump", url, "a")
+        with proxy("GET /v1/docs/a", 404) as url:
+            says("put", url, "a", code=4)  # with empty input
+            says("verify", "a", "--nodes", f"{url},{backup}", code=4)
+            says("watch", url, "a", code=4)  # the URL may be wrong
+        with proxy("POST", 200) as url:
+            says("erase", url, "a", code=4, words="not a weft node")
+        same(node.text("a"), "text")
+
+        answers = [(200, {}, b":\n\n"), *((status, {}, b"<p>Not now") for status in (404, 403, 401, 302)),
+                   (404, {}, b'{"status":"Failure","reason":"NotFound"}'),
+                   (403, {}, b'{"status":403,"reason":"forbidden"}')]
+        with server(node.address, lambda *_: answers.pop(0)) as url:
+            says("watch", url, "a", code=4, words="403 forbidden")
+
+
 def nodes_in_map(node):
     """Returns the gossip addresses in the map."""
     lines = says("cat", node.data, ACCESS_LIST).splitlines()
@@ -349,4 +380,4 @@ def old_backups_on_other_machines():
 
 
 run(growing_and_shrinking, documents_and_lists, long_lists_and_folders, following, credentials, forgotten_nodes,
-    old_backups_on_other_machines)
+    old_backups_on_other_machines, answers_of_proxies)

@@ -418,7 +418,7 @@ static int report_changes(struct hook_look *look, struct source *source, const s
 /// Returns whether the node has refused something that a retry would not get either.
 static bool is_denied(const struct remote *remote)
 {
-    return remote_is(remote, 403, "forbidden") || remote->status == 413;
+    return remote_is(remote, 403, "forbidden") || remote_node_status(remote) == 413;
 }
 
 void hook_events_forget(struct hook_replica *replica)

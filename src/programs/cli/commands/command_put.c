@@ -64,6 +64,8 @@ static int guess_format(enum doc_format *format_out, struct remote *remote, cons
         struct span saved = span_of_buffer(&remote->body);
         // The text of a rich document begins with a line break, and no other format of it does.
         bool begins_with_break = span_begins(saved, span_of_text("\n"));
+        if (code == EXIT_FINE && remote_node_status(remote) == 0)
+            return remote_refusal(remote, &request);
         if (code != EXIT_FINE || remote->status != 200 ||
             begins_with_break != (format == DOC_FORMAT_TEXT))
             return code;
@@ -91,9 +93,9 @@ static int check_emptying(struct remote *remote, const char *name)
 {
     struct remote_request request = {.path = {"/v1/docs/", name}, .accept = "text/plain"};
     int code = remote_call(remote, &request);
-    if (code != EXIT_FINE || remote->status == 404)
+    if (code != EXIT_FINE || remote_node_status(remote) == 404)
         return code;
-    if (remote->status != 200)
+    if (remote_node_status(remote) != 200)
         return remote_refusal(remote, &request);
     if (is_blank(span_of_buffer(&remote->body)))
         return EXIT_FINE;

@@ -34,7 +34,8 @@ int restore_document(struct remote *remote, struct version_option *version_out,
             version_option_finish(version_out);
             continue;
         }
-        return code == EXIT_FINE && remote->status >= 300 ? remote_refusal(remote, &params) : code;
+        bool is_done = remote_node_status(remote) / 100 == 2;
+        return code == EXIT_FINE && !is_done ? remote_refusal(remote, &params) : code;
     }
 }
 

@@ -247,7 +247,7 @@ static int watch(struct remote *remote, const struct shards *planned,
     char line[LINE_BYTES];
     for (unsigned idle = 0; idle < IDLE_POLLS_MAX; usleep(POLL_US)) {
         if (shards_fetch(&shards, remote, true) != EXIT_FINE) {
-            if (remote->status > 0 && remote->status < 500)
+            if (remote_node_status(remote) > 0 && remote->status < 500)
                 return print_error(EXIT_REFUSED, "%s: status %ld; the move continues",
                                    remote->where, remote->status);
             snprintf(line, sizeof(line), "%s does not answer; retrying", remote->where);

@@ -345,7 +345,7 @@ int copy_target_lacks_file(bool *lacks_out, struct copy_target *target, const ch
                                      .fields = {text}};
     int code = remote_call(remote, &request);
     remote_problem(text, remote, "detail");
-    *lacks_out = remote->status >= 400 && strcmp(text, FILE_DELETED) != 0;
+    *lacks_out = remote->status != 304 && strcmp(text, FILE_DELETED) != 0;
     return code;
 }
 

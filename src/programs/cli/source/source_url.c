@@ -143,9 +143,9 @@ static int url_digest(struct source *source, const char *name, char digest_out[H
     struct remote *remote = &source->remote;
     struct remote_request request = {.path = {"/v1/docs/", name, "/digest"}, .subject = name};
     int code = remote_call(remote, &request);
-    if (code != EXIT_FINE || remote->status == 404)
+    if (code != EXIT_FINE || remote_node_status(remote) == 404)
         return code;
-    if (remote->status != 200)
+    if (remote_node_status(remote) != 200)
         return remote_refusal(remote, &request);
     json_t *state = json_loadb((const char *)remote->body.data, remote->body.size, 0, NULL);
     copy_text(digest_out, HEX_DIGEST_BYTES, json_object_get(state, "digest"));
@@ -168,7 +168,7 @@ static int url_file(struct source *source, const char *name, const char *hash,
     int code = remote_call(remote, &request);
     if (code != EXIT_FINE)
         return code;
-    if (remote->status == 404 || remote_is(remote, 503, "behind"))
+    if (remote_is(remote, 404, "no_document") || remote_is(remote, 503, "behind"))
         return EXIT_DIFFERENT;
     return remote->status == 200 ? append(bytes_out, &remote->body)
                                  : remote_refusal(remote, &request);
