@@ -13,6 +13,7 @@ const { Outline } = await import("../../src/web/bindings/prosemirror/outline.js"
 const { TableMap } = await load("prosemirror-tables");
 
 const ROUNDS = Number(process.env.WEFT_ROUNDS ?? 4), SEED = Number(process.env.WEFT_SEED ?? 1), STEPS = 50;
+const KEPT_SEEDS = { odd: [12] }; // these have found faults
 const cluster = await Cluster.start(1), [node] = cluster.nodes;
 
 class Dice {
@@ -91,7 +92,8 @@ function assertCurrent({ doc, editor: { state }, errors, disturbed }) {
 }
 
 async function rounds(kind, count, play) {
-  for (let seed = SEED; seed < SEED + ROUNDS; seed++) {
+  const seeds = Array.from({ length: ROUNDS }, (_, round) => SEED + round);
+  for (const seed of new Set([...seeds, ...KEPT_SEEDS[kind] ?? []])) {
     const dice = new Dice(seed), plain = new Editor({ element: document.createElement("div"), extensions: CURRENT });
     const people = await Promise.all(Array.from({ length: count }, () => Person.open(node, `${kind}-${seed}`)));
     try {
