@@ -69,10 +69,12 @@ function erase(view, direction) {
 function convert(original, { tr, selection }) {
   const isText = (step) => step instanceof ReplaceStep && step.slice.content.content.every(({ isText }) => isText);
   if (!original.steps.every(isText)) return null;
+  let changedFrom = Infinity; // nothing before it has moved; Replace all has thousands of steps, from the end upwards
   for (const [index, step] of original.steps.entries()) {
-    const back = original.mapping.slice(0, index).invert();
+    const map = (pos) => (pos < changedFrom ? pos : tr.mapping.map(original.mapping.slice(0, index).invert().map(pos)));
     const lines = linesOf(step.slice);
-    const [from, to] = [step.from, step.to].map((pos) => tr.mapping.map(back.map(pos)));
+    const [from, to] = [step.from, step.to].map(map);
+    changedFrom = Math.min(changedFrom, step.from);
     const range = textRange(tr.doc, from, to);
     if (range === null) return null;
     const end = suggest(tr, range.from, range.to, lines, fresh(), original.getMeta("composition") !== undefined);
