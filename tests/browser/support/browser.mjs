@@ -28,7 +28,8 @@ const args = [`--host-resolver-rules=MAP node-*.test ${HOST}, MAP *.test 127.0.0
   "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
   "--disable-component-update", "--disable-sync", "--force-color-profile=srgb", `--disable-features=${OFF.join()}`];
 const PATIENCE_MS = 60000; // for what takes a moment, where the machine has nothing else to do
-const options = { executablePath: CHROMIUM, headless: true, args, timeout: PATIENCE_MS };
+const ignoreDefaultArgs = ["--hide-scrollbars"]; // people have scrollbars, and those take room
+const options = { executablePath: CHROMIUM, headless: true, args, ignoreDefaultArgs, timeout: PATIENCE_MS };
 
 function patient(context) {
   context.setDefaultTimeout(PATIENCE_MS);
