@@ -7,6 +7,7 @@ import { expect, run } from "../../browser/support/tap.mjs";
 import { Patience, savedWord } from "../../../src/web/client/saved.js";
 import { changesOf } from "../../../src/web/editor/history/changes.js";
 import { colorOf, COLORS, colorsOf } from "../../../src/web/editor/shell/colors.js";
+import { relocate } from "../../../src/web/editor/document/relocate.js";
 import { restoreCopy } from "../../../src/web/editor/document/restore_copy.js";
 import {
   adviceOn, ago, clock, day, mergedWords, moment, describeSaving, isDangerous, remedyFor, validateName,
@@ -222,6 +223,16 @@ async function linksFromAStrangerDoNotPushOutThePassesOfABrowser() {
   }
 }
 
+function aSelectionIsFoundAgainInAChangedText() {
+  const before = "Buy tea and jam today.", from = before.indexOf("tea"), to = before.indexOf(" today");
+  for (const wanted of ["Buy [tea and jam] today.", "Do buy [tea and jam] today.", "Buy [tea and jam] now.",
+    "Buy green [tea and jam], too, today.", "No tea? Buy [tea, milk and jam] today!", "Buy [] today.", "[]"]) {
+    const after = wanted.replace(/[[\]]/g, "");
+    const start = relocate(before, after, from, true), end = relocate(before, after, to, false);
+    assert.equal(`${after.slice(0, start)}[${after.slice(start, end)}]${after.slice(end)}`, wanted);
+  }
+}
+
 await run([theStatusShowsHowManyNodesConfirmedTheEdits, theStatusNeverClaimsASaveTooEarly,
   oneWordSaysWhetherEditsAreSaved, pendingEditsAreCountedAndDated,
   listsSayHowLongAgoSomethingWas,
@@ -231,5 +242,5 @@ await run([theStatusShowsHowManyNodesConfirmedTheEdits, theStatusNeverClaimsASav
   changesAreMarkedAsAPersonWouldMakeThem, guestsShareTheColoursEvenly,
   anAuthorHasTheSameColourForEverybody, aRestoreWhoseAnswerWasLostIsNotAppliedTwice,
   aCopyThatTheNodeRefusesToDoubleChangesNothing,
-  aPageLoadsEvenIfTheWorkerCannotReadItsCache,
+  aPageLoadsEvenIfTheWorkerCannotReadItsCache, aSelectionIsFoundAgainInAChangedText,
   linksFromAStrangerDoNotPushOutThePassesOfABrowser]);

@@ -17,6 +17,7 @@ import { catchUp, shownAt, weft } from "../../bindings/codemirror.js";
 import { difference, LineEnds, shown } from "../../bindings/kit.js";
 import { returnFocusWith } from "../shell/dialogs.js";
 import { $, element, LEAVING } from "../shell/dom.js";
+import { relocate } from "./relocate.js";
 
 /** @import { Extension, StateEffectType } from "@codemirror/state" */
 /** @import { DecorationSet } from "@codemirror/view" */
@@ -269,8 +270,12 @@ export class Reader extends Text {
   /** @param {Content} content */
   show({ text }) {
     this.#ends = new LineEnds(text);
+    const [before, after] = [this.view.state.doc.toString(), shown(text)];
+    const { main } = this.view.state.selection;
+    const [anchor, head] = [main.anchor, main.head].map((index) => relocate(before, after, index, index < main.to));
     this.view.dispatch({
-      changes: difference(this.view.state.doc.toString(), shown(text)).map((change) => ({
+      selection: { anchor, head },
+      changes: difference(before, after).map((change) => ({
         from: change.index,
         to: change.index + change.deleted,
         insert: change.text,
