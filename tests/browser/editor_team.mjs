@@ -350,13 +350,15 @@ async function aViewerKeepsTheTitleWhenTheEditorLoadsLate() {
 }
 
 async function theCaretBeginsAtTheTopAndEnterRestylesOnlyItsSurroundings() {
-  await create("Rules", `***\n\n${"A rule.\n\n".repeat(300)}`);
+  await create("Rules", `***\n\n${"A rule.\n\n- tea\n- jam\n\n".repeat(150)}The end.\n\nReally.`);
   const page = await open("Ada", "Rules");
   await page.$eval(TEXT, ({ editor }) => editor.view.focus());
   await page.keyboard.type("x");
   await page.waitForSelector(`${TEXT} > hr + p:text-is('xA rule.')`);
-  for (const width of BROWSER === "chromium" ? [1280, 390] : []) {
+  const places = [[1280, "x"], [1280, "The end."], [390, "x"], [390, "The end."]];
+  for (const [width, words] of BROWSER === "chromium" ? places : []) {
     const browser = page.context().browser();
+    await select(page, words, true);
     await page.setViewportSize({ width, height: 800 });
     await page.evaluate(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))));
     await browser.startTracing(page, { categories: ["devtools.timeline"] });
@@ -369,11 +371,112 @@ async function theCaretBeginsAtTheTopAndEnterRestylesOnlyItsSurroundings() {
   await leave(page);
 }
 
+// Counts in `mapped` how often the page maps a position through a step.
+const countMappings = (page) => page.$eval(TEXT, ({ editor }) => {
+  const prototype = Object.getPrototypeOf(editor.state.tr.insertText("x").mapping.maps[0]), { _map } = prototype;
+  globalThis.mapped = 0;
+  prototype._map = function (...args) {
+    globalThis.mapped++;
+    return _map.apply(this, args);
+  };
+  editor.state.tr.insertText("x").mapping.map(0);
+  if (globalThis.mapped === 0) throw new Error("ProseMirror maps positions in another way now");
+});
+
+async function changingEveryParagraphTakesWorkInProportionToTheText() {
+  const count = 300; // far more than the matches near the screen, whose highlights pass through each step
+  await create("Kiosks", Array.from({ length: count }, (_, number) => `Ask at kiosk ${number}.\n\n`).join(""));
+  const pages = [await open("Ada", "Kiosks"), await open("Ben", "Kiosks")], [ada] = pages;
+  async function check(changed) {
+    for (const page of pages) {
+      await becomes(() => page.locator(`${TEXT} ${changed}`).count(), count);
+      const mapped = await page.evaluate(() => globalThis.mapped);
+      expect(mapped < count * count, `${changed}: ${mapped} positions were mapped through a step`);
+      await page.evaluate(() => (globalThis.mapped = 0));
+    }
+  }
+  async function replaceAll(wanted, replacement) {
+    await ada.keyboard.press("Control+f");
+    await ada.fill(".finder [aria-label=Find]", wanted);
+    for (const more of await ada.locator(".finder [aria-expanded=false]").all()) await more.click();
+    await ada.getByLabel("Replace with").fill(replacement);
+    await press(ada, "Replace all");
+  }
+  await Promise.all(pages.map(countMappings));
+  await select(ada, "Ask");
+  for (const key of ["Control+a", "Control+b"]) await ada.keyboard.press(key);
+  await check("strong");
+  await select(ada, "Ask", true);
+  await replaceAll("kiosk", "gate");
+  await check("p:has-text('gate')");
+  await suggest(ada);
+  await replaceAll("gate", "desk");
+  await check("p:has-text('at gatedesk ')");
+  await leave(...pages);
+}
+
+async function aViewerKeepsTheSelectionWhileOthersWriteAroundIt() {
+  const putPlain = (name, body) => request(name, "", { method: "PUT", body });
+  for (const [name, put] of [["Minutes", create], ["Log", putPlain]]) {
+    await put(name, "Top\n\nBudget of today\n\nEnd\n");
+    const page = await colleague("Vera", "view", name), line = (words) => page.locator(TEXT).getByText(words);
+    const selected = () => page.evaluate(() => [String(getSelection()), getSelection().anchorNode.textContent]);
+    await line("of today").dblclick({ position: { x: 15, y: 10 } });
+    await becomes(selected, ["Budget", "Budget of today"]);
+    await put(name, "Budget first\n\nTop\n\nOur Budget of today\n\nEnd at last\n");
+    await line("at last").waitFor();
+    await becomes(selected, ["Budget", "Our Budget of today"]);
+    await leave(page);
+  }
+}
+
+async function thePageSaysWhatScreenReadersMiss() {
+  await create("Costs", "Start\n\n- [x] Tea\n\n| What | Who | Cost |\n|-|-|-|\n| Jam | Ada | |\n");
+  const page = await open("Ada", "Costs"), says = (words) => becomes(() => page.textContent("#spoken"), words);
+  await select(page, "Tea");
+  await says("Task 1, done");
+  await select(page, "Jam");
+  await says("Row 2 of 2, column 1");
+  await page.$eval(TEXT, ({ editor }) => {
+    const { $head } = editor.state.selection;
+    editor.chain().setCellSelection({ anchorCell: $head.before(-1), headCell: $head.after(-1) }).mergeCells().run();
+  });
+  await page.keyboard.press("Tab");
+  await says("Row 2 of 2, column 3");
+  await select(page, "Start");
+  await says("Out of the table");
+  await suggest(page);
+  await select(page, "Start");
+  await page.keyboard.type("Go");
+  await page.waitForSelector("#cards [aria-label$='Replace Start with Go']", { state: "attached" });
+
+  await page.click(".bar > a");
+  await page.$eval("#create", (button) => (button.onblur = () => (globalThis.wasShown = button.offsetWidth > 0)));
+  await page.press("#create", "Enter");
+  await page.waitForSelector("#headline_field:focus");
+  expect(await page.evaluate(() => globalThis.wasShown), "the button vanished with the focus");
+  await leave(page);
+}
+
+async function lockedTextIsADocumentAndTakesCommentsFromTheKeyboard() {
+  await create("Offer", "The roof takes three weeks.\n");
+  const page = await ready(await colleague("Cleo", "comment", "Offer"));
+  await page.waitForSelector(`${TEXT}[role=document]`);
+  await page.keyboard.press("Control+f");
+  await page.fill(".finder [aria-label=Find]", "three");
+  await page.getByText("1 of 1").waitFor();
+  for (const key of ["Escape", "Control+Alt+m"]) await page.keyboard.press(key);
+  await page.waitForSelector("#cards textarea:focus");
+  await leave(page);
+}
+
 await runWithTeam([aMentionAndItsReplyAppearUnderForMe, editingACommentChangesWhomItMentions,
   aMentionRevealsNothing, documentsMoveToFoldersAndGetStars,
   aReloadKeepsTheModeTheDraftsAndThePlace, anInputMethodReplacesASelectionWhileSuggesting,
   slashKnowsCommonNamesAndOnlyCodeLoadsGrammars, tablesFitTheirContentAlsoInPrint,
   findHasOptionsAndDrawsOnlyWhatIsNearTheScreen, linksToDocumentsOpenInTheSameTabAndShareOffersTheAddress,
   theCaretBeginsAtTheTopAndEnterRestylesOnlyItsSurroundings,
-  aViewerKeepsTheTitleWhenTheEditorLoadsLate],
+  aViewerKeepsTheTitleWhenTheEditorLoadsLate, changingEveryParagraphTakesWorkInProportionToTheText,
+  aViewerKeepsTheSelectionWhileOthersWriteAroundIt, thePageSaysWhatScreenReadersMiss,
+  lockedTextIsADocumentAndTakesCommentsFromTheKeyboard],
 { nodes: 2 });
