@@ -2,7 +2,7 @@
 // doc.files: files are saved on the device like edits, and count as pending until a node has them.
 import assert from "node:assert/strict";
 
-import { Cluster, until } from "../browser/support/cluster.mjs";
+import { Cluster, nextTurn, until } from "../browser/support/cluster.mjs";
 import { run } from "../browser/support/tap.mjs";
 import { Device, next, synced } from "./support.mjs";
 
@@ -65,7 +65,41 @@ async function aFileOfAnErasedDocumentLeavesTheDeviceAndIsNotSent() {
   assert.deepEqual([doc.pending.count, await statusOf("erased", hash)], [0, 404]);
 }
 
+async function anUploadIsRetriedAfterAProxysError() {
+  const doc = await device().open("proxied"), { http } = doc;
+  doc.text.insert(0, "Album");
+  await doc.flush();
+  doc.http = async () => {
+    doc.http = http;
+    return new Response("Bad Request", { status: 400 });
+  };
+  const hash = await doc.files.add(GIF);
+  await doc.flush();
+  assert.equal(await statusOf("proxied", hash), 200);
+}
+
+async function twoFilesAreDownloadedAtOnceUntilTheDocumentCloses() {
+  const laptop = device(), doc = await laptop.open("photos"), requests = [];
+  doc.http = (_, { signal } = {}) => new Promise((resolve, reject) => {
+    requests.push(resolve);
+    signal?.addEventListener("abort", () => reject(signal.reason));
+  });
+  const results = Promise.allSettled([..."12345"].map((digit) => doc.files.get(digit.repeat(64))));
+  await until("downloads begin", () => requests.length >= 2);
+  await doc.storage.load("photos\x01"); // after all five have looked there
+  await nextTurn();
+  assert.equal(requests.length, 2);
+
+  requests[0](new Response(GIF));
+  await until("the next one begins", () => requests.length === 3);
+  await laptop.close(doc);
+  assert.deepEqual((await results).map(({ status }) => status), ["fulfilled", ...Array(4).fill("rejected")]);
+  assert.equal(requests.length, 3);
+}
+
 await run([
+  anUploadIsRetriedAfterAProxysError,
+  twoFilesAreDownloadedAtOnceUntilTheDocumentCloses,
   aFileAddedOfflineIsSentOnTheNextVisit,
   aDocumentIsNotSyncedUntilTheNodeHasItsFiles,
   onlyImagesKeepTheirTypeAndLargeFilesAreRefused,
