@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: MIT
 // A browser has one person, and signing out ends everything. These people have links; login_defaults.mjs has a login.
 import assert from "node:assert/strict";
+import { createServer } from "node:http";
 import {
   answer, append, clickSignOut, EDITOR, expectNothingSaved, isCached, openTab, seesNotice, statusWithCookie,
 } from "./support/account.mjs";
+import { until } from "./support/cluster.mjs";
 import { Way } from "./support/network.mjs";
 import {
   becomes, colleague, create, leave, node, ready, request, runWithTeam, select, setOffline, visit, weft,
@@ -241,6 +243,70 @@ async function aLinkIsTriedAgainUntilTheNodeIsReady() {
   await leave(page);
 }
 
+async function signingOutAsksIfTheStorageCannotBeRead() {
+  const page = await colleague("Anna", "write");
+  await page.waitForSelector("#list .sign_out");
+  await page.evaluate(() => localStorage.setItem("weft.offline", "true")); // or it would first try to send
+  for (const open of ["() => ({})", "() => { throw new Error('broken'); }"]) { // the first one never answers
+    await page.evaluate(`void (indexedDB.open = ${open})`);
+    assert.match(await answer(page, "dismiss", () => page.click("#list .sign_out")), /lose any unsent changes/);
+  }
+  await leave(page);
+}
+
+async function anOpenTabRenewsItsPassAndKeepsItIfAProxyRefuses() {
+  const page = await visit("about:blank", { serviceWorkers: "block" });
+  const issuedAt = () => page.evaluate(() => JSON.parse(localStorage.getItem("weft.passes"))[0].at);
+  await page.clock.install();
+  await page.goto(linkTo("", "*", "write", "--name", "Anna"));
+  await page.waitForSelector("#list .sign_out");
+  const first = await until("she has a pass", issuedAt);
+
+  let refusals = 0;
+  await page.route("**/v1/pass", (route) => route.fulfill({ status: 403 }).then(() => refusals++), { times: 1 });
+  await page.clock.fastForward(86400000);
+  await until("it is renewed", async () => {
+    await page.clock.fastForward(600000);
+    return await issuedAt() > first;
+  });
+  assert.equal(refusals, 1);
+  await leave(page);
+}
+
+async function aProxysErrorsTakeNothingFromAViewer() {
+  await create("notice", "Closed on Monday\n", { title: "Opening hours" });
+  const page = await colleague("Vera", "view", "notice", { serviceWorkers: "block" });
+  await page.waitForSelector("#paper >> text=Closed on Monday");
+  await until("it has its title", async () => /Opening hours/.test(await page.title()));
+  for (const status of [404, 403]) {
+    await page.route("**/v1/**", (route) => route.fulfill({ status, body: "No route" }));
+    for (const path of ["/notice/data", "/notice", "/notice"])
+      await page.waitForResponse((response) => response.url().endsWith(path) && response.status() === status);
+    assert(await page.isVisible("#paper >> text=Closed on Monday"));
+    assert.match(await page.title(), /Opening hours/);
+  }
+  await leave(page);
+}
+
+async function savedDocumentsOpenWhileAProxyAnswersForTheNode() {
+  await put("timetable");
+  const page = await editing(colleague("Anna", "write", "timetable")), { hostname, port } = new URL(node.origin);
+  await writesAs(page, "Anna", "At nine");
+  await isCached(page);
+  await node.kill();
+  const proxy = createServer(({ url }, response) => response.writeHead(url.startsWith("/v1") ? 403 : 404).end("No"));
+  try {
+    await new Promise((done) => proxy.listen(port, hostname, done));
+    await page.goto(node.origin);
+    await page.click("#documents >> text=timetable");
+    await editing(page);
+    await leave(page);
+  } finally {
+    proxy.close().closeAllConnections();
+    await node.start();
+  }
+}
+
 await runWithTeam([
   signingOutSendsEditsAndEndsAllTabs,
   signingOutOnASilentNetworkAsksOnceAboutTheEditsOfAllTabs,
@@ -256,4 +322,8 @@ await runWithTeam([
   theFirstManagerIsAskedBeforeLosingTheOnlyWayIn,
   aLinkIsTriedAgainUntilTheNodeIsReady,
   signingOutAsksAboutARecoveryCopy,
+  signingOutAsksIfTheStorageCannotBeRead,
+  anOpenTabRenewsItsPassAndKeepsItIfAProxyRefuses,
+  aProxysErrorsTakeNothingFromAViewer,
+  savedDocumentsOpenWhileAProxyAnswersForTheNode,
 ]);

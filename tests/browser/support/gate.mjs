@@ -33,7 +33,8 @@ export async function gate(node, rules = {}) {
     for await (const bytes of asked) body += bytes;
     const own = it.respond(method, url, body, headers);
     if (own !== null) {
-      response.writeHead(own.status ?? 200, { "Content-Type": "application/json" }).end(JSON.stringify(own.json ?? {}));
+      const type = own.status >= 400 ? "application/problem+json" : "application/json";
+      response.writeHead(own.status ?? 200, { "Content-Type": type }).end(JSON.stringify(own.json ?? {}));
       return;
     }
     const to = request(node.origin + url, { method, headers }, (answer) => {

@@ -2,6 +2,7 @@
 // What the page shows of the open document's data: its title, and whether it is in the trash. The title is in the bar
 // and in the window, and above a rich text.
 import { mayWrite } from "../account/access.js";
+import { isRefused } from "../account/login.js";
 import { hide } from "../shell/dialogs.js";
 import { rememberHeading } from "../list/documents.js";
 import { $, query, speak } from "../shell/dom.js";
@@ -126,7 +127,10 @@ export class Heading {
     if (document.hidden) return;
     const data = await this.doc
       .http("data")
-      .then((response) => (response.ok ? response.json() : {}))
+      .then((response) => {
+        if (response.ok) return response.json();
+        return isRefused(response) ? {} : null;
+      })
       .catch(() => null);
     if (data !== null && this.#timer !== 0) this.#setData(data);
   }

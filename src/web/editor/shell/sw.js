@@ -54,7 +54,9 @@ async function responseTo(event, path) {
   const late = new Promise((_, fail) => setTimeout(fail, RESPONSE_MS, new Error("no answer in time")));
   try {
     const response = await Promise.race([fetch(request), late]);
-    if (response.status >= 500) throw new Error(String(response.status));
+    // Some proxies answer 404 while the node restarts. A proxy's 401 or 403 may be its page for signing in.
+    const hasNoRoute = response.status === 404 && response.headers.get("Content-Type") !== "application/problem+json";
+    if (response.status >= 500 || hasNoRoute) throw new Error(String(response.status));
     if (response.ok && request.mode === "navigate") event.waitUntil(renew(path, response));
     return response;
   } catch {
