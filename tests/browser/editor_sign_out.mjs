@@ -302,7 +302,8 @@ async function savedDocumentsOpenWhileAProxyAnswersForTheNode() {
     await editing(page);
     await leave(page);
   } finally {
-    proxy.close().closeAllConnections();
+    proxy.close();
+    proxy.closeAllConnections();
     await node.start();
   }
 }
