@@ -283,6 +283,15 @@ def random_documents():
         assert tree == json.loads(theirs.tree()), f"seed {seed}:\n{json.dumps(tree)}\n{theirs.tree()}"
 
 
+def many_authors():
+    """they agree on the digest after each of 200 authors"""
+    history, theirs = History(), libweft.Document("notes")
+    for agent in random.Random(seeds()[0]).sample(range(1, 2**62), 200):
+        history.insert(agent, ROOT, "x")
+        theirs.apply(history.delta())
+        assert Document(history.delta()).digest() == theirs.digest(), f"{theirs.length()} authors"
+
+
 def random_damage():
     """they agree on which deltas are malformed after random changes"""
     samples = [parts["bytes"] for file in ("delta.txt", "malformed.txt") for _, parts, _ in read_vectors(file)]
@@ -360,4 +369,5 @@ def random_discussions():
 
 if __name__ == "__main__":
     run(vectors_pass, comment_vectors, fork_vectors, malformed_vectors, access_vectors, mistakes_show,
-        broken_rules_show, random_documents, random_damage, random_forks, random_discussions, label_vectors)
+        broken_rules_show, random_documents, many_authors, random_damage, random_forks, random_discussions,
+        label_vectors)
