@@ -177,6 +177,17 @@ def certificates():
         editor.wait_acked()
 
 
+def key_exchange():
+    """clients may choose any common curve, but no finite field, with which they could stall everybody else"""
+    with Cluster(1, env={"OPENSSL_CONF": os.devnull}) as cluster:  # the system's settings may exclude them too
+        node = start(cluster, *make_certificate(cluster.folder, "used"))
+        for group in "X25519", "P-256", "P-384", "P-521", "ffdhe2048", "ffdhe8192":
+            result = subprocess.run(["openssl", "s_client", "-connect", node.listen, "-tls1_3", "-groups", group],
+                                    input=b"", capture_output=True, check=False)
+            if (result.returncode == 0) == group.startswith("ffdhe"):
+                raise Failed(f"{group}: exit {result.returncode}: {result.stderr}")
+
+
 def idle_connections():
     """when descriptors run short, the connections that browsers leave open make room for newcomers"""
     with Cluster(1) as cluster:
@@ -214,4 +225,4 @@ def clients_that_left():
             assert gone.recv(1) == b""
 
 
-run(people_and_programs, certificates, idle_connections, clients_that_left)
+run(people_and_programs, certificates, key_exchange, idle_connections, clients_that_left)

@@ -21,10 +21,16 @@ static int refuse_passphrase(char *out, int size, int writes, void *context)
     return -1;
 }
 
+// OpenSSL's default groups, without those over finite fields. The client chooses the group, and a
+// handshake with ffdhe8192 stalls all connections for a third of a second (CVE-2002-20001).
+#define CURVES "X25519:P-256:X448:P-384:P-521"
+
 static void set_rules(SSL_CTX *keys)
 {
     SSL_CTX_set_min_proto_version(keys, TLS1_2_VERSION);
     SSL_CTX_set_cipher_list(keys, "ECDHE+AESGCM:ECDHE+CHACHA20"); // for 1.2; those of 1.3 are good
+    if (!SSL_CTX_set1_groups_list(keys, "X25519MLKEM768:" CURVES)) // needs OpenSSL 3.5
+        SSL_CTX_set1_groups_list(keys, CURVES);
     SSL_CTX_set_options(keys, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE |
                                   SSL_OP_PRIORITIZE_CHACHA | SSL_OP_IGNORE_UNEXPECTED_EOF);
     SSL_CTX_set_mode(keys, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE |
@@ -72,9 +78,9 @@ SSL_CTX *tls_keys_load(const struct tls_files *files, char *error, size_t error_
         snprintf(error, error_size, "out of memory");
         return NULL;
     }
-    ERR_clear_error();
     SSL_CTX_set_default_passwd_cb(keys, refuse_passphrase);
     set_rules(keys);
+    ERR_clear_error();
     if (!load_files(keys, files, error, error_size)) {
         SSL_CTX_free(keys);
         keys = NULL;
