@@ -349,10 +349,9 @@ bool chain_digest(struct weft_digest *digest_out, struct rga *rga)
 {
     if (rga->digest_atoms != rga->log.atoms) {
         // In the order of memory: in that of the ids, each author would cost two cache misses.
-        for (uint32_t index = 0; index < rga->agents.pool.count; index++) {
+        for (uint32_t index = 0; index < rga->agents.pool.count; index++)
             if (agents_at(&rga->agents, index)->next > 0 && !chain_update(rga, index))
                 return false;
-        }
         struct weft_digest digest;
         struct hash hash;
         hash_init(&hash, sizeof(digest.bytes));
