@@ -421,7 +421,9 @@ async function aViewerKeepsTheSelectionWhileOthersWriteAroundIt() {
     await put(name, "Top\n\nBudget of today\n\nEnd\n");
     const page = await colleague("Vera", "view", name), line = (words) => page.locator(TEXT).getByText(words);
     const selected = () => page.evaluate(() => [String(getSelection()), getSelection().anchorNode.textContent]);
-    await line("of today").dblclick({ position: { x: 15, y: 10 } });
+    await line("of today").hover(); // waits until it stays in place
+    const { x, y } = await line("of today").boundingBox();
+    await page.mouse.dblclick(x + 15, y + 10);
     await becomes(selected, ["Budget", "Budget of today"]);
     await put(name, "Budget first\n\nTop\n\nOur Budget of today\n\nEnd at last\n");
     await line("at last").waitFor();

@@ -70,6 +70,10 @@ async function completePage(page, { hasTouch }) {
     session.prependListener(`browsingContext.download${step}`, (event) => (event.navigation ??= event.url));
   const override = (values) => call((tab, all) => void Object.assign(tab, all), values);
   if (hasTouch) await override({ inRDMPane: true, touchEventsOverride: "enabled" });
+  // Firefox counts only the clicks of one command, and Playwright sends a command for each step.
+  const click = [{ type: "pointerDown", button: 0 }, { type: "pointerUp", button: 0 }];
+  page.mouse.dblclick = (x, y) => session.send("input.performActions", { context,
+    actions: [{ type: "pointer", id: "mouse", actions: [{ type: "pointerMove", x, y }, ...click, ...click] }] });
   rawTouchscreen.tap = (progress, x, y) => session.send("input.performActions", { context, actions: [{
     type: "pointer", id: "finger", parameters: { pointerType: "touch" },
     actions: [{ type: "pointerMove", x, y }, { type: "pointerDown", button: 0 }, { type: "pointerUp", button: 0 }],
