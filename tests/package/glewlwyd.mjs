@@ -82,8 +82,9 @@ async function someoneSignsInAndSignsInAgainWhenHerTokenExpires() {
   await page.route(/oidc\/auth\?(?!.*g_continue)/, (route) =>
     route.fulfill({ status: 302, headers: { Location: `${route.request().url()}&g_continue` } }));
   await page.goto(`${node.origin}/?doc=plan`);
-  await until("she is signed in", login, 60000);
-  const { id } = await login();
+  const { id } = await until("she is signed in", login, 60000);
+  // The page that got the code loads itself again, which would interrupt the next visit.
+  await page.waitForFunction(() => !performance.getEntriesByType("navigation")[0].name.includes("code="));
   weft(["access", "grant", node.data, JSON.parse(Buffer.from(id.split(".")[1], "base64url")).sub, "write", "plan"]);
   await page.goto(`${node.origin}/?doc=plan`);
   await page.waitForSelector("#people .you[aria-label='You: Ada']");
