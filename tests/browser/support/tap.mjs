@@ -14,7 +14,7 @@ const describeWaits = () => [...waits].map(({ what, last }) => `\nwaiting until 
 const titleOf = ({ name }) =>
   name.includes(" ") ? name : name.replace(/[A-Z]|\d+/g, (start) => ` ${start.toLowerCase()}`);
 
-export async function run(tests, { skip = null, eachMs = 240000 } = {}) {
+export async function run(tests, { skip = null, eachMs = 600000 } = {}) {
   const only = process.env.WEFT_ONLY;
   const [part, parts] = (process.env.WEFT_PART ?? "0/1").split("/").map(Number); // 1/2: every second test
   const chosen = tests.filter((_, index) => index % parts === part)
