@@ -28,9 +28,9 @@ static int refuse_passphrase(char *out, int size, int writes, void *context)
 static void set_rules(SSL_CTX *keys)
 {
     SSL_CTX_set_min_proto_version(keys, TLS1_2_VERSION);
-    SSL_CTX_set_cipher_list(keys, "ECDHE+AESGCM:ECDHE+CHACHA20");  // for 1.2; those of 1.3 are good
-    if (!SSL_CTX_set1_groups_list(keys, "X25519MLKEM768:" CURVES)) // needs OpenSSL 3.5
-        SSL_CTX_set1_groups_list(keys, CURVES);
+    SSL_CTX_set_cipher_list(keys, "ECDHE+AESGCM:ECDHE+CHACHA20"); // for 1.2; those of 1.3 are good
+    if (!SSL_CTX_set1_groups_list(keys, (char[]){"X25519MLKEM768:" CURVES})) // needs OpenSSL 3.5
+        SSL_CTX_set1_groups_list(keys, (char[]){CURVES});
     SSL_CTX_set_options(keys, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE |
                                   SSL_OP_PRIORITIZE_CHACHA | SSL_OP_IGNORE_UNEXPECTED_EOF);
     SSL_CTX_set_mode(keys, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE |
