@@ -21,8 +21,8 @@ static int refuse_passphrase(char *out, int size, int writes, void *context)
     return -1;
 }
 
-// OpenSSL's default groups, without those over finite fields. The client chooses the group, and a
-// handshake with ffdhe8192 stalls all connections for a third of a second (CVE-2002-20001).
+// OpenSSL's default groups, without those over finite fields. The client chooses the group, and
+// handshakes with ffdhe8192 stall all connections for hundreds of milliseconds (CVE-2002-20001).
 #define CURVES "X25519:P-256:X448:P-384:P-521"
 
 static void set_rules(SSL_CTX *keys)
