@@ -51,6 +51,21 @@ def nginx():
     behind(proxies.nginx, "nginx.conf")
 
 
+def key_exchange():
+    """no proxy lets a client choose a finite field for TLS, with which it could stall everybody else"""
+    with Cluster(1) as cluster:
+        address = cluster[0].address.rsplit(".", 1)[0] + ".250"
+        pathlib.Path(cluster.folder, "slots.map").touch()
+        for make_proxy, name, nodes in [(proxies.haproxy, "haproxy.cfg", 3), (proxies.haproxy, "haproxy-shards.cfg", 9),
+                                        (proxies.nginx, "nginx.conf", 3), (proxies.nginx, "nginx-shards.conf", 9)]:
+            with make_proxy(cluster.folder, address, name, [cluster[0].listen] * nodes):
+                for group in "X25519", "P-256", "P-384", "ffdhe2048", "ffdhe8192":
+                    result = subprocess.run(["openssl", "s_client", "-connect", f"{address}:{proxies.PORT}", "-tls1_3",
+                                             "-groups", group], input=b"", capture_output=True, check=False)
+                    if (result.returncode == 0) == group.startswith("ffdhe"):
+                        raise Failed(f"{name}, {group}: exit {result.returncode}: {result.stderr}")
+
+
 def reused_connections():
     """a WebSocket opens at the first try behind a proxy that reuses its connections to the nodes"""
     with Cluster(1, ["--insecure", "--public-url", "https://docs.example.org"]) as cluster:
@@ -184,4 +199,5 @@ def limits():
     assert setting("../debian/weft.service", "LimitNOFILE") >= 2 * 3 * at_node
 
 
-run(limits, advice, haproxy, nginx, reused_connections, sockets_on_used_connections, nginx_with_shards, metrics)
+run(limits, advice, haproxy, nginx, key_exchange, reused_connections, sockets_on_used_connections, nginx_with_shards,
+    metrics)

@@ -55,8 +55,9 @@ class Proxy:
         self.process = None
 
     def start(self):
+        stock = {**os.environ, "OPENSSL_CONF": os.devnull}  # the system's settings could hide what a file lacks
         with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(self.command, stdout=log, stderr=log)
+            self.process = subprocess.Popen(self.command, env=stock, stdout=log, stderr=log)
         wait_until(self.listens, 20, lambda: f"{self.command[0]} listens: {self.output()}")
 
     def stop(self):
