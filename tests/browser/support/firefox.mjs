@@ -102,6 +102,7 @@ export async function launchFirefox(options) {
       "browser.download.alwaysOpenPanel": false, // the panel would take the focus from the page
       "remote.bidi.dismiss_file_pickers.enabled": true, // while one is open, its button opens no other
       "apz.max_tap_time": 60000, // on a busy machine, the driver needs more than 300 ms to lift the finger
+      "dom.user_activation.transient.timeout": 60000, // a click that takes over 5 s would open no file picker
       "ui.primaryPointerCapabilities": 6, "ui.allPointerCapabilities": 6 } }); // a mouse: it is fine, and hovers
   const newContext = browser.newContext.bind(browser);
   browser.newContext = async ({ permissions, ...device } = {}) => {
