@@ -51,6 +51,17 @@ static void destroy(uv_handle_t *poll)
     free(connection);
 }
 
+static bool is_closed(const struct connection *connection)
+{
+    return uv_is_closing((const uv_handle_t *)&connection->poll);
+}
+
+void connection_close(struct connection *connection)
+{
+    if (connection)
+        uv_close((uv_handle_t *)&connection->poll, destroy);
+}
+
 /// @return false if the connection has ended.
 static bool shake_hands(struct connection *connection)
 {
@@ -74,14 +85,14 @@ static bool receive(struct connection *connection)
         if (weft_buffer_append(in, record, (size_t)size) != WEFT_OK)
             return false;
 
-        for (size_t used = 1; used > 0 && in->size > 0;) {
+        for (size_t used = 1; used > 0 && in->size > 0 && !is_closed(connection);) {
             used = connection->config.received(connection->config.context, span_of_buffer(in));
             in->size -= used;
             memmove(in->data, in->data + used, in->size);
         }
         if (in->size == 0)
             weft_buffer_finish(in);
-    } while (SSL_has_pending(connection->ssl));
+    } while (SSL_has_pending(connection->ssl) && !is_closed(connection));
     return true;
 }
 
@@ -93,7 +104,7 @@ static void become_ready(uv_poll_t *poll, int status, int events)
     if (status == 0 && (connection->is_open ? receive(connection) : shake_hands(connection)))
         return;
     ERR_clear_error();
-    uv_close((uv_handle_t *)poll, destroy);
+    connection_close(connection);
     connection->config.closed(connection->config.context);
 }
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A browser's TLS connection, on libuv's default loop. It lasts until the server ends it, and does
-// not check the certificate.
+// A browser's TLS connection, on libuv's default loop. It does not check the certificate.
 #ifndef WEFT_BENCH_MORNING_CONNECTION_H
 #define WEFT_BENCH_MORNING_CONNECTION_H
 
@@ -30,6 +29,8 @@ struct connection_config {
 /// Starts to connect. Callbacks come only from the loop.
 /// @return NULL if this process lacks memory, descriptors or ports; see errno.
 struct connection *connection_open(const struct connection_config *config);
+/// Gives a connection up, and frees it. No callback follows. NULL is allowed.
+void connection_close(struct connection *connection);
 /// Ends the connection if the kernel does not take all bytes, because the server has then stopped
 /// reading long ago.
 void connection_send(struct connection *connection, const void *bytes, size_t size);

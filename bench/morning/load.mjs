@@ -28,10 +28,13 @@ function planPeople(count, hosts, withPage) {
  *   arriving
  *   kill     only with `kills`: two thirds have come, and now expect the last host to die
  *   peak     the last ninth come
- *   working  everybody is ready or has failed, or the last one is two minutes late; lasts a ninth of `seconds`
+ *   working  everybody is ready, or the last one is 260 s late; lasts a ninth of `seconds`
  *   leaving  people wait for the last keys and acks
  *
- * Nobody gives up. `failed` counts those who only got in late (`late_ms`), and those with other `failures`.
+ * People give up and try again as the page does (`given_up`). `failed` counts those who only got in late (`late_ms`),
+ * and those with other `failures`. `last_in_s` says when the last one got in, and `outside` how many never did.
+ * `admitted_min` is the fewest who got in within 10 s that began with 100 or more waiting. `load_late_ms` says how late
+ * the load was itself, and `load_undialed` for how many connections it lacked descriptors or ports.
  * Resolves to the figures, and to `typists`: { document, token, agent, durable, replicated } for each of their
  * connections, with the numbers of keys that were acked at those levels.
  */

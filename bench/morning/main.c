@@ -11,7 +11,9 @@
 #include "person.h"
 
 #define CHECK_NS (20 * MS_NS)         // between two looks at somebody who waits
-#define ADMISSION_NS (120000 * MS_NS) // the longest wait after the last person's patience
+#define ADMISSION_NS (260000 * MS_NS) // the longest wait after the last person's patience
+#define WINDOW_S 10U                  // for the fewest admissions
+#define WINDOW_WAITING 100U           // must wait when such a window begins
 
 struct morning {
     json_t *plan;
@@ -22,6 +24,15 @@ struct morning {
     uint64_t arriving_ns;
     bool kills;
     uv_timer_t timer;
+
+    uint64_t start_ns;
+    size_t arrived;
+    uv_timer_t sampler;
+    struct {
+        size_t arrived, ready;
+    } samples[WINDOW_S]; // of the last seconds, as a ring
+    size_t sample_count;
+    size_t admitted_min; // in a window; SIZE_MAX: there was none
 };
 
 // ---------------------------------------------------------------------------------------- the plan
@@ -92,13 +103,31 @@ static void work_until(struct morning *morning, uint64_t end_ns)
     }
 }
 
-/// Returns when everybody is ready or has failed, or ADMISSION_NS have passed.
+/// Notes the fewest admissions in a window that began with a crowd outside.
+static void sample(uv_timer_t *timer)
+{
+    struct morning *morning = timer->data;
+    size_t ready = morning->crowd.ready.count;
+    size_t index = morning->sample_count++ % WINDOW_S;
+    size_t waiting = morning->samples[index].arrived - morning->samples[index].ready;
+    size_t admitted = ready - morning->samples[index].ready;
+    if (waiting >= WINDOW_WAITING && admitted < morning->admitted_min)
+        morning->admitted_min = admitted;
+    morning->samples[index].arrived = morning->arrived;
+    morning->samples[index].ready = ready;
+}
+
+/// Returns when everybody is ready, or ADMISSION_NS have passed.
 static void arrive(struct morning *morning)
 {
     struct crowd *crowd = &morning->crowd;
-    uint64_t start_ns = uv_hrtime();
+    morning->start_ns = uv_hrtime();
+    morning->admitted_min = SIZE_MAX;
+    uv_timer_init(uv_default_loop(), &morning->sampler);
+    morning->sampler.data = morning;
+    uv_timer_start(&morning->sampler, sample, 1000, 1000);
     for (size_t i = 0; i < morning->count; i++) {
-        uint64_t due_ns = start_ns + morning->arriving_ns / morning->count * i;
+        uint64_t due_ns = morning->start_ns + morning->arriving_ns / morning->count * i;
         work_until(morning, due_ns);
         if (i == morning->count * 2 / 3 && morning->kills) {
             json_array_remove(crowd->hosts, json_array_size(crowd->hosts) - 1);
@@ -107,13 +136,12 @@ static void arrive(struct morning *morning)
         if (i == morning->count * 8 / 9)
             puts("peak");
         person_arrive(&morning->people[i], due_ns);
+        morning->arrived++;
     }
 
     uint64_t end_ns = uv_hrtime() + crowd->patience_ns + ADMISSION_NS;
-    for (size_t i = 0; i < morning->count; i++)
-        while (!morning->people[i].is_ready && !morning->people[i].has_failed &&
-               uv_hrtime() < end_ns)
-            work_until(morning, uv_hrtime() + CHECK_NS);
+    while (crowd->ready.count < morning->count && uv_hrtime() < end_ns)
+        work_until(morning, uv_hrtime() + CHECK_NS);
 }
 
 /// Stops the typing, and checks that the last keys and acks arrive.
@@ -150,6 +178,17 @@ static void print_figures(const struct morning *morning)
         json_pack("{si si sO sO s{si si}}", "arrived", (int)morning->count, "failed", crowd->failed,
                   "failures", crowd->failures, "typists", crowd->typists, "for_me", "complete",
                   crowd->complete, "incomplete", crowd->incomplete);
+    json_object_set_new(figures, "outside",
+                        json_integer((json_int_t)(morning->count - crowd->ready.count)));
+    json_object_set_new(figures, "given_up", json_integer(crowd->given_up));
+    json_object_set_new(figures, "load_undialed", json_integer(crowd->undialed));
+    if (crowd->ready.count > 0)
+        json_object_set_new(figures, "last_in_s",
+                            json_real((double)(crowd->last_ready_ns - morning->start_ns) / 1e9));
+    if (morning->admitted_min < SIZE_MAX)
+        json_object_set_new(figures, "admitted_min",
+                            json_integer((json_int_t)morning->admitted_min));
+    add_latency(figures, "load_late_ms", &crowd->lag);
     add_latency(figures, "ready_ms", &crowd->ready);
     add_latency(figures, "late_ms", &crowd->late);
     add_latency(figures, "key_ms", &crowd->key);

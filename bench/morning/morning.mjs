@@ -22,7 +22,8 @@ People who fail are a result. The exit code is 1 only if a run breaks off, or if
   --load PATH    the program that plays the people; default build/bench/bench_morning
   --people N     in the company; default 12000
   --seconds S    in which they arrive; default 90
-  --patience S   after which somebody who waits has failed; default 10`;
+  --patience S   after which somebody who waits has failed; default 10
+  --nice N       lowers the servers' priority, so that the load is on time; default 10`;
 
 const EDGES = 3;
 const RUNS = { third, sockets, kill, everybody, rush };
@@ -32,7 +33,7 @@ function readArguments() {
   try {
     const { values, positionals } = parseArgs({ allowPositionals: true, options: { binary: text("build/weft"),
       load: text("build/bench/bench_morning"), people: text("12000"), seconds: text("90"), patience: text("10"),
-      help: { type: "boolean", short: "h" } } });
+      nice: text("10"), help: { type: "boolean", short: "h" } } });
     if (values.help) {
       console.log(USAGE);
       process.exit(0);
@@ -40,8 +41,9 @@ function readArguments() {
     for (const run of positionals) if (!Object.hasOwn(RUNS, run)) throw new Error(`there is no run "${run}"`);
     if (!(values.people >= 180)) throw new Error("--people must be at least 180");
     if (!(values.seconds > 0 && values.patience > 0)) throw new Error("--seconds and --patience must be above 0");
+    if (!/^\d+$/.test(values.nice)) throw new Error("--nice must be a whole number");
     return { binary: resolve(values.binary), load: resolve(values.load), company: Number(values.people),
-      morningSeconds: Number(values.seconds), patienceMs: 1000 * values.patience,
+      morningSeconds: Number(values.seconds), patienceMs: 1000 * values.patience, nice: Number(values.nice),
       runs: positionals.length > 0 ? positionals : Object.keys(RUNS) };
   } catch (error) {
     console.error(`morning: ${error.message}\n\n${USAGE}`);
@@ -49,7 +51,7 @@ function readArguments() {
   }
 }
 
-const { binary, load, company, morningSeconds, patienceMs, runs } = readArguments();
+const { binary, load, company, morningSeconds, patienceMs, nice, runs } = readArguments();
 const whole = { people: company, seconds: morningSeconds };
 const brief = { people: Math.round(company / 9), seconds: morningSeconds / 3 };
 
@@ -61,6 +63,7 @@ const percentBetween = (from, to) => Object.fromEntries(Object.keys(to.cpuMs).ma
 async function measure(server, options) {
   const samples = {};
   let descriptors;
+  server.lowerPriority(nice);
   const { figures } = await runLoad(load, { hosts: [server.host], patienceMs, ...options }, (phase, pid) => {
     const { cpuMs, bytes } = server.usage();
     samples[phase] = { cpuMs: { ...cpuMs, load: cpuMsOf(pid) }, bytes, ms: performance.now() };
@@ -148,6 +151,7 @@ async function* kill() {
   await nodes[0].fill(brief.people);
   await Promise.all(nodes.slice(1).map((node) => node.start().then(() => node.waitForIndex())));
 
+  for (const node of nodes) node.lowerPriority(nice);
   const options = { ...brief, hosts: nodes.map(({ host }) => host), patienceMs, kills: true };
   const { figures, typists } = await runLoad(load, options, (phase) => phase === "kill" && nodes[2].stop("SIGKILL"));
 

@@ -14,9 +14,23 @@ enum {
     KEY_MS = 200,
     READER_CARET_MS = 15000, // between two moves
     TYPIST_CARET_MS = 1500,
-    RETRY_MS = 100, // and up to as much again
-    WORD_KEYS = 6,  // with the space
-    HEAD_BYTES = 4096,
+    WORD_KEYS = 6, // with the space
+    TICK_MS = 1000,
+};
+
+// The page's own times, and the files below src/web that have them.
+enum {
+    PAGE_MS = 3000,     // editor/shell/sw.js: then the page comes from the cache
+    LOGIN_MS = 10000,   // editor/account/login.js
+    REQUEST_MS = 5000,  // editor/shell/nodes.js: all other requests
+    AGAIN_MS = 5000,    // editor/list/poller.js: a failed request is repeated at its next tick
+    CONNECT_MS = 10000, // client/connection/session.js, like all that follow
+    BACKOFF_MS = 200,   // doubles, and is jittered by half
+    BACKOFF_MAX_MS = 10000,
+    STEADY_MS = 5000,     // a WebSocket that lasts this long counts as good
+    EDIT_MS = 5000,       // of silence after a key, before a ping
+    HEARTBEAT_MS = 20000, // the same without a key
+    PONG_MS = 7000,
 };
 
 // People type the 52 bold letters of mathematics in turn. Readers can find these in a message
@@ -39,34 +53,37 @@ static void fail(struct person *person, const char *why)
 
 // ------------------------------------------------------------------------------------------ alarms
 
+static uint64_t now_ms(void)
+{
+    return uv_now(uv_default_loop());
+}
+
 /// Sets an alarm to some time after it was last due.
 static void advance(struct alarm *alarm, uv_timer_cb callback, uint64_t after_ms)
 {
-    uint64_t now_ms = uv_now(alarm->timer.loop);
     alarm->due_ns += after_ms * MS_NS;
     uint64_t due_ms = alarm->due_ns / MS_NS;
-    uv_timer_start(&alarm->timer, callback, due_ms > now_ms ? due_ms - now_ms : 0, 0);
+    uv_timer_start(&alarm->timer, callback, due_ms > now_ms() ? due_ms - now_ms() : 0, 0);
 }
 
 /// Returns when the work of an alarm was due. Timers may fire a little early.
-static uint64_t start_of(const struct alarm *alarm)
+static uint64_t start_of(struct crowd *crowd, uint64_t due_ns)
 {
     uint64_t now_ns = uv_hrtime();
-    return alarm->due_ns < now_ns ? alarm->due_ns : now_ns;
+    latency_add(&crowd->lag, due_ns < now_ns ? now_ns - due_ns : 0);
+    return due_ns < now_ns ? due_ns : now_ns;
 }
 
 // ------------------------------------------------------------------------------------- connections
 
-/// @param config Has only the callbacks.
-static struct connection *dial(struct person *person, struct connection_config config)
+static struct connection *dial(void *context, struct connection_config config)
 {
+    struct person *person = context;
     uv_ip4_addr(person->address, 0, &config.from);
     uv_ip4_addr(person->host, person->crowd->port, &config.to);
     config.session = &person->session;
-    config.context = person;
     struct connection *connection = connection_open(&config);
-    if (!connection)
-        err(1, "cannot open another connection");
+    person->crowd->undialed += !connection; // the attempt then times out
     return connection;
 }
 
@@ -75,48 +92,28 @@ static void retry(uv_timer_t *timer)
     proceed(timer->data);
 }
 
-/// Losing a connection is a failure, unless its node was killed.
-static void recover(struct person *person)
+/// Waits a little longer after each try.
+static void back_off(struct person *person)
+{
+    uint32_t most_ms = person->tries < 6 ? (uint32_t)BACKOFF_MS << person->tries : BACKOFF_MAX_MS;
+    person->tries++;
+    uv_timer_start(&person->step, retry, most_ms / 2 + randombytes_uniform(most_ms / 2), 0);
+}
+
+/// Losing a connection is a failure, unless its node was killed. Then they move to another one.
+/// @return whether they have moved.
+static bool move_or_fail(struct person *person, const char *why)
 {
     const json_t *hosts = person->crowd->hosts;
     uint32_t count = (uint32_t)json_array_size(hosts);
-    for (uint32_t i = 0; i < count; i++)
-        if (strcmp(person->host, json_string_value(json_array_get(hosts, i))) == 0)
-            fail(person, "disconnected");
-    if (person->has_failed)
-        return;
-
+    for (uint32_t i = 0; i < count; i++) {
+        if (strcmp(person->host, json_string_value(json_array_get(hosts, i))) == 0) {
+            fail(person, why);
+            return false;
+        }
+    }
     person->host = json_string_value(json_array_get(hosts, randombytes_uniform(count)));
-    person->retry.due_ns = uv_hrtime();
-    advance(&person->retry, retry, RETRY_MS + randombytes_uniform(RETRY_MS));
-}
-
-struct response {
-    char head[HEAD_BYTES];
-    long status;
-    struct span body; // borrowed
-};
-
-/// @param start Such as "\nETag: ".
-/// @return the field's value and all that follows it; "" if it is missing.
-static const char *find_field(const struct response *response, const char *start)
-{
-    const char *found = strcasestr(response->head, start);
-    return found ? found + strlen(start) : "";
-}
-
-/// @return the size of the response; 0 if it is not complete.
-static size_t decode_response(struct response *response, struct span bytes)
-{
-    const uint8_t *end = memmem(bytes.data, bytes.size, "\r\n\r\n", 4);
-    if (!end)
-        return 0;
-    size_t head_size = (size_t)(end + 4 - bytes.data);
-    span_copy_text(response->head, HEAD_BYTES, (struct span){bytes.data, head_size});
-    response->status = strtol(find_field(response, "HTTP/1.1 "), NULL, 10);
-    size_t size = strtoul(find_field(response, "\nContent-Length: "), NULL, 10);
-    response->body = (struct span){end + 4, response->status == 304 ? 0 : size};
-    return response->body.size <= bytes.size - head_size ? head_size + response->body.size : 0;
+    return true;
 }
 
 static void fail_with_status(struct person *person, long status)
@@ -130,7 +127,7 @@ static void become_ready(struct person *person)
 {
     uint64_t now_ns = uv_hrtime();
     person->is_ready = true;
-    person->poll.due_ns = now_ns;
+    person->poll.due_ns = person->crowd->last_ready_ns = now_ns;
     person->ready_after_ns = now_ns - person->waiting_since_ns;
     latency_add(&person->crowd->ready, person->ready_after_ns);
 }
@@ -146,7 +143,7 @@ static void type_key(uv_timer_t *timer)
 {
     struct person *person = timer->data;
     struct editor *editor = &person->editor;
-    uint64_t due_ns = start_of(&person->key);
+    uint64_t due_ns = start_of(person->crowd, person->key.due_ns);
     advance(&person->key, type_key, KEY_MS);
     if (!editor->has_document || person->crowd->is_leaving)
         return;
@@ -161,6 +158,8 @@ static void type_key(uv_timer_t *timer)
     struct said said;
     said.size = 0;
     person->crowd->dialect->type(&said, &editor->talker, key);
+    if (editor->typed_ms == 0)
+        editor->typed_ms = now_ms();
     connection_send(editor->connection, said.bytes, said.size);
 }
 
@@ -223,6 +222,10 @@ static void handle_message(struct person *person, struct said *reply, struct spa
 {
     struct editor *editor = &person->editor;
     struct answer answer = person->crowd->dialect->hear(reply, &editor->talker, message);
+    if (editor->greeted_ms == 0) {
+        editor->greeted_ms = now_ms();
+        uv_timer_stop(&person->step);
+    }
     if (answer.heard == HEARD_READY && !editor->has_document) {
         begin_editing(person);
     } else if (answer.heard == HEARD_EDITS && editor->has_document && !person->types) {
@@ -240,7 +243,7 @@ static void handle_message(struct person *person, struct said *reply, struct spa
 static size_t receive_upgrade(struct person *person, struct said *reply, struct span bytes)
 {
     struct response response;
-    size_t size = decode_response(&response, bytes);
+    size_t size = response_decode(&response, bytes);
     if (size > 0 && response.status != 101) {
         fail_with_status(person, response.status);
     } else if (size > 0) {
@@ -271,6 +274,8 @@ static size_t editor_received(void *context, struct span bytes)
     struct person *person = context;
     struct said reply;
     reply.size = 0;
+    person->editor.heard_ms = now_ms();
+    person->editor.typed_ms = person->editor.pinged_ms = 0;
     size_t size = person->editor.is_upgraded ? receive_frame(person, &reply, bytes)
                                              : receive_upgrade(person, &reply, bytes);
     connection_send(person->editor.connection, reply.bytes, reply.size);
@@ -302,14 +307,63 @@ static void report_acks(const struct person *person)
 }
 
 /// Unlike the real page, the next editor sends no key again, because that would hide a loss.
+static void reconnect(struct person *person)
+{
+    if (person->editor.has_document)
+        person->waiting_since_ns = uv_hrtime();
+    if (person->editor.greeted_ms > 0 && now_ms() - person->editor.greeted_ms >= STEADY_MS)
+        person->tries = 0;
+    report_acks(person);
+    person->editor = (struct editor){0};
+    back_off(person);
+}
+
 static void editor_closed(void *context)
 {
     struct person *person = context;
+    if (move_or_fail(person, person->editor.is_upgraded ? "disconnected" : "refused"))
+        person->tries = 0;
+    reconnect(person);
+}
+
+static void give_up_editor(uv_timer_t *timer)
+{
+    struct person *person = timer->data;
+    person->crowd->given_up++;
     if (person->editor.has_document)
-        person->waiting_since_ns = uv_hrtime();
-    report_acks(person);
-    person->editor = (struct editor){0};
-    recover(person);
+        fail(person, "disconnected");
+    connection_close(person->editor.connection);
+    reconnect(person);
+}
+
+static void open_editor(struct person *person)
+{
+    struct connection_config config = {.opened = editor_opened,
+                                       .received = editor_received,
+                                       .closed = editor_closed,
+                                       .context = person};
+    person->editor.connection = dial(person, config);
+    uv_timer_start(&person->step, give_up_editor, CONNECT_MS, 0);
+}
+
+/// Pings a server that is silent, and gives it up if it stays so.
+static void watch_editor(struct person *person)
+{
+    struct editor *editor = &person->editor;
+    if (editor->pinged_ms > 0) {
+        if (now_ms() - editor->pinged_ms >= PONG_MS)
+            give_up_editor(&person->step);
+    } else if (now_ms() - editor->heard_ms >= HEARTBEAT_MS ||
+               (editor->typed_ms > 0 && now_ms() - editor->typed_ms >= EDIT_MS)) {
+        struct said said;
+        said.size = 0;
+        if (person->crowd->dialect->ping)
+            person->crowd->dialect->ping(&said);
+        else
+            say(&said, OPCODE_PING, "", 0);
+        connection_send(editor->connection, said.bytes, said.size);
+        editor->pinged_ms = now_ms();
+    }
 }
 
 // ---------------------------------------------------------------------------------------- the page
@@ -320,64 +374,89 @@ static const char *current_request(const struct person *person)
     return json_string_value(json_array_get(person->requests, person->request_index));
 }
 
-static void send_request(void *context)
+static bool is_page(const char *request)
 {
-    struct person *person = context;
+    return !strstr(request, " /v1/");
+}
+
+static bool is_login(const char *request)
+{
+    return strstr(request, " /v1/login") || strstr(request, " /v1/pass");
+}
+
+/// The page repeats what it needs for signing in and for its rows, and does without the rest.
+static void retry_or_skip(struct person *person)
+{
+    const char *request = current_request(person);
+    bool is_needed =
+        is_login(request) || (strstr(request, " /v1/docs") && !strstr(request, "for_me"));
+    person->request_index += !is_needed;
+    uv_timer_start(&person->step, retry, is_needed ? randombytes_uniform(AGAIN_MS) : 0, 0);
+}
+
+static void give_up_request(uv_timer_t *timer)
+{
+    struct person *person = timer->data;
+    person->crowd->given_up++;
+    browser_give_up(&person->browser, is_page(current_request(person)));
+    retry_or_skip(person);
+}
+
+static void send_request(struct person *person)
+{
     const struct crowd *crowd = person->crowd;
     const char *request = current_request(person);
     const char *etag = json_string_value(json_object_get(crowd->etags, request));
     const char *body = strcmp(request, "POST /v1/pass") == 0 ? person->token : "";
     bool is_signed_in = person->requests != crowd->sign_in;
 
-    char text[2 * HEAD_BYTES];
+    char text[2 * RESPONSE_HEAD_BYTES];
     snprintf(text, sizeof(text),
              "%s HTTP/1.1\r\nHost: %s:%d\r\nAccept-Encoding: gzip%s%s%s%s\r\n"
              "Content-Length: %zu\r\n\r\n%s",
              request, person->host, crowd->port, etag ? "\r\nIf-None-Match: " : "",
              etag ? etag : "", is_signed_in ? "\r\nAuthorization: Bearer " : "",
              is_signed_in ? person->token : "", strlen(body), body);
-    connection_send(person->http, text, strlen(text));
+    uint64_t other_ms = is_login(request) ? LOGIN_MS : REQUEST_MS;
+    uv_timer_start(&person->step, give_up_request, is_page(request) ? PAGE_MS : other_ms, 0);
+    browser_fetch(&person->browser, text);
 }
 
-static size_t http_received(void *context, struct span bytes)
+static void responded(void *context, const struct response *response)
 {
     struct person *person = context;
     struct crowd *crowd = person->crowd;
     const char *request = current_request(person);
-    struct response response;
-    size_t size = decode_response(&response, bytes);
-    if (size == 0 || !request)
-        return size;
+    uv_timer_stop(&person->step);
+    if (response->status >= 400 &&
+        (response->status != 401 || person->requests != crowd->sign_in)) {
+        fail_with_status(person, response->status);
+        retry_or_skip(person);
+        return;
+    }
 
-    if (response.status >= 400 && (response.status != 401 || person->requests != crowd->sign_in))
-        fail_with_status(person, response.status);
     if (strstr(request, "for_me")) { // nobody is mentioned, so the answer is too short for gzip
-        bool is_incomplete = memmem(response.body.data, response.body.size, "\"incomplete\"", 12);
+        bool is_incomplete = memmem(response->body.data, response->body.size, "\"incomplete\"", 12);
         crowd->incomplete += is_incomplete;
         crowd->complete += !is_incomplete;
     }
     bool is_cached = strcmp(request, "GET /") == 0 || strcmp(request, "GET /sw.js") == 0;
-    if (is_cached && response.status == 200) {
-        const char *etag = find_field(&response, "\nETag: ");
+    if (is_cached && response->status == 200) {
+        const char *etag = response_find(response, "\nETag: ");
         json_object_set_new(crowd->etags, request, json_stringn(etag, strcspn(etag, "\r")));
     }
-
-    person->is_http_reused = true;
     person->request_index++;
     proceed(person);
-    return size;
 }
 
-static void http_closed(void *context)
+static void refused(void *context, bool ends_request)
 {
     struct person *person = context;
-    bool was_reused = person->is_http_reused;
-    person->http = NULL;
-    person->is_http_reused = false;
-    if (!was_reused)
-        recover(person);
-    else if (current_request(person)) // the server took it for idle, so browsers try a new one
-        proceed(person);
+    bool has_moved = move_or_fail(person, "refused");
+    if (ends_request && has_moved)
+        back_off(person);
+    else if (ends_request)
+        retry_or_skip(person);
 }
 
 static void begin_requests(struct person *person, const json_t *requests)
@@ -399,7 +478,7 @@ static void poll_list(uv_timer_t *timer)
     if (person->crowd->is_leaving)
         return;
     person->poll_index += person->poll_index + 1 < json_array_size(person->crowd->polls);
-    person->waiting_since_ns = start_of(&person->poll);
+    person->waiting_since_ns = start_of(person->crowd, person->poll.due_ns);
     begin_requests(person, requests);
 }
 
@@ -417,16 +496,9 @@ static void stay_on_list(struct person *person)
 /// Takes the next step of the visit, or repeats one whose connection was lost.
 static void proceed(struct person *person)
 {
-    static const struct connection_config http = {
-        .opened = send_request, .received = http_received, .closed = http_closed};
-    static const struct connection_config editor = {
-        .opened = editor_opened, .received = editor_received, .closed = editor_closed};
     const struct crowd *crowd = person->crowd;
-
-    if (current_request(person) && person->http)
+    if (current_request(person))
         send_request(person);
-    else if (current_request(person))
-        person->http = dial(person, http);
     else if (person->requests == crowd->sign_in)
         begin_requests(person, crowd->show_list);
     else if (!person->document)
@@ -434,18 +506,30 @@ static void proceed(struct person *person)
     else if (person->requests == crowd->show_list)
         begin_requests(person, crowd->open_document);
     else
-        person->editor.connection = dial(person, editor);
+        open_editor(person);
+}
+
+static void tick(uv_timer_t *timer)
+{
+    struct person *person = timer->data;
+    browser_tick(&person->browser);
+    if (person->editor.greeted_ms > 0)
+        watch_editor(person);
 }
 
 void person_arrive(struct person *person, uint64_t due_ns)
 {
-    struct alarm *alarms[] = {&person->retry, &person->key, &person->caret, &person->poll};
-    for (size_t i = 0; i < sizeof(alarms) / sizeof(alarms[0]); i++) {
-        uv_timer_init(uv_default_loop(), &alarms[i]->timer);
-        alarms[i]->timer.data = person;
+    static const struct browser_calls calls = {dial, responded, refused};
+    uv_timer_t *timers[] = {&person->key.timer, &person->caret.timer, &person->poll.timer,
+                            &person->step, &person->tick};
+    for (size_t i = 0; i < sizeof(timers) / sizeof(timers[0]); i++) {
+        uv_timer_init(uv_default_loop(), timers[i]);
+        timers[i]->data = person;
     }
+    uv_timer_start(&person->tick, tick, TICK_MS, TICK_MS);
+    person->browser = (struct browser){.calls = &calls, .context = person};
 
-    person->waiting_since_ns = due_ns;
+    person->waiting_since_ns = start_of(person->crowd, due_ns);
     begin_requests(person, person->crowd->sign_in);
 }
 

@@ -4,6 +4,7 @@
 //   signs in -> sees the list -+-> stays there, and the page polls
 //                              +-> opens a document -> types, or reads what another person types
 //
+// They give up and try again after the page's own times, which person.c lists.
 // Editors keep no replica: they get the whole document, and append to their own text. Times count
 // from when something was due, so a busy benchmark makes them worse, never better.
 #ifndef WEFT_BENCH_MORNING_PERSON_H
@@ -13,7 +14,7 @@
 #include <uv.h>
 
 #include "bench/latency.h"
-#include "bench/morning/connection.h"
+#include "bench/morning/browser.h"
 #include "bench/serve/dialect.h"
 
 #define MS_NS UINT64_C(1000000)
@@ -36,6 +37,10 @@ struct crowd {
     uint32_t complete, incomplete; // answers to "For me"
     struct latency ready, key, list, reconnect;
     struct latency late; // of those who waited too long to get in, and had no other failure
+    struct latency lag;  // how late this process's own keys and arrivals were
+    uint64_t last_ready_ns;
+    uint32_t given_up; // requests and WebSockets that took too long
+    uint32_t undialed; // connections for which this process had no descriptor or port
 };
 
 /// A timer that remembers when it was due.
@@ -49,6 +54,10 @@ struct editor {
     struct connection *connection; // NULL: none
     struct talker talker;
     bool is_upgraded;
+    uint64_t greeted_ms; // when the server's first message came; 0: not yet
+    uint64_t heard_ms;   // when its last one came
+    uint64_t typed_ms;   // of the first key since then; 0: none
+    uint64_t pinged_ms;  // of the ping since then; 0: none
     bool has_document;
     uint32_t durable;    // keys that were acked as on the node's disk
     uint32_t replicated; // and as on at least two disks
@@ -69,17 +78,19 @@ struct person {
     bool has_failed;           // in another way than by being late
     uint64_t ready_after_ns;   // since they arrived
     uint64_t waiting_since_ns; // to get in, to get back in, or for a poll
-    struct alarm retry, key, caret, poll;
+    struct alarm key, caret, poll;
+    uv_timer_t step; // gives up the current request or WebSocket, or tries it again
+    uv_timer_t tick;
+    uint32_t tries; // of the WebSocket, since it last worked
     SSL_SESSION *session;
-    struct connection *http; // NULL: none
-    bool is_http_reused;
+    struct browser browser;
     const json_t *requests; // sent one after the other
     size_t request_index;
     size_t poll_index;
     struct editor editor;
 };
 
-/// Starts the visit. Exits if this process lacks memory or descriptors, now or later.
+/// Starts the visit. Exits if this process lacks memory, now or later.
 void person_arrive(struct person *person, uint64_t due_ns);
 /// Returns whether they still wait for their document, for a key, or for an ack.
 bool person_is_waiting(const struct person *person);

@@ -5,7 +5,7 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import fs from "node:fs";
 import https from "node:https";
-import { tmpdir } from "node:os";
+import { getPriority, setPriority, tmpdir } from "node:os";
 import { text as readText } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
@@ -111,6 +111,13 @@ class Server {
     this.#agent.destroy();
     for (const child of this.#children) child.kill(signal);
     await Promise.all(this.#children.map((child) => once(child, "exit")));
+  }
+
+  /** Lowers the priority of all threads, like nice. */
+  lowerPriority(steps) {
+    for (const { pid } of this.#children)
+      for (const thread of fs.readdirSync(`/proc/${pid}/task`))
+        setPriority(Number(thread), Math.min(19, getPriority() + steps));
   }
 
   /** Returns the processor time of all threads, the main one and those for TLS, and the memory without files. */

@@ -138,7 +138,7 @@ function runSmallMorning(...words) {
   const program = fileURLToPath(new URL("../../bench/morning/morning.mjs", import.meta.url));
   const binary = process.env.WEFT_BINARY;
   const output = execFileSync(process.execPath, [program, "--binary", binary, "--people", "180", "--seconds", "3",
-    "--load", `${dirname(binary)}/bench/bench_morning`, ...words]);
+    "--nice", "0", "--load", `${dirname(binary)}/bench/bench_morning`, ...words]);
   return String(output).trim().split("\n").map((line) => JSON.parse(line));
 }
 
