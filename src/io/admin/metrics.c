@@ -109,9 +109,9 @@ static void write_clients(struct page *page, const struct admin_sample *sample)
     gauge(page, "weft_pending_connections", sample->clients.pending_conns,
           "Connections that have not sent a complete request yet.");
     gauge(page, "weft_clients_waiting", sample->clients.waiting,
-          "WebSocket clients that wait for their handshake.");
+          "New connections that wait until the node has time for them.");
     counter(page, "weft_clients_rejected_total", sample->clients.rejected,
-            "WebSocket clients told to come back later because that queue was too slow.");
+            "Waiting connections that were closed for lack of descriptors.");
     counter(page, "weft_connections_accepted_total", sample->clients.accepted,
             "Connections to the clients' port.");
     counter(page, "weft_client_connects_total", node->client_connects, "WebSocket clients opened.");

@@ -94,6 +94,7 @@ void edges_resume(uv_timer_t *timer)
 {
     struct edges *edges = timer->data;
     edges->budget.work_ns = 0; // they have a share of their own, before anything new is read
+    edges->budget.is_behind = false;
     for (uint32_t i = 0; i < QUOTA_OWNERS_MAX; i++)
         if (edges->places.by_hash[i].paused)
             resume_owner(edges, i);

@@ -89,10 +89,10 @@ def _replace_servers(text, servers):
     return changed(text, *zip(map(re.escape, examples), servers, strict=True))
 
 
-def haproxy(folder, address, name, servers):
+def haproxy(folder, address, name, servers, connections=300):
     """HAProxy with a file of src/packages/proxies, in front of `servers` (HOST:PORT)."""
     text = changed(_replace_servers(read(name), servers), (r"  (user|group) .*\n", ""),
-                   (r"maxconn \d+", "maxconn 300"), ("bind :80", f"bind {address}:8080"),
+                   (r"maxconn \d+", f"maxconn {connections}"), ("bind :80", f"bind {address}:8080"),
                    ("bind :443", f"bind {address}:{PORT}"), ("/etc/haproxy", folder))
     return Proxy(folder, address, "haproxy", ["-db", "-f"], text)
 
