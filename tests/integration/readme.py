@@ -9,7 +9,7 @@ import re
 import subprocess
 
 from support.cluster import BINARY, Cluster, Failed, environment
-from support.tap import Skip, run, slow
+from support.tap import run, slow
 
 SOURCE, BUILD = os.environ["WEFT_SOURCE"], os.path.dirname(BINARY)
 
@@ -23,8 +23,6 @@ def dev_up(cluster):
 
 def blocks_work():
     """every shell block of the README works, and prints what it says"""
-    if not os.path.exists(os.path.join(BUILD, "src/web/weft-client/client.js")):
-        raise Skip("this build has no JavaScript client")
     with open(os.path.join(SOURCE, "README.md"), encoding="utf-8") as file:
         blocks = re.findall(r"^```sh\n(.*?)^```", file.read(), re.MULTILINE | re.DOTALL)
     assert len(blocks) >= 4, "the README shows weft's four uses"
