@@ -13,6 +13,7 @@ import shutil
 from support import archive
 from support.client import Editor
 from support.cluster import Cluster, Failed, weft
+from support.data_file import PAGE
 from support.tap import rounds, run
 
 DAMAGED = 5
@@ -133,7 +134,7 @@ def damaged_pages():
     with replicas() as folder:
         file = folder / "directory/data.mdb"
         good = file.read_bytes()
-        page = good.index(b"deleted", good.index(b"epochs") % 4096) // 4096 * 4096  # of the first table with names
+        page = good.index(b"deleted", good.index(b"epochs") % PAGE) // PAGE * PAGE  # of the first table with names
         file.write_bytes(good[:page + 12] + b"\xff" * 20 + good[page + 32:])
         code, text, error = outcome("cat", folder / "directory", "edited")
         expect((code, text, "errors in the structure" in error), (DAMAGED, TEXTS["edited"], True), error)
@@ -143,7 +144,8 @@ def damaged_pages():
         for words in (("cat", "renewed"), ("ls",)):
             expect(outcome(words[0], folder / "directory", *words[1:])[0], DAMAGED, f"{words} with damaged keys")
 
-        for stream in (gzip.compress(good)[:-9], gzip.compress(good[:-4096]), gzip.compress(good[:9000] + good[9001:])):
+        shifted = good[:2 * PAGE + 808] + good[2 * PAGE + 809:]
+        for stream in (gzip.compress(good)[:-9], gzip.compress(good[:-PAGE]), gzip.compress(shifted)):
             code, copied, error = outcome("copy", "-", "--prefix", "", "-", stdin=stream)
             expect((code, archive.read(copied)), (DAMAGED, archive.read((folder / "all.weft").read_bytes())), error)
 
@@ -255,7 +257,7 @@ def damaged_tree_flags():
     with replicas() as folder:
         file = folder / "directory/data.mdb"
         good = file.read_bytes()
-        for at in (page + flags for page in (0, 4096) for flags in (44, 92)):
+        for at in (page + flags for page in (0, PAGE) for flags in (44, 92)):
             for bit in range(7):
                 file.write_bytes(flipped(good, at, bit))
                 for command in ("ls", "check"):

@@ -137,9 +137,12 @@ static enum weft_status meta_decode(struct store_lmdb_root *root_out, uint32_t *
 /// It then has at most two pages, each empty or as LMDB first writes it.
 static bool never_used(const struct store_lmdb_file *file)
 {
-    enum { page_bytes = 4096 }; // LMDB uses the system's page size
-    uint8_t bytes[2 * page_bytes] = {0};
-    if (file->size > sizeof(bytes) || file->size % page_bytes != 0 ||
+    enum { page_bytes_max = 32768, block_bytes = 4096 }; // LMDB's limit, and a file system's unit
+    size_t page_bytes = (size_t)sysconf(_SC_PAGESIZE);
+    if (page_bytes > page_bytes_max)
+        page_bytes = page_bytes_max;
+    uint8_t bytes[2 * page_bytes_max] = {0};
+    if (file->size > 2 * page_bytes || file->size % block_bytes != 0 ||
         read_fully(file->fd, bytes, file->size, 0) != 0)
         return false;
     for (unsigned i = 0; i < 2; i++) {

@@ -3,10 +3,11 @@
 import collections
 import contextlib
 import ctypes
+import os
 import pathlib
 import struct
 
-PAGE = 4096
+PAGE = min(os.sysconf("SC_PAGE_SIZE"), 32768)  # as LMDB chooses it
 NO_PAGE = 2 ** 64 - 1
 # `key_at` and `at` are offsets in the file; `at` and `size` include the checksum.
 Record = collections.namedtuple("Record", "key key_at at size")
