@@ -3,6 +3,7 @@
 """./dev and the build on machines that differ from ours."""
 import contextlib
 import os
+import shlex
 import shutil
 import subprocess
 import tempfile
@@ -89,6 +90,25 @@ def own_services():
         assert "disabling the service haproxy" in said, said
 
 
+def renamed_package():
+    """./dev does not install a package again that has a new name, but does if that one was removed"""
+    if not shutil.which("dpkg-query"):
+        raise Skip("no dpkg")
+    with other_machine() as (folder, env):
+        dev = shutil.copy(SOURCE / "dev", folder)
+        for name, body in {
+            "dpkg-query": f'exec "{shutil.which("dpkg-query")}" --admindir=. "$@"',
+            "apt-get": "", "npm": "", "systemctl": "exit 1", "sudo": 'exec "$@"',
+        }.items():
+            add_tool(env, name, body)
+        for status, is_missing in (("install ok installed", False), ("deinstall ok config-files", True)):
+            (folder / "status").write_text(
+                f"Package: libmsgpack-c-dev\nStatus: {status}\nVersion: 6\nArchitecture: all\nMaintainer: Ada\n"
+                "Description: msgpack\nProvides: libmsgpack-dev (= 6), msgpack\n", encoding="ascii")
+            wanted = output(dev, "install", env=env).split()
+            assert "liblmdb-dev" in wanted and ("libmsgpack-dev" in wanted) == is_missing, wanted
+
+
 def on_ubuntu():
     """on Ubuntu, ./dev test installs no Chromium, runs the other tests, and says what it has left out"""
     with other_machine() as (folder, env):
@@ -157,6 +177,43 @@ def left_out():
         assert all(any(name in line for line in lines) for name in ("Criterion", "Node.js")), said
 
 
+def only_libweft():
+    """with musl or 32 bits, meson sets up libweft alone, and says what the program needs"""
+    if not shutil.which("musl-gcc") or not shutil.which("clang"):
+        raise Skip("needs musl-gcc and clang")
+    for compiler, lacking in ((["musl-gcc"], "glibc"), (["clang", "--target=i686-linux-gnu"], "64 bits")):
+        with tempfile.TemporaryDirectory() as top:
+            cross, build = Path(top, "cross.ini"), Path(top, "build")
+            cross.write_text(f"[binaries]\nc = {compiler}\npkgconfig = 'pkg-config'\n"
+                             "[properties]\nneeds_exe_wrapper = true\n"
+                             "[host_machine]\nsystem = 'linux'\ncpu_family = 'x86'\ncpu = 'i686'\nendian = 'little'\n",
+                             encoding="ascii")
+            assert f"lacks {lacking}" in output("meson", "setup", "--cross-file", cross, build, SOURCE)
+            planned = output("ninja", "-C", build, "-n")
+            assert "libweft.so" in planned and "libweft.a" in planned and "src/io" not in planned, planned
+            refused = subprocess.run(["ninja", "-C", build, "weft"], capture_output=True, text=True, check=False)
+            assert refused.returncode != 0 and f"lacks {lacking}" in refused.stdout + refused.stderr, refused
+
+
+def newer_clang():
+    """the core's build accepts the features of WebAssembly that newer versions of clang use by default"""
+    listed = subprocess.run(["ninja", "-C", Path(BINARY).parent, "-t", "commands", "src/web/core/weft_core.wasm"],
+                            capture_output=True, text=True, check=False)
+    if listed.returncode != 0:
+        raise Skip("this build has no WebAssembly core")
+    *_, compiles, links, optimises = map(shlex.split, listed.stdout.splitlines())
+
+    def without_files(command):
+        return [word for word in command[:command.index("-o")] if not word.endswith((".c", ".o", ".wasm"))]
+
+    with tempfile.TemporaryDirectory() as top:
+        Path(top, "a.c").write_text('__attribute__((export_name("f"))) int f(double x) { return x; }', encoding="ascii")
+        features = ["-mnontrapping-fptoint", "-mmultivalue", "-mmutable-globals", "-mreference-types"]
+        output(*compiles[:compiles.index("-MD")], *features, "-c", "a.c", cwd=top)
+        output(*without_files(links), "a.o", "-o", "a.wasm", cwd=top)
+        output(*without_files(optimises), "a.wasm", "-o", "b.wasm", cwd=top)
+
+
 def tarball_in_a_repository():
     """a tarball inside another repository does not take its version from that repository"""
     with other_machine() as (folder, env):
@@ -177,4 +234,5 @@ def hardened():
         assert word in said, word
 
 
-run(up_and_down, own_services, on_ubuntu, release_knows_its_name, old_pids, left_out, tarball_in_a_repository, hardened)
+run(up_and_down, own_services, renamed_package, on_ubuntu, release_knows_its_name, old_pids, left_out, only_libweft,
+    newer_clang, tarball_in_a_repository, hardened)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// A library to preload that makes this machine look like another one: its kernel has no IPv6, and
-// all its files are on NFS. Includes nothing of weft. Linux.
+// A library to preload that makes this machine look like another one: its kernel has no IPv6 and
+// is older than 5.11, its pages have 16 KB, and all its files are on NFS. Includes nothing of weft.
+// Linux with glibc.
 #include <errno.h>
 #include <sys/socket.h>
 #include <sys/statfs.h>
@@ -22,4 +23,17 @@ int statfs64(const char *path, struct statfs64 *system)
     int result = (int)syscall(SYS_statfs, path, system);
     system->f_type = NFS_MAGIC;
     return result;
+}
+
+long __sysconf(int name); // glibc's other name for it
+long sysconf(int name)
+{
+    return name == _SC_PAGESIZE ? 16384 : __sysconf(name);
+}
+
+int epoll_pwait2(void); // it needs none of its arguments
+int epoll_pwait2(void)
+{
+    errno = ENOSYS;
+    return -1;
 }
