@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The state of the LMDB store, shared by its files. Only store_lmdb*.c include it.
+// The state of the LMDB store, shared by its files. Private to io/store.
 //
 // Threads: the loop thread owns the pending batch and the read view. The store thread owns the
 // batch that it is writing, and its own read transaction. Fields under `mutex` belong to both.

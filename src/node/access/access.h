@@ -3,7 +3,7 @@
 // files of access/ write `struct access`.
 //
 //   credential --guard--> principal --+
-//                                     +--> access_right() --> one of enum right
+//                                     +--> principal_right() --> one of enum right
 //   .weft/access --> rules -----------+
 //
 // A node without a guard uses only the map of shards. Private to node/. May include: base/, codec/,

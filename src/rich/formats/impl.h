@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Shared by the files of node/formats; private to them.
+// Shared by the files of rich/formats; private to them.
 #ifndef WEFT_RICH_FORMATS_IMPL_H
 #define WEFT_RICH_FORMATS_IMPL_H
 
