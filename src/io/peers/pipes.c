@@ -41,6 +41,8 @@ static void counted_pipe_begins(nng_pipe pipe, nng_pipe_ev event, void *context)
     bool brought = peers_relay_brought(pipes->relay, pipe);
     pthread_mutex_lock(&pipes->lock);
     bool room = brought && pipes->count < PEERS_PIPES_MAX && !pipes->closing;
+    if (brought && pipes->count == PEERS_PIPES_MAX)
+        peers_relay_count_refused(pipes->relay);
     if (room) {
         pipes->pipes[pipes->count].pipe = pipe;
         pipes->pipes[pipes->count].ending = false;
