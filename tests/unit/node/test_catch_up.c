@@ -81,9 +81,9 @@ Test(catch_up, a_new_node_says_not_yet_until_it_has_everything)
 Test(catch_up, neither_a_partition_nor_a_restart_ends_the_copying)
 {
     struct rig *a = rig_start("a", NULL, NULL);
-    char *text = calloc(1, 3 * PULL_BYTES + 1);
+    char *text = calloc(1, 3 * PULL_RANGE_BYTES + 1);
     rig_put(a, "first", "text");
-    rig_put(a, "long", memset(text, 'x', 3 * PULL_BYTES));
+    rig_put(a, "long", memset(text, 'x', 3 * PULL_RANGE_BYTES));
     rig_put(a, document, "text");
     struct rig *b = rig_start("b", NULL, "a");
     while (node_metrics(b->node)->entries_received == 0)
@@ -106,6 +106,30 @@ Test(catch_up, neither_a_partition_nor_a_restart_ends_the_copying)
     cr_assert_eq(node_unready(b->node), 0,
                  "a node that has caught up once serves without the others");
     free(text);
+}
+
+Test(catch_up, a_returning_node_is_not_ready_while_a_page_is_on_its_way)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    rig_put(a, document, "old");
+    rig_mesh(2000);
+    for (int fails = 0; fails < 2; fails++) {
+        partition(a, b, true);
+        rig_put(a, document, fails ? "newer" : "new");
+        rig_mesh(100);
+        rig_restart(b);
+        partition(a, b, false);
+        b->pulls_wait = true;
+        rig_mesh(3 * CATCHING_UP_MS);
+        cr_assert_eq(node_unready(b->node), NODE_UNREADY_CATCHING_UP);
+
+        partition(a, b, fails);
+        b->pulls_wait = false;
+        rig_mesh(2000);
+        cr_assert_eq(node_unready(b->node), 0);
+        cr_assert(rig_shows(b, document, "new"));
+    }
 }
 
 Test(catch_up, a_node_does_not_catch_up_from_one_that_is_copying)

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/hash.h"
+#include "base/hex.h"
 #include "codec/peer.h"
 #include "node/limits.h"
 #include "node/state.h"
@@ -23,6 +25,67 @@ Test(cluster, an_edit_reaches_other_nodes_over_the_bus)
     cr_assert(rig_shows(b, document, "text"));
     cr_assert_eq(node_metrics(b->node)->entries_received, 1);
     cr_assert(rig_agree(a, b, document));
+}
+
+/// Starts to add a file to `document`, without settling.
+static void begin_upload(struct rig *rig, int filling, size_t size)
+{
+    uint8_t *bytes = memset(malloc(size), filling, size);
+    uint8_t sum[HASH_SIZE], hex[2 * HASH_SIZE];
+    struct hash hash;
+    hash_init(&hash, HASH_SIZE);
+    hash_update(&hash, bytes, size);
+    hash_finish(&hash, sum, HASH_SIZE);
+    hex_encode(hex, sum, HASH_SIZE);
+    struct request_params put = {.endpoint = &endpoint_put_file,
+                                 .document = rig_text(document),
+                                 .file = {hex, sizeof(hex)},
+                                 .body = {bytes, size}};
+    rig_step(rig, &(struct node_event){
+                      .kind = NODE_REQUEST, .request = {++rig->next_request}, .params = &put});
+    free(bytes);
+}
+
+Test(cluster, the_bus_carries_whole_files_so_that_later_edits_need_no_pull)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    rig_put(a, document, "text");
+    rig_mesh(2000);
+    for (int i = 0; i < 4; i++)
+        begin_upload(a, i, 2 * FILE_SLICE_BYTES);
+    rig_settle(a);
+    cr_assert_eq(a->response.status, 201, "%s", a->response.body);
+    rig_put(a, "other", "a key");
+    rig_wait(a, FOREIGN_MS);
+    rig_hear(b, a);
+    rig_settle(b);
+    cr_assert_eq(node_metrics(b->node)->gaps_detected, 0);
+    cr_assert(rig_shows(b, "other", "a key"));
+}
+
+Test(cluster, a_page_of_feeds_has_many_bytes_but_a_limited_number_of_entries)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    rig_put(a, document, "text");
+    rig_mesh(2000);
+    const struct node_metrics *metrics = node_metrics(b->node);
+    uint64_t pulls = metrics->pulls_sent;
+    b->bus_fails = true;
+    begin_upload(a, 'x', 1400000);
+    rig_mesh(100);
+    b->bus_fails = false;
+    rig_mesh(2000);
+    cr_assert_eq(metrics->pulls_sent - pulls, 2);
+
+    pulls = metrics->pulls_sent;
+    b->bus_fails = true;
+    rig_put_many(a, "", PULL_RANGE_ENTRIES + 1, "x", "");
+    rig_mesh(100);
+    b->bus_fails = false;
+    rig_mesh(2000);
+    cr_assert_eq(metrics->pulls_sent - pulls, 2);
 }
 
 Test(cluster, one_edit_sent_to_two_separated_nodes_is_applied_once)
