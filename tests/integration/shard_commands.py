@@ -330,6 +330,12 @@ def answers_of_proxies():
             says("put", url, "a", code=4)  # with empty input
             says("verify", "a", "--nodes", f"{url},{backup}", code=4)
             says("watch", url, "a", code=4)  # the URL may be wrong
+        for page in (b"<p>Sign in", b'{"error":"sign in"}'):
+            with server(node.address, lambda *_, page=page: (200, {}, page)) as url:
+                for command, *options in (["cat"], ["cat", "--format", "json"], ["cat", "--at", "2026-01-01"], ["dump"],
+                                          ["log"], ["blame"]):
+                    result = weft(command, url, "a", *options, check=False)
+                    same((command, result.returncode, result.stdout), (command, 4, b""))
         with proxy("POST", 200) as url:
             says("erase", url, "a", code=4, words="not a weft node")
         same(node.text("a"), "text")
