@@ -179,9 +179,40 @@ async function otherwiseKeysActAtTheCaret() {
     });
 }
 
+// Ada selects a word, and comments on another. Resolves to how Ben's editor shows that.
+async function drawnForBen(name) {
+  await twoPeople(name, "<p>one two three</p>");
+  await place("ada", "two", true);
+  await page.evaluate(() => {
+    const index = people.ada.doc.text.toString().indexOf("three");
+    people.ada.doc.comments.add({ from: index, to: index + 5, body: "Why?" });
+  });
+  const styleOf = async (selector) => (await page.waitForSelector(`#ben ${selector}`)).evaluate((part) => {
+    const { backgroundColor, position } = getComputedStyle(part);
+    return { hasColor: !/[,/] 0\)$/.test(backgroundColor), position, isInline: part.hasAttribute("style") };
+  });
+  return Promise.all([".weft-selected", ".weft-comment", ".weft-caret"].map(styleOf));
+}
+
+// Extensions such as Dark Reader rewrite inline styles, which ProseMirror then draws again, without end.
+async function selectionsHaveColorsWithoutInlineStylesEvenUnderAStrictPolicy() {
+  const text = { hasColor: true, position: "static", isInline: false };
+  const wanted = [text, text, { hasColor: true, position: "absolute", isInline: true }];
+  assert.deepEqual(await drawnForBen("colored"), wanted);
+  await page.evaluate(() => document.head.append(Object.assign(document.createElement("meta"),
+    { httpEquiv: "Content-Security-Policy", content: "style-src 'self'" })));
+  assert.deepEqual(await drawnForBen("strict"), wanted);
+  await page.evaluate(() => people.ada.doc.presence.set({ color: "rgb(1, 2, 3)" }));
+  await page.waitForFunction(() => getComputedStyle(document.querySelector("#ben .weft-selected"))
+    .getPropertyValue("--weft-color") === "rgb(1, 2, 3)");
+  await page.evaluate(() => Object.values(people).forEach(({ editor }) => editor.destroy()));
+  assert.equal(await page.evaluate(() => document.adoptedStyleSheets.length), 0);
+}
+
+// The last test leaves its policy in the page.
 await run([threePeopleWriteWhileOneIsOfflineAndANodeIsKilled,
   aMoveOfTheCaretSurvivesAnEditThatArrivesBeforeItIsReported, aCompositionSurvivesEditsOnItsLine,
   pastedAndDraggedContentArrives, enterBehindATypistLeavesHerSentenceWhole, soItDoesIfAKeymapComesBeforeThePlugin,
-  otherwiseKeysActAtTheCaret], { skip });
+  otherwiseKeysActAtTheCaret, selectionsHaveColorsWithoutInlineStylesEvenUnderAStrictPolicy], { skip });
 await page?.close();
 await cluster?.stop();

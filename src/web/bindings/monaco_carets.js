@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Draws other people's selections and carets in a Monaco editor. Carets are widgets, which Monaco positions. Selections
-// are text decorations, whose colors need CSS rules. The rules are built through the DOM, never from other people's
-// text, so a strict Content-Security-Policy allows them.
+// are text decorations, whose colors need CSS rules.
 import { positionAfter } from "./batch.js";
-import { Caret, paint, styles } from "./caret.js";
+import { Caret, styles } from "./caret.js";
+import { CaretSheet } from "./caret_sheet.js";
 
 /** @import * as Monaco from "monaco-editor" */
 /** @import { Person } from "./caret.js" */
@@ -11,29 +11,10 @@ import { Caret, paint, styles } from "./caret.js";
 const NEAR = 6; // px beside a caret that count as pointing at it
 const TOP_LINE = 1; // has no room above it
 
-const dashed = (name) => name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-const rules = (of) =>
-  Object.entries(of).map(([selector, style]) =>
-    selector.startsWith("@")
-      ? `${selector} { ${rules(style).join(" ")} }`
-      : `${selector} { ${Object.entries(style)
-          .map(([name, value]) => `${dashed(name)}: ${value}`)
-          .join("; ")} }`,
-  );
-
-// Creates a style sheet for the document or shadow root that contains an element.
-function sheetFor(element) {
+// The shadow root or the document that contains an element, or that will.
+function rootOf(element) {
   const root = element.getRootNode();
-  const there = root.adoptedStyleSheets ? root : document;
-  try {
-    const sheet = new CSSStyleSheet();
-    there.adoptedStyleSheets = [...there.adoptedStyleSheets, sheet];
-    return [sheet, () => (there.adoptedStyleSheets = there.adoptedStyleSheets.filter((each) => each !== sheet))];
-  } catch {
-    // Safari before 16.4
-    const style = (root.host ? root : document.head).appendChild(document.createElement("style"));
-    return [style.sheet, () => style.remove()];
-  }
+  return root.nodeType === Node.DOCUMENT_FRAGMENT_NODE && root.host ? root : element.ownerDocument;
 }
 
 let count = 0; // numbers the ids in this page
@@ -95,10 +76,7 @@ export class Carets {
   editor;
   /** @type {Map<string, CaretWidget>} */
   carets = new Map();
-  name = `weft-selection-${count++}`;
   sheet;
-  removeSheet;
-  fixed; // the number of rules before those of the selections
   selections;
   listening;
 
@@ -109,9 +87,7 @@ export class Carets {
   constructor(monaco, editor) {
     this.monaco = monaco;
     this.editor = editor;
-    [this.sheet, this.removeSheet] = sheetFor(editor.getDomNode());
-    for (const rule of rules(styles)) this.sheet.insertRule(rule, this.sheet.cssRules.length);
-    this.fixed = this.sheet.cssRules.length;
+    this.sheet = new CaretSheet(rootOf(editor.getDomNode()), styles);
     this.selections = editor.createDecorationsCollection();
     const point = (x, y) => this.carets.forEach((caret) => caret.pointAt(x, y));
     this.listening = [
@@ -147,31 +123,22 @@ export class Carets {
     }
     const selected = others.filter(({ anchor, head }) => anchor !== head);
     if (selected.length === 0 && this.selections.length === 0) return;
+    const classes = this.sheet.classesFor(selected.map(({ color }) => color));
     this.selections.set(
-      selected.map(({ color, anchor, head }, number) => {
+      selected.map(({ anchor, head }, number) => {
         const [from, to] = [Math.min(anchor, head), Math.max(anchor, head)].map(position);
         return {
           range: this.monaco.Range.fromPositions(from, to),
-          options: { className: `weft-selection ${this.classOf(number, color)}` },
+          options: { className: `weft-selection ${classes[number]}` },
         };
       }),
     );
-  }
-
-  // Returns the class for a numbered selection, and sets the color in its rule.
-  classOf(number, color) {
-    const name = `${this.name}-${number}`;
-    const { sheet } = this;
-    const at = this.fixed + number;
-    if (at === sheet.cssRules.length) sheet.insertRule(`.${name} {}`, at);
-    paint(sheet.cssRules[at], color);
-    return name;
   }
 
   destroy() {
     this.listening.forEach((listener) => listener.dispose());
     this.carets.forEach((caret) => caret.remove());
     this.selections.clear();
-    this.removeSheet();
+    this.sheet.remove();
   }
 }
