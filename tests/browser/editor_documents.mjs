@@ -367,7 +367,7 @@ async function theHistoryShowsWhatEachVersionChangedAndRestoresIt() {
   await page.keyboard.press("ArrowDown");
   await until("the first version is shown", async () => await page.textContent(BESIDE) === "First of all.");
   await page.hover("#past_authors >> text=Ada");
-  await page.waitForSelector(`${BESIDE} .written[title=Ada]`);
+  await page.waitForSelector(`${BESIDE} .written[title=Ada]:not([style])`);
   const named = async (name, response) => {
     await page.fill("#naming_name", name);
     await page.keyboard.press("Enter");
