@@ -185,7 +185,7 @@ export class Heading {
       target: { selectionStart, value },
     } = event;
     const goesDown = key === "ArrowDown" && selectionStart === value.length;
-    if (event.isComposing || !(goesDown || key === "Enter" || key === "Escape")) return;
+    if (!(goesDown || key === "Enter" || key === "Escape")) return;
     event.preventDefault();
     if (key === "Escape") this.#rename((event.target.value = this.#before));
     this.done();

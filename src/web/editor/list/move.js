@@ -51,7 +51,7 @@ export async function moveToFolder(doc) {
   const step = (/** @type {KeyboardEvent} */ event) => {
     const stops = [field, ...list.querySelectorAll("button")];
     const by = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    if (by === undefined || event.isComposing) return;
+    if (by === undefined) return;
     event.preventDefault();
     stops.at((stops.findIndex((each) => each === event.target) + by) % stops.length)?.focus();
   };

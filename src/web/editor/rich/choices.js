@@ -90,9 +90,9 @@ export class Choices {
    * Returns whether it has used the key.
    * @param {KeyboardEvent} event
    */
-  onKey({ key, isComposing }) {
+  onKey({ key }) {
     const count = this.#items.length;
-    if (count === 0 || isComposing) return false;
+    if (count === 0) return false;
     const takes = key === "Enter" || (key === "Tab" && this.element.matches(".popup")); // a dialog needs Tab
     if (key in STEPS) this.#select((this.#chosen + STEPS[key] + count) % count);
     else if (takes && this.chosen) this.choose(this.chosen);
