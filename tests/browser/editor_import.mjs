@@ -178,7 +178,8 @@ async function aWikiKeepsItsLinksAndImages() {
     "old/Prices.html": Buffer.from('<meta charset="windows-1251"><title>\xd6\xe5\xed\xfb</title>a', "latin1"),
     "attachments/my phone.png": readFileSync(join(DOCS, "images/editor-phone.png")),
   }));
-  assert.equal(said, "Imported 4 documents.");
+  assert.equal(said, "Imported 4 documents. " +
+    "In “Start here.md”, 2 wiki links matched nothing that was imported: “Nowhere”, “gone.png”.");
   await page.waitForSelector("#documents .name:text-is('Цены')");
   await page.click("#documents a:has(.name:text-is('Start here'))");
   await page.waitForSelector(`${TEXT} .image[style*="120px"] img`);
@@ -192,6 +193,143 @@ async function aWikiKeepsItsLinksAndImages() {
   await page.goBack();
   await page.click(`${TEXT} >> text=Nowhere`, { modifiers: ["Control"] });
   await becomes(() => page.inputValue("#wanted"), "Nowhere");
+  await leave(page);
+}
+
+const PNG = Buffer.from(
+  "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mP8z8BQDwAEhQGAhKmMIQAAAABJRU5ErkJggg==", "base64");
+
+// Resolves to the Markdown of the documents in a folder by their titles, with titles in place of their random names.
+async function textsIn(page, folder, count) {
+  await page.goto(new URL(`?folder=${encodeURIComponent(folder)}`, page.url()).href);
+  await becomes(() => page.locator("#documents li[data-name]").count(), count);
+  const rows = await page.$$eval("#documents li[data-name]", (all) =>
+    all.map((row) => [row.dataset.name, row.querySelector(".name").textContent]));
+  const readable = (text) => rows.reduce((all, [name, title]) => all.replaceAll(`?doc=${name}`, `<${title}>`),
+    text.replace(/\([^()]*files\/[0-9a-f]{64}\)/g, "(stored)").trim());
+  const texts = await Promise.all(rows.map(async ([name, title]) => [title, readable(await get(name))]));
+  return Object.fromEntries(texts.sort());
+}
+
+async function problemsOf(page) {
+  await page.click("text=Show what is missing");
+  return page.locator(".problems li").allTextContents();
+}
+
+async function linksToMissingNotesStayAndAreListed() {
+  const text = "[[Compost|the heap]] [[Our notes]] [a](Soil) [b](Seeds.md) [c](../..)";
+  const [page, said] = await importFiles(zip("garden.zip", {
+    "garden/README.md": "# Our notes\n\nWelcome",
+    "garden/Beds.md": `${text} [d](.)`,
+  }));
+  assert.equal(said, "Imported 2 documents. In “garden/Beds.md”, 3 links won't open: “Soil”, “Seeds.md”, “../..”. " +
+    "In “garden/Beds.md”, 1 wiki link matched nothing that was imported: “Compost”.");
+  await becomes(() => textsIn(page, "garden", 2), { Beds: `${text} [d](<Our notes>)`, "Our notes": "Welcome" });
+  await leave(page);
+}
+
+// Changes the entries of a ZIP file's directory, which is all that the page reads. change() gets each from its start.
+function withEntries(archive, change) {
+  for (let at = 0; (at = archive.buffer.indexOf("PK\x01\x02", at + 1)) > 0;) change(archive.buffer.subarray(at));
+  return archive;
+}
+
+async function zipFilesOfOtherProgramsArriveWhole() {
+  const withoutFlag = (archive) => withEntries(archive, (entry) => (entry[9] &= ~8));
+  const [page, said] = await importFiles(zip("export.zip", {
+    "Part-1.zip": withoutFlag(zip("", {
+      ["./Küche/Süß.md".normalize("NFD")]: "[a](Gäste.md) ![](../.gitbook/assets/a.png) ![[b.png]]",
+      "__MACOSX/Küche/._Süß.md": "\0",
+      ".gitbook/assets/a.png": PNG,
+      ".gitbook/assets/c.png": PNG,
+      ".github/template.md": "hidden",
+      ".trash/b.png": "deleted",
+      "images/b.png": PNG,
+    })).buffer,
+    "Part-2.zip": withEntries(zip("", { "K?che\\": "", "K?che\\G?ste.md": "[b](Süß.md)" }), (entry) => {
+      entry[47] = 0x81; // ü and ä in code page 437
+      if (entry[28] > 6) entry[53] = 0x84;
+    }).buffer,
+    "Küche/Tags.md": '<img src="../.gitbook/assets/c.png">',
+  }));
+  assert.equal(said, "Imported 3 documents. " +
+    "“.gitbook/assets/c.png” couldn't be imported. It is only used in HTML, which is kept as source.");
+  await becomes(() => textsIn(page, "Küche", 3), {
+    Gäste: "[b](<Süß>)",
+    Süß: "[a](<Gäste>) ![](stored) ![](stored)",
+    Tags: '<img src="../.gitbook/assets/c.png">',
+  });
+  await leave(page);
+}
+
+async function nestedZipFilesShareTheirLimits() {
+  const nested = (depth) => zip("", depth === 0 ? { "deep.md": "a" } : { [`${depth}.zip`]: nested(depth - 1) }).buffer;
+  const half = zip("", { "half.bin": Buffer.alloc(101 << 20) }).buffer;
+  const [page] = await importFiles(zip("limits.zip", {
+    "limits/kept.txt": "kept",
+    "deep.zip": nested(40),
+    "first.zip": half,
+    "second.zip": half,
+    "broken.zip": "no ZIP file",
+  }));
+  await page.waitForSelector(`${TEXT} >> text=kept`);
+  assert.deepEqual(await problemsOf(page), [
+    "“38.zip” couldn't be imported. It is inside too many other ZIP files.",
+    "“second.zip” couldn't be imported. It is too large.",
+    "“broken.zip” couldn't be imported.",
+    "“half.bin” couldn't be imported. Choose .md, .docx, .html or .txt files.",
+  ]);
+  await leave(page);
+}
+
+async function anImportStaysInSightAndLeavingAsksFirst() {
+  await put("meanwhile", "Other work");
+  const page = await colleague("Anna", "write");
+  const asks = () => page.evaluate(() => !dispatchEvent(new Event("beforeunload", { cancelable: true })));
+  await page.waitForSelector("#import");
+  await page.evaluate(() => {
+    const { fetch, setTimeout } = window, held = new Promise((done) => (window.release = done));
+    window.fetch = async (...all) => (/convert/.test(all[0].url ?? all[0]) && (await held), fetch(...all));
+    window.setTimeout = (run, ms, ...rest) => setTimeout(run, ms === 8000 ? 0 : ms, ...rest); // when notices expire
+  });
+  await page.setInputFiles("#import_files", zip("slow.zip", { "slow/a.txt": "a", "slow/b.md": "[c](gone.md)" }));
+  await page.waitForSelector(".notice >> text=Reading 2 of 2");
+  assert(await asks());
+  await page.click('[data-name="meanwhile"] a');
+  await page.waitForSelector(`${TEXT} >> text=Other work`);
+  await page.goBack();
+  await page.waitForSelector("#import");
+  assert(await page.isVisible(".notice >> text=Reading 2 of 2"));
+  await page.evaluate(() => release());
+  await page.waitForSelector(".notice >> text=Imported 2 documents");
+  await becomes(() => page.locator(".notice.stays").count(), 0);
+  await becomes(asks, false);
+  await leave(page);
+}
+
+async function pastedScriptsKeepTheirLinesAndStars() {
+  await put("runbook", "start");
+  const page = await colleague("Anna", "write", "runbook");
+  await page.click(`${TEXT} >> text=start`);
+  const paste = (script) => page.$eval(TEXT, (text, plain) => {
+    const clipboardData = new DataTransfer();
+    text.editor.commands.selectAll();
+    clipboardData.setData("text/plain", plain);
+    text.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true, cancelable: true }));
+  }, script);
+  for (const script of [
+    "# Clean up\n\nCD=/srv\necho done on `hostname`",
+    "# Clean up\n\nrm /a/*.gz /b/*.sql\n\necho `date`",
+    "# Where\ncd /srv\n\n# When\necho `date`",
+    "# Jobs\n\n* * * * * backup\n* * * * * report",
+    "#!/bin/sh\n\n# See [this](https://example.org/)",
+    "// See [this](https://example.org/)\nif (a) {\n  b = c * d;\n}",
+  ]) {
+    await paste(script);
+    await becomes(() => page.locator(`${TEXT} > p`).allTextContents(), script.split(/\n+/));
+  }
+  await paste("## Plan\n\nThis paragraph was wrapped by its editor, somewhere near the\nmargin. Delete `/a/*.gz`.");
+  await page.waitForSelector(`${TEXT} h2 >> text=Plan`);
   await leave(page);
 }
 
@@ -310,6 +448,11 @@ await runWithTeam([
   equationsAndRaisedTextKeepTheirMeaning,
   filesArriveInTheOpenFolderAtOnce,
   aWikiKeepsItsLinksAndImages,
+  linksToMissingNotesStayAndAreListed,
+  zipFilesOfOtherProgramsArriveWhole,
+  nestedZipFilesShareTheirLimits,
+  anImportStaysInSightAndLeavingAsksFirst,
+  pastedScriptsKeepTheirLinesAndStars,
   aLeadingHeadingBecomesTheTitle,
   wordFilesAreImported,
   wordFilesKeepTheirFieldsAndNumbers,

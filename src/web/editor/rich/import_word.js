@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Converts a Word file to HTML. mammoth is large, so this is loaded only for such files, and not kept for offline use.
 import mammoth from "mammoth";
-import { unzipSync, zipSync } from "./zip.js";
-import { Refusal } from "../document/images.js";
+import { unzip } from "./import_zip.js";
+import { zipSync } from "./zip.js";
 import { queryAll } from "../shell/dom.js";
 
-const BYTES_MAX = 200 << 20; // unpacked
 const TEXT_PART = /^word\/(document\d*|footnotes|endnotes)\.xml$/;
 const NUMBER = "weft-number"; // the name of a bookmark that carries a paragraph's number through mammoth
 const STYLES = [
@@ -111,12 +110,7 @@ function prepare(xml, numberOf) {
  * @param {Blob} blob
  */
 export async function convertWord(blob) {
-  let size = 0;
-  const filter = ({ originalSize }) => {
-    if ((size += originalSize) > BYTES_MAX) throw new Refusal("It is too large.");
-    return true;
-  };
-  const files = unzipSync(new Uint8Array(await blob.arrayBuffer()), { filter });
+  const files = Object.fromEntries(await unzip(blob));
   const names = Object.keys(files).filter((name) => /^word\/\w+\.xml$/.test(name));
   const parts = new Map(names.map((name) => [name, new TextDecoder().decode(files[name])]));
   const numberOf = createCounter(parse(parts.get("word/numbering.xml")), parse(parts.get("word/styles.xml")));
