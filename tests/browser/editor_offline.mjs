@@ -379,6 +379,30 @@ async function aDocumentReopensOfflineAsItWasLeft() {
   await leave(page);
 }
 
+async function aSocketThatHasToWaitIsNotBlamedOnAFirewall() {
+  const page = await somebody(FOX), way = await Way.to(cluster.nodes[0]);
+  way.holdsUpgrades = true;
+  await page.route("**/v1/cluster/members", (route) => route.abort()); // or it would go to another node
+  await page.clock.install();
+  await page.addInitScript(() => {
+    globalThis.checks = 0;
+    globalThis.WebSocket = class extends WebSocket {
+      constructor(url, protocol) {
+        super(url, protocol);
+        if (!url.includes("?doc=")) globalThis.checks++;
+      }
+    };
+  });
+  await page.goto(`${way.origin}/?doc=busy`);
+  await until("the first check is over", async () => {
+    await page.clock.fastForward(2000);
+    return page.evaluate(() => globalThis.checks >= 2);
+  });
+  expect(!/firewall/.test(await page.innerText("body")), "the page blames a firewall");
+  await leave(page);
+  await way.stop();
+}
+
 async function documentsAreListedWhenTheHomeNodeOrAllNodesAreDown() {
   const page = await somebody(FOX), [own, other] = cluster.nodes;
   await open(page, own, "read here");
@@ -391,7 +415,7 @@ async function documentsAreListedWhenTheHomeNodeOrAllNodesAreDown() {
   await page.waitForSelector("#documents >> text=listed");
   expect(await page.textContent("#list_note") === "", "a node is missed");
   await other.kill();
-  await page.waitForSelector("#list_note >> text=You're offline");
+  await page.waitForSelector("#list_note >> text=The server doesn't answer. These documents are saved");
   expect(await page.textContent("#documents .name") === "read here" &&
     await page.locator("#documents li").count() === 1, "what this device has is not listed");
   await Promise.all([own.start(), other.start()]);
@@ -450,6 +474,7 @@ await runWithPeople([
   aSecondVisitDownloadsNeitherTheEditorNorTheCore,
   theInitialPreviewIncludesUnsentEdits,
   aDocumentReopensOfflineAsItWasLeft,
+  aSocketThatHasToWaitIsNotBlamedOnAFirewall,
   documentsAreListedWhenTheHomeNodeOrAllNodesAreDown,
   textFromAnotherClusterIsOfferedAndRestoredOnce,
 ]);

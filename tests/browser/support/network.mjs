@@ -8,11 +8,13 @@ export class Way {
     const way = new Way();
     way.sockets = new Set();
     way.isCut = false;
+    way.holdsUpgrades = false; // then requests pass, but new WebSockets wait
+    const isHeld = (bytes) => way.holdsUpgrades && bytes.includes("Sec-WebSocket-Key");
     way.server = net.createServer((near) => {
       const far = net.connect(node.ports[0], HOST);
       way.sockets.add(near).add(far);
       for (const [from, to] of [[near, far], [far, near]]) {
-        from.on("data", (bytes) => way.isCut || to.write(bytes));
+        from.on("data", (bytes) => way.isCut || isHeld(bytes) || to.write(bytes));
         from.on("error", () => {});
         from.on("close", () => {
           way.sockets.delete(from);
