@@ -90,6 +90,60 @@ async function aDocumentWithAnExpiredTokenStaysOpenUntilItGetsANewOne() {
   assert.equal(await first.text(name), "Kept and written on");
 }
 
+// The node ends the token "1", although the client sees no reason to renew it. A link keeps the connection open.
+async function beginBesideALink(rightOfLink) {
+  const at = await begin(), login = { token: "1" };
+  const end = () => {
+    login.token = "2";
+    at.rightOf = (tokens) => (tokens.includes("2") ? WRITE : rightOfLink);
+  };
+  return { at, login, end, token: async () => [await login.token, "link"] };
+}
+
+async function aRightFallsOnlyIfNewTokensDoNotHaveItEither() {
+  for (const right of [NONE, READ]) {
+    const { at, login, end, token } = await beginBesideALink(right), name = `beside ${right}`, notified = [];
+    const ada = device([at]), doc = await ada.open(name, { token });
+    await synced(doc);
+    doc.on("access", (access) => notified.push(access));
+    at.allow(right);
+    end();
+    login.token = null; // token() fails at first
+    doc.text.insert(0, "On its way");
+    await until("it has asked for a token", () => ada.errors.some(({ reason }) => reason === "no_token"));
+    login.token = "2";
+    await doc.flush();
+    assert.deepEqual([await first.text(name), notified, doc.refused], ["On its way", [], []]);
+
+    at.allow(right);
+    await until("a real loss counts", () => notified.length > 0);
+    assert.deepEqual([notified, at.sockets], [[right === READ ? "read" : "none"], 3]);
+  }
+}
+
+async function aDocumentThatJoinsAnOldConnectionKeepsItsEdits() {
+  const { now } = Date;
+  for (const right of [NONE, READ]) {
+    const { at, end, token } = await beginBesideALink(right), name = `late ${right}`, ada = device([at]);
+    const [other, doc] = await Promise.all([ada.open("linked", { token }), ada.open(name, { token })]);
+    await Promise.all([synced(other), synced(doc)]);
+    await ada.close(doc);
+    const offline = await ada.open(name, { token, connect: false });
+    offline.text.insert(0, "Written meanwhile");
+    await ada.close(offline);
+    end();
+    at.allowSilently(right);
+    Date.now = () => now() + 21000;
+    try {
+      const again = await ada.open(name, { token });
+      await until("it is sent or refused", () => again.pending.count === 0);
+      assert.deepEqual([await first.text(name), again.refused], ["Written meanwhile", []]);
+    } finally {
+      Date.now = now;
+    }
+  }
+}
+
 // ------------------------------------------------------------------------------------------------------------- rights
 
 async function aReaderReadsAndSendsNoEdits() {
@@ -236,6 +290,8 @@ await run([
   aTokenIsRenewedOnTheOpenSocketBeforeItExpires,
   editsMadeWithoutATokenAreSentLater,
   aDocumentWithAnExpiredTokenStaysOpenUntilItGetsANewOne,
+  aRightFallsOnlyIfNewTokensDoNotHaveItEither,
+  aDocumentThatJoinsAnOldConnectionKeepsItsEdits,
   aReaderReadsAndSendsNoEdits,
   offlineEditsWithoutPermissionAreRefusedButKept,
   losingAllRightsDeletesTheLocalCopyExceptForUnsentEdits,

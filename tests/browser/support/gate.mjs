@@ -22,7 +22,8 @@ const JOINED_RIGHT_AT = 7;
  * @param {object} rules rightOf(tokens): what who shows these may do. person: a number that tells people apart.
  *   respond(method, path, body, headers): { status, json }, if the gate answers a request itself
  * @returns {Promise<object>} origin; `heard`, the messages of clients; `sockets`, how many there were; allow(right):
- *   from now on everybody may do this. The rules can be changed at any time.
+ *   from now on everybody may do this; allowSilently(right): the open connections may, and get no RIGHTS. The
+ *   rules can be changed at any time.
  */
 export async function gate(node, rules = {}) {
   const it = { rightOf: () => WRITE, person: null, respond: () => null, received: [], sockets: 0, ...rules };
@@ -68,9 +69,9 @@ export async function gate(node, rules = {}) {
       socket.send(type === JOINED ? encode(Object.assign(decode(bytes), { [JOINED_RIGHT_AT]: right }))
         : type === NODE_HELLO && it.person !== null ? longer(bytes, new Uint8Array(16).fill(it.person)) : bytes);
     });
-    const allow = (now) => {
+    const allow = (now, isSilent) => {
       right = now;
-      for (const room of rooms) socket.send(encode([RIGHTS, room, now]));
+      for (const room of isSilent ? [] : rooms) socket.send(encode([RIGHTS, room, now]));
     };
     open.add(allow);
     socket.on("close", () => {
@@ -85,6 +86,7 @@ export async function gate(node, rules = {}) {
     it.rightOf = () => right;
     for (const allow of open) allow(right);
   };
+  it.allowSilently = (right) => open.forEach((allow) => allow(right, true));
   it.stop = () => {
     for (const socket of server.clients) socket.terminate();
     http.close();
