@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Waits for a document of which this device has nothing. If no node sends it, a message takes the place of the text,
 // because an empty editor would say that the document is empty.
+import { hasExpired } from "../account/login.js";
+import { hasPasses } from "../account/passes.js";
 import { rememberedTitle } from "../list/documents.js";
 import { $, speak } from "../shell/dom.js";
 import { findEarly } from "../shell/early_text.js";
@@ -10,6 +12,11 @@ import { findEarly } from "../shell/early_text.js";
 const PATIENCE_MS = 2000; // before the message is shown, while a node may still answer
 
 function showMessage(shown) {
+  const isLocked = hasExpired() && !hasPasses(); // the device may have the document
+  $("absent_title").textContent = isLocked ? "Your sign-in has expired" : "This document isn't on this device yet";
+  $("absent_text").textContent = isLocked
+    ? "You can sign in again as soon as the server can be reached."
+    : "It will open as soon as the server can be reached. Add a star to the documents that you need offline.";
   if (shown && $("absent").hidden) speak($("absent_title").textContent);
   $("absent").hidden = !shown;
   $("sheet").classList.toggle("absent", shown);
