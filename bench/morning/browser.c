@@ -100,8 +100,10 @@ static void dispatch(struct browser *browser)
     }
 
     for (struct browser_link *link = browser->links; link < end; link++) {
-        if (link->connection || connecting >= browser->orphans + browser->is_unsent)
+        bool is_new = browser->is_unsent && !browser->has_dialed;
+        if (link->connection || (!is_new && connecting >= browser->orphans + browser->is_unsent))
             continue;
+        browser->has_dialed = true;
         struct connection_config config = {.opened = link_opened,
                                            .received = link_received,
                                            .closed = link_closed,
@@ -127,6 +129,7 @@ void browser_fetch(struct browser *browser, const char *text)
     if (!browser->request)
         errx(1, "out of memory");
     browser->is_unsent = true;
+    browser->has_dialed = false;
     dispatch(browser);
 }
 
@@ -146,16 +149,26 @@ void browser_give_up(struct browser *browser, bool goes_on)
             close_link(link);
 }
 
+bool browser_shed(struct browser *browser)
+{
+    struct browser_link *oldest = NULL;
+    for (struct browser_link *link = browser->links; link < browser->links + BROWSER_LINKS; link++)
+        if (link->connection && link->state == LINK_CONNECTING &&
+            (!oldest || link->dialed_ms < oldest->dialed_ms))
+            oldest = link;
+    if (oldest) {
+        close_link(oldest);
+        browser->orphans -= browser->orphans > 0;
+    }
+    return oldest != NULL;
+}
+
 void browser_tick(struct browser *browser)
 {
     uint64_t now_ms = uv_now(uv_default_loop());
-    for (struct browser_link *link = browser->links; link < browser->links + BROWSER_LINKS;
-         link++) {
+    for (struct browser_link *link = browser->links; link < browser->links + BROWSER_LINKS; link++)
         if (link->connection && link->state == LINK_CONNECTING &&
-            now_ms - link->dialed_ms >= HANDSHAKE_MS) {
-            close_link(link);
-            browser->orphans -= browser->orphans > 0;
-        }
-    }
+            now_ms - link->dialed_ms >= HANDSHAKE_MS)
+            browser_shed(browser);
     dispatch(browser);
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // One person's HTTP requests to one server, as Chromium makes them.
 //
-// A request takes the first of up to six connections that is free. If the page gives up on it, its
-// connection is closed, unless that is still waiting for its handshake: Chromium keeps those for
-// 30 s, and the next request may use them.
+// A request that finds no idle connection begins one, up to six, and takes the first that is free.
+// If the page gives up on it, its connection is closed, unless that is still waiting for its
+// handshake: Chromium keeps those for 30 s, and the next request may use them.
 #ifndef WEFT_BENCH_MORNING_BROWSER_H
 #define WEFT_BENCH_MORNING_BROWSER_H
 
@@ -52,6 +52,7 @@ struct browser {
     struct browser_link links[BROWSER_LINKS];
     char *request; // owned; the last one
     bool is_unsent;
+    bool has_dialed;  // for that request
     char *orphan;     // owned; the last request that goes on although nobody waits for it
     uint32_t orphans; // how many of those have no connection yet
 };
@@ -59,6 +60,9 @@ struct browser {
 /// Begins a request. The one before must have ended.
 /// @param text Borrowed.
 void browser_fetch(struct browser *browser, const char *text);
+/// Ends the oldest unfinished handshake early, to save this process a descriptor.
+/// @return whether there was one.
+bool browser_shed(struct browser *browser);
 /// Stops waiting for the current request.
 /// @param goes_on It is still sent, as when the service worker has answered from its cache.
 void browser_give_up(struct browser *browser, bool goes_on);

@@ -20,6 +20,13 @@ struct connection {
     struct weft_buffer in; // the start of a message
 };
 
+static size_t count;
+
+size_t connection_count(void)
+{
+    return count;
+}
+
 static int keep_session(SSL *ssl, SSL_SESSION *session)
 {
     SSL_SESSION **kept = SSL_get_app_data(ssl);
@@ -49,6 +56,7 @@ static void destroy(uv_handle_t *poll)
     SSL_free(connection->ssl);
     weft_buffer_finish(&connection->in);
     free(connection);
+    count--;
 }
 
 static bool is_closed(const struct connection *connection)
@@ -140,6 +148,7 @@ struct connection *connection_open(const struct connection_config *config)
     connection->poll.data = connection;
     weft_buffer_init(&connection->in, NULL);
     uv_poll_start(&connection->poll, UV_WRITABLE, become_ready);
+    count++;
     return connection;
 }
 

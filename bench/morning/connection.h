@@ -26,6 +26,8 @@ struct connection_config {
     void *context;
 };
 
+/// Returns how many connections this process has.
+size_t connection_count(void);
 /// Starts to connect. Callbacks come only from the loop.
 /// @return NULL if this process lacks memory, descriptors or ports; see errno.
 struct connection *connection_open(const struct connection_config *config);

@@ -34,7 +34,8 @@ function planPeople(count, hosts, withPage) {
  * People give up and try again as the page does (`given_up`). `failed` counts those who only got in late (`late_ms`),
  * and those with other `failures`. `last_in_s` says when the last one got in, and `outside` how many never did.
  * `admitted_min` is the fewest who got in within 10 s that began with 100 or more waiting. `load_late_ms` says how late
- * the load was itself, and `load_undialed` for how many connections it lacked descriptors or ports.
+ * the load was itself, `load_shed` how many handshakes it ended early to save descriptors, and `load_undialed` for
+ * how many connections it lacked them anyway.
  * Resolves to the figures, and to `typists`: { document, token, agent, durable, replicated } for each of their
  * connections, with the numbers of keys that were acked at those levels.
  */

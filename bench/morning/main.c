@@ -181,6 +181,7 @@ static void print_figures(const struct morning *morning)
     json_object_set_new(figures, "outside",
                         json_integer((json_int_t)(morning->count - crowd->ready.count)));
     json_object_set_new(figures, "given_up", json_integer(crowd->given_up));
+    json_object_set_new(figures, "load_shed", json_integer(crowd->shed));
     json_object_set_new(figures, "load_undialed", json_integer(crowd->undialed));
     if (crowd->ready.count > 0)
         json_object_set_new(figures, "last_in_s",
@@ -203,9 +204,10 @@ static void print_figures(const struct morning *morning)
 int main(void)
 {
     static struct morning morning;
-    struct rlimit limit;
+    struct rlimit limit = {RLIM_INFINITY, RLIM_INFINITY};
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0)
         setrlimit(RLIMIT_NOFILE, &(struct rlimit){limit.rlim_max, limit.rlim_max});
+    morning.crowd.connections_max = limit.rlim_max - limit.rlim_max / 8;
     signal(SIGPIPE, SIG_IGN);
     setlinebuf(stdout);
     read_plan(&morning);

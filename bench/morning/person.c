@@ -404,7 +404,7 @@ static void give_up_request(uv_timer_t *timer)
 
 static void send_request(struct person *person)
 {
-    const struct crowd *crowd = person->crowd;
+    struct crowd *crowd = person->crowd;
     const char *request = current_request(person);
     const char *etag = json_string_value(json_object_get(crowd->etags, request));
     const char *body = strcmp(request, "POST /v1/pass") == 0 ? person->token : "";
@@ -419,6 +419,8 @@ static void send_request(struct person *person)
              is_signed_in ? person->token : "", strlen(body), body);
     uint64_t other_ms = is_login(request) ? LOGIN_MS : REQUEST_MS;
     uv_timer_start(&person->step, give_up_request, is_page(request) ? PAGE_MS : other_ms, 0);
+    while (connection_count() > crowd->connections_max && browser_shed(&person->browser))
+        crowd->shed++;
     browser_fetch(&person->browser, text);
 }
 

@@ -27,6 +27,7 @@ struct crowd {
     int port;
     json_t *sign_in, *show_list, *open_document, *polls;
     uint64_t patience_ns;
+    size_t connections_max; // beyond these, this process is short of descriptors
 
     bool is_leaving; // nobody types or polls any more
     json_t *etags;   // by request
@@ -40,6 +41,7 @@ struct crowd {
     struct latency lag;  // how late this process's own keys and arrivals were
     uint64_t last_ready_ns;
     uint32_t given_up; // requests and WebSockets that took too long
+    uint32_t shed;     // handshakes that this process ended early, to save descriptors
     uint32_t undialed; // connections for which this process had no descriptor or port
 };
 
