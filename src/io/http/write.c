@@ -326,7 +326,7 @@ void http_respond(struct http_connection *connection, const struct http_response
     }
     assert(connection->state == HTTP_WAITING || connection->state == HTTP_BODY ||
            connection->state == HTTP_READING);
-    connection->http->unanswered -= connection->state == HTTP_WAITING;
+    http_uncount(connection);
     connection->responded = true;
     connection->queue_seen = 0;
     if (response->length > 0) {
