@@ -74,6 +74,8 @@ static inline void told(void *context, const struct node_event *event)
             event->bytes.size == 0 ||
             (event->bytes.data[0] == 0xa5 && event->bytes.data[event->bytes.size - 1] == 0xa5);
         break;
+    case NODE_RESOLVING:
+        break;
     default:
         tap_checks(false, "unexpected event %d", (int)event->kind);
     }

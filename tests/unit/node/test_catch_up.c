@@ -132,6 +132,23 @@ Test(catch_up, a_returning_node_is_not_ready_while_a_page_is_on_its_way)
     }
 }
 
+Test(catch_up, a_returning_node_waits_for_slow_name_servers_but_not_forever)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    rig_put(a, document, "text");
+    rig_mesh(2000);
+    partition(a, b, true);
+    rig_restart(b);
+    for (int seconds = 0; seconds < 36; seconds++) {
+        if (seconds <= 30)
+            cr_assert_eq(node_unready(b->node), NODE_UNREADY_CATCHING_UP, "after %d s", seconds);
+        rig_step(b, &(struct node_event){.kind = NODE_RESOLVING});
+        rig_mesh(1000);
+    }
+    cr_assert_eq(node_unready(b->node), 0);
+}
+
 Test(catch_up, a_node_does_not_catch_up_from_one_that_is_copying)
 {
     struct rig *a = rig_start("a", &no_journal, NULL);
