@@ -253,12 +253,56 @@ async function zipFilesOfOtherProgramsArriveWhole() {
     "Küche/Tags.md": '<img src="../.gitbook/assets/c.png">',
   }));
   assert.equal(said, "Imported 3 documents. " +
-    "“.gitbook/assets/c.png” couldn't be imported. It is only used in HTML, which is kept as source.");
+    "Names in “export.zip” may be garbled. If they are, unpack it yourself and drop the folder.");
   await becomes(() => textsIn(page, "Küche", 3), {
     Gäste: "[b](<Süß>)",
     Süß: "[a](<Gäste>) ![](stored) ![](stored)",
-    Tags: '<img src="../.gitbook/assets/c.png">',
+    Tags: "![](stored)",
   });
+  await leave(page);
+}
+
+async function imagesInTagsArriveWithTheirCaptions() {
+  const image = '<img src="../.gitbook/assets/a (1).png" alt="Plan" width="50%">';
+  const kept = `<details>${image}</details>\n\n<figure>${image}<figcaption><video></video></figcaption></figure>\n\n` +
+    `<img src="https://example.org/a.png">\n\n\`\`\`html\n${image}\n\`\`\``;
+  const [page, said] = await importFiles(zip("book.zip", {
+    "book/Figures.md": `<figure>${image}<figcaption><p>See <a href="Kept.md">R&amp;D</a></p></figcaption></figure>` +
+      `\n\n<figure>${image}<figcaption></figcaption></figure>\n\n<p align="center">\n  ${image}\n</p>\n\n` +
+      `- Click ${image} or [${image}](https://example.org/)\n\n![](drawn.svg)`,
+    "book/Kept.md": kept,
+    "book/drawn.svg": '<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9"><foreignObject/></svg>',
+    ".gitbook/assets/a (1).png": PNG,
+  }));
+  assert.equal(said, "Imported 2 documents. In “book/Kept.md”, 2 images stayed behind, because HTML is kept as " +
+    "source: “../.gitbook/assets/a (1).png”, “../.gitbook/assets/a (1).png”.");
+  await becomes(() => textsIn(page, "book", 2), {
+    Figures: "![Plan](stored)\n\nSee [R&D](<Kept>)\n\n![Plan](stored)\n\n![Plan](stored)\n\n" +
+      "- Click ![Plan](stored) or [![Plan](stored)](https://example.org/)\n\n![](stored)",
+    Kept: kept,
+  });
+  await leave(page);
+}
+
+async function damagedZipFilesAreRefused() {
+  const short = withEntries(zip("short.zip", { "a.md": "All of this text" }), (entry) => entry.writeUInt32LE(3, 24));
+  const [page, said] = await importFiles(short);
+  assert.equal(said, "“short.zip” couldn't be imported. “a.md” in it is damaged, or has a password.");
+  await leave(page);
+}
+
+async function anImportEndsWhenItsImagesAreUploaded() {
+  const page = await colleague("Anna", "write");
+  await page.waitForSelector("#import");
+  await page.evaluate(() => {
+    const { fetch } = window, held = new Promise((done) => (window.release = done));
+    window.fetch = async (...all) => (/files\//.test(all[0].url ?? all[0]) && (await held), fetch(...all));
+  });
+  await page.setInputFiles("#import_files", zip("late.zip", { "late/a.md": "![](a.png) Late", "late/a.png": PNG }));
+  await page.waitForSelector(`${TEXT} >> text=Late`);
+  assert.deepEqual(await page.locator(".notice p").allTextContents(), ["Uploading…"]);
+  await page.evaluate(() => release());
+  await page.waitForSelector(".notice >> text=Imported 1 document");
   await leave(page);
 }
 
@@ -450,6 +494,9 @@ await runWithTeam([
   aWikiKeepsItsLinksAndImages,
   linksToMissingNotesStayAndAreListed,
   zipFilesOfOtherProgramsArriveWhole,
+  imagesInTagsArriveWithTheirCaptions,
+  damagedZipFilesAreRefused,
+  anImportEndsWhenItsImagesAreUploaded,
   nestedZipFilesShareTheirLimits,
   anImportStaysInSightAndLeavingAsksFirst,
   pastedScriptsKeepTheirLinesAndStars,

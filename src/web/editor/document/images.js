@@ -86,9 +86,11 @@ function download(src) {
 }
 
 // An SVG file could run scripts if somebody opened it by itself, so a document gets a picture of it.
-function drawVectors(blob) {
-  const url = URL.createObjectURL(blob);
-  return download(url).finally(() => URL.revokeObjectURL(url));
+// From an object URL, Chromium won't hand out one that contains HTML, as the diagrams of draw.io do.
+async function drawVectors(blob) {
+  const reader = new FileReader();
+  await new Promise((onloadend) => Object.assign(reader, { onloadend }).readAsDataURL(blob));
+  return download(reader.result);
 }
 
 function decodeDataUrl(url) {
