@@ -480,7 +480,8 @@ static void poll_list(uv_timer_t *timer)
     if (person->crowd->is_leaving)
         return;
     person->poll_index += person->poll_index + 1 < json_array_size(person->crowd->polls);
-    person->waiting_since_ns = start_of(person->crowd, person->poll.due_ns);
+    uint64_t now_ns = uv_hrtime(); // no lag of this process: the poll before may have taken long
+    person->waiting_since_ns = person->poll.due_ns < now_ns ? person->poll.due_ns : now_ns;
     begin_requests(person, requests);
 }
 
