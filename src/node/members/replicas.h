@@ -11,6 +11,8 @@
 // epoch has ended here. So after each adoption, a member counts again only when this node has had
 // all feeds that the member has. They include the later epoch, because every node that skips edits
 // of an ended epoch calls edit_stage_known(), and its feeds are only ever adopted together.
+// That fails once a member has handed the document over to another shard. Subscriptions end with
+// the move, and a request counts no member if this node has adopted feeds since its edit.
 //
 // May include: node/state.h.
 #ifndef WEFT_NODE_REPLICAS_H

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdio.h>
 
+#include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
 #include "node/basics/json.h"
@@ -14,6 +15,8 @@
 #include "node/rooms/edit.h"
 #include "node/rooms/epoch.h"
 #include "node/rooms/room.h"
+#include "node/storage/documents.h"
+#include "node/storage/feeds.h"
 #include "node/storage/journal.h"
 
 static void respond_comment(struct node *node, const struct request *request,
@@ -55,6 +58,14 @@ static void finish(struct node *node, struct request *request, const char *durab
     request_destroy(node, request);
 }
 
+/// Returns whether this node may have missed a new epoch of the request's document for good. A member
+/// that has handed the document over still passes on its feeds, but no longer that epoch.
+static bool may_have_missed_epoch(const struct node *node, const struct request *request)
+{
+    return feeds_adopted_since(node, request->adoptions) &&
+           !shard_map_serves(node, document_name(request->room->document));
+}
+
 /// Answers a request if enough disks have its edit, or if nobody waits any more. After a new epoch
 /// or a healed fork has replaced the document, no member is counted: the edit may be only in this
 /// node's recovery copy, which members that compare documents do not get.
@@ -65,7 +76,7 @@ static bool respond_if_due(struct node *node, struct request *request)
     assert(request->state == REQUEST_AWAITING && request->room);
     if (request_edits_list(&request->params))
         return request_respond_spread(node, request);
-    bool ended = request->loads != request->room->loads;
+    bool ended = request->loads != request->room->loads || may_have_missed_epoch(node, request);
     replicas_retain(node, &request->barrier);
     uint32_t count = ended ? 1 : replicas_count(node, request->sequence, request->barrier);
     if (ended)
@@ -201,6 +212,7 @@ void request_await(struct node *node, struct request *request, struct room *room
     request->room = room;
     request->epoch = room->head.epoch;
     request->loads = room->loads;
+    request->adoptions = feeds_count_adoptions(node);
     room_pin(node, room);
     if (request->repeated && request->params.wait_level > 1)
         edit_stage_known(node, room);

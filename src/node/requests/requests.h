@@ -49,6 +49,7 @@ struct request {
     uint16_t status;         // for the response
     struct weft_epoch epoch; // the epoch of its edit
     uint32_t loads;          // room->loads at its edit
+    uint64_t adoptions;      // feeds_count_adoptions() at its edit
     uint64_t sequence;       // REQUEST_AWAITING: entry of the own feed
     uint64_t barrier;
     uint64_t list_edits;  // GRANT, REVOKE: how many edits of the list members must confirm

@@ -222,6 +222,13 @@ uint64_t feeds_count_adoptions(const struct node *node)
     return node->storage.adoptions + 1; // earlier processes may have adopted some
 }
 
+bool feeds_adopted_since(const struct node *node, uint64_t adoptions)
+{
+    const struct storage *storage = &node->storage;
+    return feeds_count_adoptions(node) > adoptions || storage->pending->adopts ||
+           (storage->inflight && storage->inflight->adopts);
+}
+
 void feeds_replay(struct node *node, uint64_t incarnation, uint64_t sequence, uint64_t number)
 {
     struct feed *feed = feeds_find(node, incarnation);

@@ -46,6 +46,8 @@ void feeds_adopt(struct node *node, struct feed *feed, uint64_t prefix);
 /// Returns a number that is never 0, and grows whenever adopted feeds reach the disk. So it changes
 /// together with the list of feeds that are on disk (members/replicas.h).
 uint64_t feeds_count_adoptions(const struct node *node);
+/// Returns whether feeds_count_adoptions() has grown beyond `adoptions`, or is about to.
+bool feeds_adopted_since(const struct node *node, uint64_t adoptions);
 /// Marks a feed's record to be staged.
 void feeds_touch(struct node *node, struct feed *feed);
 /// Stages the record of one feed.

@@ -12,6 +12,7 @@
 #include "node/shards/contacts.h"
 #include "node/shards/held.h"
 #include "node/storage/doc_store.h"
+#include "node/storage/feeds.h"
 #include "node/storage/journal.h"
 #include "rig.h"
 
@@ -463,4 +464,43 @@ Test(redirects, a_destroyed_epoch_is_not_replaced_in_an_old_copy)
     rig_mesh(60000);
     cr_assert_eq(epoch_counter(b, STAYS), 2);
     cr_assert_leq(epoch_counter(b, document), 1, "it would replace the document at shard b");
+}
+
+/// Returns the durability of an edit that waits for two disks while its node gives slots away.
+/// @param adopts Whether the node also takes a third node's feed without seeing its entries.
+static const char *replicate_during_move(const char *slots, bool adopts)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    rig_start("member", NULL, "a");
+    rig_mesh(3000);
+    struct request_params put = {.endpoint = &endpoint_put_text,
+                                 .document = rig_text(document),
+                                 .body = rig_text("text"),
+                                 .wait_level = 2};
+    rig_step(a, &(struct node_event){
+                    .kind = NODE_REQUEST, .request = {++a->next_request}, .params = &put});
+    rig_settle(a);
+    cr_assert_eq(a->response.count, 0);
+
+    assign(a, slots, "b");
+    if (adopts)
+        feeds_adopt(a->node, feeds_get(a->node, &(struct peer_feed){.incarnation = 99}), 1);
+    rig_mesh(3000);
+    cr_assert_eq(a->response.count, 1);
+    return a->response.durability;
+}
+
+Test(redirects, an_edit_is_reported_as_replicated_although_its_document_has_moved)
+{
+    cr_assert_str_eq(replicate_during_move("512-1023", false), "replicated:2");
+}
+
+Test(redirects, no_member_counts_if_adopted_feeds_may_hide_the_deletion_of_a_moved_document)
+{
+    cr_assert_str_eq(replicate_during_move("512-1023", true), "durable");
+}
+
+Test(redirects, members_still_count_for_a_document_that_stays)
+{
+    cr_assert_str_eq(replicate_during_move("0-511", true), "replicated:2");
 }
