@@ -187,11 +187,13 @@ async function drawnForBen(name) {
     const index = people.ada.doc.text.toString().indexOf("three");
     people.ada.doc.comments.add({ from: index, to: index + 5, body: "Why?" });
   });
-  const styleOf = async (selector) => (await page.waitForSelector(`#ben ${selector}`)).evaluate((part) => {
+  const selectors = ["#ben .weft-selected", "#ben .weft-comment", "#ben .weft-caret"];
+  await page.waitForFunction((all) => all.every((selector) => document.querySelector(selector)), selectors);
+  return page.evaluate((all) => all.map((selector) => {
+    const part = document.querySelector(selector);
     const { backgroundColor, position } = getComputedStyle(part);
     return { hasColor: !/[,/] 0\)$/.test(backgroundColor), position, isInline: part.hasAttribute("style") };
-  });
-  return Promise.all([".weft-selected", ".weft-comment", ".weft-caret"].map(styleOf));
+  }), selectors);
 }
 
 // Extensions such as Dark Reader rewrite inline styles, which ProseMirror then draws again, without end.
