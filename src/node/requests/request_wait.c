@@ -58,8 +58,8 @@ static void finish(struct node *node, struct request *request, const char *durab
     request_destroy(node, request);
 }
 
-/// Returns whether this node may have missed a new epoch of the request's document for good. A member
-/// that has handed the document over still passes on its feeds, but no longer that epoch.
+/// Returns whether this node may have missed a new epoch of the request's document for good. A
+/// member that has handed the document over still passes on its feeds, but no longer that epoch.
 static bool may_have_missed_epoch(const struct node *node, const struct request *request)
 {
     return feeds_adopted_since(node, request->adoptions) &&
