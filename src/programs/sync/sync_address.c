@@ -13,13 +13,15 @@
 #include "programs/sync/sync_merge.h"
 
 /// Returns where an address ends. It may have pairs of parentheses.
-static size_t find_end(struct span text, size_t start, const char *ends)
+/// @param is_padded Whether it follows white space. It may then be the text behind an unfinished
+/// link, so it also ends where the next link's text does.
+static size_t find_end(struct span text, size_t start, const char *ends, bool is_padded)
 {
     size_t end = start;
     for (size_t depth = 0; end < text.size && end - start < SYNC_ADDRESS_BYTES; end++) {
         if (text.data[end] == ')' && depth > 0)
             depth--;
-        else if (strchr(ends, text.data[end]))
+        else if (strchr(ends, text.data[end]) || (is_padded && text.data[end] == ']'))
             break;
         depth += text.data[end] == '(';
     }
@@ -29,9 +31,12 @@ static size_t find_end(struct span text, size_t start, const char *ends)
 bool sync_address_next(struct sync_address_reader *reader)
 {
     static const struct {
-        const char *before, *ends;
-    } forms[] = {{"](<", ">\r\n"},     {"]: <", ">\r\n"},  {"](", ") \t\r\n"}, {"]: ", " \t\r\n"},
-                 {"src=\"", "\"\r\n"}, {"src='", "'\r\n"}, {"![[", "]|\r\n"}};
+        const char *before, *padding, *ends;
+    } forms[] = {{"](", " \t\r\n", ") \t\r\n"},
+                 {"]: ", " \t", " \t\r\n"},
+                 {"src=\"", "", "\"\r\n"},
+                 {"src='", "", "'\r\n"},
+                 {"![[", "", "]|\r\n"}};
     struct span text = reader->text;
     for (size_t at = reader->end; at < text.size; at++) {
         for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
@@ -39,13 +44,20 @@ bool sync_address_next(struct sync_address_reader *reader)
                 !span_begins((struct span){text.data + at, text.size - at},
                              span_of_text(forms[i].before)))
                 continue;
+            reader->is_markdown = forms[i].before[0] == ']';
+            reader->is_wiki = forms[i].before[0] == '!';
+
             size_t start = at + strlen(forms[i].before);
-            size_t end = find_end(text, start, forms[i].ends);
+            bool is_padded = false;
+            for (; start < text.size && strchr(forms[i].padding, text.data[start]); start++)
+                is_padded = true;
+            bool has_bracket = reader->is_markdown && start < text.size && text.data[start] == '<';
+            start += has_bracket;
+            size_t end = find_end(text, start, has_bracket ? ">\r\n" : forms[i].ends, is_padded);
+
             reader->opening = at;
             reader->start = start;
             reader->end = end;
-            reader->is_markdown = forms[i].before[0] == ']';
-            reader->is_wiki = forms[i].before[0] == '!';
             snprintf(reader->address, SYNC_ADDRESS_BYTES, "%.*s",
                      end - start < SYNC_ADDRESS_BYTES ? (int)(end - start) : 0, text.data + start);
             return true;
