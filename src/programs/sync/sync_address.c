@@ -12,16 +12,38 @@
 #include "programs/cli/output.h"
 #include "programs/sync/sync_merge.h"
 
+/// One way to write an address.
+struct syntax {
+    const char *opening;
+    const char *ends; // the bytes that end the address
+};
+
+/// Returns the syntax whose opening begins at an offset, or NULL.
+static const struct syntax *find_syntax(struct span text, size_t at)
+{
+    static const struct syntax all[] = {{"](", ") \t\r\n"},
+                                        {"]: ", " \t\r\n"},
+                                        {"src=\"", "\"\r\n"},
+                                        {"src='", "'\r\n"},
+                                        {"![[", "]|\r\n"}};
+    struct span rest = {text.data + at, text.size - at};
+    for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+        if (rest.data[0] == (uint8_t)all[i].opening[0] &&
+            span_begins(rest, span_of_text(all[i].opening)))
+            return &all[i];
+    return NULL;
+}
+
 /// Returns where an address ends. It may have pairs of parentheses.
-/// @param is_padded Whether it follows white space. It may then be the text behind an unfinished
-/// link, so it also ends where the next link's text does.
+/// @param is_padded Whether it follows spaces. It may then be other text, such as a footnote, so
+/// it must not hide the next address.
 static size_t find_end(struct span text, size_t start, const char *ends, bool is_padded)
 {
     size_t end = start;
     for (size_t depth = 0; end < text.size && end - start < SYNC_ADDRESS_BYTES; end++) {
         if (text.data[end] == ')' && depth > 0)
             depth--;
-        else if (strchr(ends, text.data[end]) || (is_padded && text.data[end] == ']'))
+        else if (strchr(ends, text.data[end]) || (is_padded && find_syntax(text, end)))
             break;
         depth += text.data[end] == '(';
     }
@@ -30,38 +52,28 @@ static size_t find_end(struct span text, size_t start, const char *ends, bool is
 
 bool sync_address_next(struct sync_address_reader *reader)
 {
-    static const struct {
-        const char *before, *padding, *ends;
-    } forms[] = {{"](", " \t\r\n", ") \t\r\n"},
-                 {"]: ", " \t", " \t\r\n"},
-                 {"src=\"", "", "\"\r\n"},
-                 {"src='", "", "'\r\n"},
-                 {"![[", "", "]|\r\n"}};
     struct span text = reader->text;
     for (size_t at = reader->end; at < text.size; at++) {
-        for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
-            if (text.data[at] != (uint8_t)forms[i].before[0] ||
-                !span_begins((struct span){text.data + at, text.size - at},
-                             span_of_text(forms[i].before)))
-                continue;
-            reader->is_markdown = forms[i].before[0] == ']';
-            reader->is_wiki = forms[i].before[0] == '!';
+        const struct syntax *syntax = find_syntax(text, at);
+        if (!syntax)
+            continue;
+        reader->is_markdown = syntax->opening[0] == ']';
+        reader->is_wiki = syntax->opening[0] == '!';
 
-            size_t start = at + strlen(forms[i].before);
-            bool is_padded = false;
-            for (; start < text.size && strchr(forms[i].padding, text.data[start]); start++)
-                is_padded = true;
-            bool has_bracket = reader->is_markdown && start < text.size && text.data[start] == '<';
-            start += has_bracket;
-            size_t end = find_end(text, start, has_bracket ? ">\r\n" : forms[i].ends, is_padded);
+        size_t start = at + strlen(syntax->opening);
+        bool is_padded = false;
+        for (; reader->is_markdown && start < text.size && isblank(text.data[start]); start++)
+            is_padded = true;
+        bool has_bracket = reader->is_markdown && start < text.size && text.data[start] == '<';
+        start += has_bracket;
+        size_t end = find_end(text, start, has_bracket ? ">\r\n" : syntax->ends, is_padded);
 
-            reader->opening = at;
-            reader->start = start;
-            reader->end = end;
-            snprintf(reader->address, SYNC_ADDRESS_BYTES, "%.*s",
-                     end - start < SYNC_ADDRESS_BYTES ? (int)(end - start) : 0, text.data + start);
-            return true;
-        }
+        reader->opening = at;
+        reader->start = start;
+        reader->end = end;
+        snprintf(reader->address, SYNC_ADDRESS_BYTES, "%.*s",
+                 end - start < SYNC_ADDRESS_BYTES ? (int)(end - start) : 0, text.data + start);
+        return true;
     }
     return false;
 }
