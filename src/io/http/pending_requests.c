@@ -41,11 +41,16 @@ struct http_connection *http_requests_find(struct http_requests *requests, struc
     return slot ? slot->connection : NULL;
 }
 
-/// Takes a free slot. There is always one, because a connection has one request at a time.
+/// Takes a free slot. A closed connection keeps its own until libuv has released it, so the
+/// connection that displaced it may find none.
+/// @return NULL in that case; the request has been refused then.
 static struct http_requests_slot *take_slot(struct http_requests *requests,
                                             struct http_connection *connection)
 {
-    assert(requests->first_free < requests->count);
+    if (requests->first_free == requests->count) {
+        http_problem(connection, 503, WIRE_TOO_MANY, "this node is busy; try again", NULL);
+        return NULL;
+    }
     struct http_requests_slot *slot = &requests->slots[requests->first_free];
     requests->first_free = slot->next_free;
     *slot =
@@ -94,7 +99,7 @@ static void submit(struct http_requests *requests, const struct http_requests_sl
 void http_requests_submit(struct http_requests *requests, struct http_connection *connection,
                           const struct request_params *params)
 {
-    submit(requests, take_slot(requests, connection), params);
+    http_requests_submit_with(requests, connection, params, NULL, NULL);
 }
 
 void http_requests_submit_with(struct http_requests *requests, struct http_connection *connection,
@@ -102,6 +107,8 @@ void http_requests_submit_with(struct http_requests *requests, struct http_conne
                                http_requests_callback *callback, void *context)
 {
     struct http_requests_slot *slot = take_slot(requests, connection);
+    if (!slot)
+        return;
     slot->callback = callback;
     slot->context = context;
     submit(requests, slot, params);
@@ -112,6 +119,8 @@ bool http_requests_check(struct http_requests *requests, struct http_connection 
 {
     assert(params->check != CHECK_AND_RUN);
     struct http_requests_slot *slot = take_slot(requests, connection);
+    if (!slot)
+        return false;
     submit(requests, slot, params);
     bool passed = slot->connection != NULL; // a response gives the slot back
     if (passed)

@@ -47,7 +47,7 @@ void http_requests_finish(struct http_requests *requests);
 /// Returns the connection that waits for a request, or NULL.
 struct http_connection *http_requests_find(struct http_requests *requests, struct request_id id);
 
-/// Sends a request to the node as NODE_REQUEST.
+/// Sends a request to the node as NODE_REQUEST. Responds with 503 instead if no slot is free.
 void http_requests_submit(struct http_requests *requests, struct http_connection *connection,
                           const struct request_params *params);
 
