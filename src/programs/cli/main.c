@@ -1,8 +1,44 @@
 // SPDX-License-Identifier: MIT
-// The `weft` program.
+// The `weft` program. It is fail-stop: if an allocation fails, it ends as if the kernel had killed
+// it for lack of memory. That is safe at any moment, unlike going on with a part of a result.
+#include <stdlib.h>
+#include <unistd.h>
+
+#include <jansson.h>
+
 #include "programs/cli/cli.h"
+#include "programs/cli/command.h"
+
+// The linker sends the program's calls to these wrappers, including those of static libraries.
+// Without `used`, link-time optimization may remove them.
+__typeof__(malloc) __real_malloc, __wrap_malloc __attribute__((used));
+__typeof__(calloc) __real_calloc, __wrap_calloc __attribute__((used));
+__typeof__(realloc) __real_realloc, __wrap_realloc __attribute__((used));
+
+static void *require(void *memory)
+{
+    if (!memory)
+        _exit(print_status_error(WEFT_NO_MEMORY));
+    return memory;
+}
+
+void *__wrap_malloc(size_t size)
+{
+    return require(__real_malloc(size));
+}
+
+void *__wrap_calloc(size_t count, size_t size)
+{
+    return require(__real_calloc(count, size));
+}
+
+void *__wrap_realloc(void *old, size_t size)
+{
+    return require(__real_realloc(old, size > 0 ? size : 1));
+}
 
 int main(int argc, char **argv)
 {
+    json_set_alloc_funcs(__wrap_malloc, free); // its parser drops bytes that it has no memory for
     return cli_run(argc, argv);
 }

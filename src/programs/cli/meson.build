@@ -73,4 +73,5 @@ cli_dep = declare_dependency(
   link_with: cli_lib,
   include_directories: root_inc,
   dependencies: [serve_dep, io_dep, config_dep, curl, jansson, xxhash, threads])
-cli_main = files('main.c')
+cli_main = declare_dependency(sources: files('main.c'), dependencies: cli_dep,
+  link_args: '-Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc')
