@@ -2,13 +2,16 @@
 // Virtual time as one node sees it.
 #include "sim_clock.h"
 
+#include "work.h"
+
 #define UNIX_START_MS UINT64_C(1767225600000) // 2026-01-01
 #define TEN_YEARS_MS (UINT64_C(10) * 365 * 24 * 3600 * 1000)
 
 static uint64_t now_ms(struct clock *self)
 {
     struct sim_clock *clock = (struct sim_clock *)self;
-    return clock->start_ms + clock->world->now_us * clock->rate_ppm / 1000000 / 1000;
+    return clock->start_ms + clock->world->now_us * clock->rate_ppm / 1000000 / 1000 +
+           work_step_ms();
 }
 
 static uint64_t wall_ms(struct clock *self)

@@ -14,4 +14,11 @@
 /// Blocks since the program began. Always 0 in builds that don't count.
 uint64_t work_done(void);
 
+void work_begin_step(void);
+/// @return The blocks of the step.
+uint64_t work_end_step(void);
+/// How long the current step would have taken so far; 0 between steps. Clocks add it, so that a
+/// node's time budgets run out.
+uint64_t work_step_ms(void);
+
 #endif
