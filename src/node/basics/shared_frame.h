@@ -16,6 +16,8 @@
 #include <weft/status.h>
 
 #define FRAME_HEADROOM 10 // the longest header that a server sends (RFC 6455, 5.2)
+// In `by`, this marks a SYNC_POINT. Any later frame makes it outdated.
+#define FRAME_SYNC_POINT UINT64_MAX
 
 struct frame {
     struct weft_allocator allocator;
