@@ -157,6 +157,11 @@ void sim_disk_break(struct sim_disk *disk)
     sim_store_fail_next(disk->store, WEFT_STORAGE);
 }
 
+bool sim_disk_is_broken(const struct sim_disk *disk)
+{
+    return disk->broken;
+}
+
 void sim_disk_set_full(struct sim_disk *disk, bool full)
 {
     disk->full = full;
