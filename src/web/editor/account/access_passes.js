@@ -256,13 +256,12 @@ export function onlyViews() {
   return !signedIn() && myName() === null && rights.length > 0 && rights.every((right) => right === "view");
 }
 
-/** The widest pattern ending in `*` under which this browser's links allow writing, or null. */
-export const writablePattern = () =>
+/** The patterns ending in `*` under which this browser's links allow writing. */
+export const writablePatterns = () =>
   known()
     .flatMap(({ can = {} }) => Object.entries(can))
     .filter(([pattern, right]) => pattern.endsWith("*") && RIGHTS.indexOf(right) >= RIGHTS.indexOf("write"))
-    .map(([pattern]) => pattern)
-    .sort((a, b) => a.length - b.length)[0] ?? null;
+    .map(([pattern]) => pattern);
 
 /**
  * Whether the user came to this document with a link. It may have ended since.
