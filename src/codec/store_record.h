@@ -3,7 +3,7 @@
 // docs/reference/storage-format.md.
 //
 //   table      key                          value (a msgpack array unless said)
-//   META       a word                       see enum record_meta
+//   META       a word                       see RECORD_META_*
 //   JOURNAL    number u64                   [kind, feed, sequence, document, epoch | nil, delta]
 //   DOCUMENTS  document                     [epoch, through, change, atoms, length, text bytes,
 //                                            structure bytes, version, digest, wall ms,
