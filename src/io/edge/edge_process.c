@@ -135,10 +135,10 @@ static void node_ended(void *context)
 
 static void connect_node(struct edge *edge)
 {
-    char path[LOCAL_PATH_BYTES];
+    char path[UNIX_SOCKET_PATH_BYTES];
     int directory_fd;
-    int fd = local_path(path, &directory_fd, edge->config.data_path, EDGE_SOCKET)
-                 ? local_connect(path)
+    int fd = unix_socket_path(path, &directory_fd, edge->config.data_path, EDGE_SOCKET)
+                 ? unix_socket_connect(path)
                  : -1;
     if (directory_fd >= 0)
         close(directory_fd);

@@ -290,7 +290,7 @@ static enum weft_status print_node(void *context, const struct weft_rich_node *n
 }
 
 struct comment_printer {
-    struct people people;
+    struct agent_names people;
     struct span since; // a version
     struct weft_id id; // of the current comment
     bool is_in_version;
@@ -306,7 +306,7 @@ static bool find_comment(void *context, uint64_t agent, uint64_t next)
 static bool print_comment(void *context, const struct weft_rich_comment *comment)
 {
     struct comment_printer *printer = context;
-    const char *author = people_name(&printer->people, comment->id.agent);
+    const char *author = agent_names_find(&printer->people, comment->id.agent);
     printer->id = comment->id;
     if (weft_version_visit(printer->since.data, printer->since.size, find_comment, printer) ||
         printer->is_in_version)
@@ -327,10 +327,10 @@ static bool print_comment(void *context, const struct weft_rich_comment *comment
 enum weft_status notes_print_comments(const struct weft_doc *doc, struct span since)
 {
     struct comment_printer printer = {.since = since};
-    enum weft_status status = people_init(&printer.people, doc);
+    enum weft_status status = agent_names_init(&printer.people, doc);
     if (status == WEFT_OK)
         status = weft_rich_comments(doc, WEFT_SCALARS, print_comment, &printer);
-    people_finish(&printer.people);
+    agent_names_finish(&printer.people);
     return status;
 }
 

@@ -22,7 +22,7 @@
 static int find_socket(struct remote *remote, const char *directory)
 {
     snprintf(remote->base, sizeof(remote->base), "%.200s", directory);
-    if (!local_path(remote->socket, &remote->directory_fd, directory, "control") ||
+    if (!unix_socket_path(remote->socket, &remote->directory_fd, directory, "control") ||
         access(directory, F_OK) != 0)
         return print_error(EXIT_REFUSED, "%s: %s; " REMOTE_URL_HELP, remote->base, strerror(errno));
     bool is_missing = access(remote->socket, F_OK) != 0;

@@ -32,9 +32,9 @@
 /// control socket in the node's data directory, where everything is allowed.
 struct remote {
     CURL *curl;
-    char base[REMOTE_URL_BYTES];   // http://HOST:PORT without a slash at the end, or the directory
-    char socket[LOCAL_PATH_BYTES]; // for a directory; otherwise empty
-    int directory_fd;              // keeps `socket` valid
+    char base[REMOTE_URL_BYTES]; // http://HOST:PORT without a slash at the end, or the directory
+    char socket[UNIX_SOCKET_PATH_BYTES]; // for a directory; otherwise empty
+    int directory_fd;                    // keeps `socket` valid
     // Requests go below /shard/NAME/; empty: they have no prefix.
     char shard[SHARD_NAME_BYTES_MAX + 1];
     pthread_mutex_t *lock;        // the caller holds it, except while a request waits; NULL: none
