@@ -30,7 +30,7 @@ export async function moveToFolder(doc) {
       offer(field.value);
     },
   });
-  const note = "Choose a folder, or type a new one, such as Projects/Roof. Links to the document keep working.";
+  const note = "Choose a folder, or type a new one, such as Projects/Roof. This doesn't change who can open it.";
   const list = element("div", { id: "known_folders", className: "menu" });
   const known = findFolders();
   const choose = (path) => {
