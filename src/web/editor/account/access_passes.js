@@ -8,6 +8,7 @@ import {
   finishSignIn,
   hasExpired,
   idToken,
+  isInDoubt,
   isRefused,
   lastLogin,
   noteGuest,
@@ -136,7 +137,7 @@ async function exchange(entry) {
   const isFirst = isKey(entry) && (await shouldLead(pass));
   const isOther = isOtherPerson(pass) || (isKey(entry) && Boolean(pass.pass) && isAbandoned() && isNotHolder(pass));
   const name = pass.name ?? (managesAll(pass) ? "the manager" : "a guest");
-  if (isKey(entry) && !isOther) noteGuest();
+  if (isKey(entry) && !isOther) await noteGuest();
   if (isOther) newcomer = { person: pass.person, name, saved: { passes: [pass] } };
   replace(entry, pass.pass && !isOther ? [pass] : [], isFirst); // no pass is needed on an open server
   return isOther || (isNotHolder(pass) && isHolderSignedIn());
@@ -153,12 +154,9 @@ async function renewAll(which) {
 /** Asks the node whose the new links are. Earlier versions also saved the passes of other people. */
 export const exchangeKeys = () => renewAll((pass) => isKey(pass) || isOtherPerson(pass));
 
-/** Call this before saved documents are read. If no node answers, those of an expired sign-in become available. */
-export const resumeOffline = () => resumeLogin(hasKeys);
-
 async function acceptLogin() {
   const login = await finishSignIn();
-  if (login === null) return resumeOffline();
+  if (login === null) return resumeLogin();
   if (isNotHolder(login)) {
     newcomer = { person: login.person, name: login.name, saved: { login } };
     return renewCookie();
@@ -171,17 +169,14 @@ async function acceptLogin() {
 // A cookie outlives signing out if a response was on its way, or if it is HttpOnly and no node answered.
 const mayHaveOldCookie = () => countSignOuts() > 0 && !holder() && !hasPasses();
 
-/** Resolves once a redirect back from the login has been handled, or resumeOffline() has finished. */
+/** Resolves once a redirect back from the login has been handled, or resumeLogin() has finished. */
 export const returned = acceptLogin();
 
-/** Resolves once it is known whether the last sign-in counts. No document may be shown for editing before that. */
-export const loginSettled = hasExpired() ? returned : returned.then(() => settleLogin(hasKeys()));
-
 /** Resolves when the keys of links have been exchanged, or that has failed for now. */
-export const entered = returned.then(async () => {
-  if (hasKeys()) await loginSettled;
-  await (mayHaveOldCookie() ? renewCookie() : exchangeKeys());
-});
+export const entered = returned.then(() => (mayHaveOldCookie() ? renewCookie() : exchangeKeys()));
+
+/** Resolves once it is known whether the last sign-in counts. No document may be shown for editing before that. */
+export const loginSettled = hasExpired() ? entered : entered.then(() => settleLogin());
 
 /** Exchanges the passes that are older than a day for new ones. */
 export async function renewOldPasses() {
@@ -268,6 +263,13 @@ export const writablePatterns = () =>
  * @param {string} name
  */
 export const hadLinkTo = (name) => remembered("linked", []).some((each) => each === name);
+
+/**
+ * Whether a document must stay closed until a node has checked its link. A guest would write as the last user.
+ * @param {string} name
+ */
+export const awaitsLink = (name) =>
+  isInDoubt() && remembered("linked", []).some((each, index) => each === name && index < known().filter(isKey).length);
 
 /**
  * Call this if the user has declined a link.
