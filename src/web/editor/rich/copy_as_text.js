@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The plain text of what is copied: a line for each paragraph, signs before list items, and tabs between cells.
+import { linesOf } from "./suggestion_model.js";
 
 /** @import { Slice } from "@tiptap/pm/model" */
 
@@ -10,9 +11,12 @@ function signOf(list, item, index) {
 
 const itemOf = (sign, item) => sign + textOf(item).replaceAll("\n", `\n${" ".repeat(sign.length)}`);
 
+// Beside its replacement, a suggested deletion would turn 100 and 250 into 100250.
+const withoutDeletions = (nodes) => nodes.filter(({ marks }) => marks.every(({ type }) => type.name !== "deletion"));
+
 function textOf(node) {
   const { name } = node.type;
-  const { children } = node;
+  const children = withoutDeletions(node.children);
   if (node.isText) return node.text;
   if (name === "mention") return `@${node.attrs.label}`;
   if (name === "hardBreak") return "\n";
@@ -25,10 +29,14 @@ function textOf(node) {
  * Returns the text of a ProseMirror slice. A part of one list item gets no sign.
  * @param {Slice} slice
  */
-export function plainTextOf({ content, openStart, openEnd }) {
+export function plainTextOf(slice) {
+  let { content, openStart, openEnd } = slice;
+  const all = content.textBetween(0, content.size, "\n", "");
+  if (all.trim() && linesOf(slice).flat().length === 0) return all; // a suggested deletion, by itself
   for (let depth = Math.min(openStart, openEnd); depth > 0 && content.childCount === 1; depth--) {
     if (content.child(0).childCount !== 1) break;
     content = content.child(0).content;
   }
-  return content.content.map(textOf).join(content.firstChild?.isInline ? "" : "\n");
+  const parts = withoutDeletions(content.content).map(textOf);
+  return parts.join(content.firstChild?.isInline ? "" : "\n");
 }

@@ -28,6 +28,15 @@ export function createIds() {
 const isTag = ({ marks, text }) => text?.startsWith("<") && marks.some(({ type }) => type.name === "verbatim");
 
 /**
+ * The text of a heading, as if all suggestions were rejected. A heading that is only suggested has that text.
+ * @param {Node} heading
+ */
+export function labelOf({ children }) {
+  const kept = children.filter(({ marks }) => marks.every(({ type }) => type.name !== "insertion"));
+  return (kept.length > 0 ? kept : children).map((child) => (isTag(child) ? "" : (child.text ?? ""))).join("");
+}
+
+/**
  * Lists the places that a link can lead to. Only headings have a label.
  * @param {Node} doc
  */
@@ -37,7 +46,7 @@ export function targetsIn(doc) {
   const targets = [];
   doc.descendants((node, pos) => {
     if (!node.isTextblock) return true;
-    const label = node.children.map((child) => (isTag(child) ? "" : (child.text ?? ""))).join("");
+    const label = labelOf(node);
     if (node.type.name === "heading") targets.push({ id: idOf(label), pos, label });
     for (const [, id] of node.textContent.matchAll(ANCHOR)) targets.push({ id, pos });
     return false;
