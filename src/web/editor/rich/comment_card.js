@@ -35,11 +35,12 @@ function createForm({ label, action, value = "", send, cancel, changed }) {
     dir: "auto",
     rows: 1,
     value,
-    maxLength: BODY_MAX,
     required: true,
     oninput: onInput,
   });
+  // With maxLength, the browser would silently cut off what is pasted.
   function fit() {
+    field.setCustomValidity(field.value.length > BODY_MAX ? `A comment can have up to ${BODY_MAX} characters.` : "");
     field.style.height = "";
     if (field.value !== "") field.style.height = `${field.scrollHeight + 2}px`;
   }
