@@ -13,9 +13,9 @@ export const REFUSED = "refused"; // the reason of a copy with edits that the us
 /**
  * Returns a recovery copy of a replica that ends, or null if it has nothing to keep. After a refusal, the copy has only
  * the refused edits, because the user may no longer be allowed to read the rest. The second argument says why the
- * replica ends.
+ * replica ends. rich: its RichDocument, if that is loaded.
  */
-export function copyOfReplica(replica, { reason, version }) {
+export function copyOfReplica(replica, { reason, version }, rich) {
   const { doc, ledger } = replica;
   const epoch = replica.epoch ?? FIRST_EPOCH;
   const at = Date.now();
@@ -23,7 +23,8 @@ export function copyOfReplica(replica, { reason, version }) {
   if (reason === REFUSED) {
     const delta = doc.deltaSince(writeVersion(version));
     const agents = replica.waiting([], version).map(({ agent }) => agent);
-    const text = textOf(doc, agents, version);
+    const comments = rich?.commentsSince(agents, version) ?? [];
+    const text = [textOf(doc, agents, version), ...comments].filter(Boolean).join("\n");
     return text === "" ? null : { epoch, text, delta, at, reason };
   }
   const text = doc.text();
