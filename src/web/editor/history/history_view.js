@@ -26,6 +26,7 @@ const PAUSE_MS = 30 * 60 * 1000; // edits by the same people with shorter pauses
 const AUTHORS_SHOWN = 8;
 const LOADING_MS = 300; // before "Loading" is shown
 const NOTHING = Uint8Array.of(0); // the version before the first
+const KEPT = ["title", "folder", "trashed"]; // the history doesn't show their old values, so restoring leaves them
 
 // Whether this is an Escape that no search panel or dialog has used.
 const leaves = (event) => event.key === "Escape" && !event.defaultPrevented && !closest(event, "dialog");
@@ -253,7 +254,13 @@ export class HistoryView {
     const { doc } = this;
     const contentOf = () => JSON.stringify(doc.rich.toJSON());
     const before = contentOf();
-    await doc.history.restore(chosen.version);
+    const data = doc.data.toJSON();
+    // A listener runs before the restore is sent, so nobody else sees the old values.
+    const stop = doc.on("data", () => {
+      stop();
+      for (const key of KEPT) if (doc.data.get(key) !== data[key]) doc.undo.ignore(() => doc.data.set(key, data[key]));
+    });
+    await doc.history.restore(chosen.version).finally(stop);
     const changed = contentOf() !== before;
     this.close();
     this.restored(whenOf(chosen), changed);
