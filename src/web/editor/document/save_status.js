@@ -3,6 +3,7 @@
 import { isCutOff, Patience, STEADY_MS } from "../../client/saved.js";
 import { $, speak } from "../shell/dom.js";
 import { describeSaving } from "../shell/messages.js";
+import { removeNotice } from "../shell/notices.js";
 import { isUnwritten } from "./editor_loader.js";
 
 /** @import { WeftDocument } from "../../client/index.js" */
@@ -68,6 +69,7 @@ export class SaveStatusView {
   refresh(settled = false) {
     const { doc, count: nodes, full, shown } = this;
     const { status, offline, synced, loading, pending, persisted } = doc;
+    if (persisted) removeNotice("not_saved"); // the storage works again
     const patienceMs = this.patience.ms;
     const left = pending.oldestMs + patienceMs - Date.now();
     const described = describeSaving({
