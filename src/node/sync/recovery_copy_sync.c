@@ -7,6 +7,7 @@
 #include "base/endian.h"
 #include "base/spans.h"
 #include "node/basics/epoch_id.h"
+#include "node/rooms/room.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents_in_memory.h"
 #include "node/storage/journal.h"
@@ -117,16 +118,19 @@ enum weft_status recovery_sync_digest(struct weft_digest *digest_out, struct nod
 
 // --------------------------------------------------------------------------------------- receiving
 
-/// Returns whether a copy has been erased here. If the epoch cannot be read, it may have been.
-static bool is_erased(struct node *node, struct span name, const struct weft_epoch *copy)
+/// Finds a document's epoch. If that is damaged on disk, opening its room starts the repair.
+static bool find_epoch(struct weft_epoch *epoch_out, struct node *node, struct span name)
 {
     const struct document *document = documents_find(node, name);
-    struct weft_epoch epoch;
-    if (document && document->room && document->room->doc)
-        epoch = document->room->head.epoch;
-    else if (doc_store_epoch(&epoch, &node->storage.doc_store, name))
-        return true;
-    return copy->counter < epoch_id_erased_before(&epoch);
+    struct room *room = document ? document->room : NULL;
+    if (!room || !room->doc) {
+        if (doc_store_epoch(epoch_out, &node->storage.doc_store, name) == WEFT_OK)
+            return true;
+        if (room_open(node, name, &room))
+            return false;
+    }
+    *epoch_out = room->head.epoch;
+    return true;
 }
 
 bool recovery_sync_receive(struct node *node, struct peer_list records)
@@ -138,12 +142,15 @@ bool recovery_sync_receive(struct node *node, struct peer_list records)
     while (peer_next_bytes(&key, &records) && peer_next_bytes(&value, &records)) {
         struct span name;
         struct weft_epoch copy;
+        struct weft_epoch epoch;
         uint64_t part;
         if (!record_key_recovery_decode(&name, &copy, &part, key) || !record_name_valid(name)) {
             node->metrics.gossip_malformed++;
             continue;
         }
-        if (is_erased(node, name, &copy))
+        if (!find_epoch(&epoch, node, name))
+            return false; // the copy may have been erased, or be the only one
+        if (copy.counter < epoch_id_erased_before(&epoch))
             continue;
         size_t before = node->store->staged(node->store);
         enum weft_status status =

@@ -27,8 +27,8 @@ WEFT_MUST_USE enum weft_status recovery_sync_serve(struct weft_buffer *out, stru
 WEFT_MUST_USE enum weft_status recovery_sync_digest(struct weft_digest *digest_out,
                                                     struct node *node, struct span name);
 /// Stages the recovery copies in a COPIES response, except what is known, erased here or malformed.
-/// A copy counts as erased if its document's epoch cannot be read.
-/// @return false if the store is not writable, or the pending batch has failed or fails now.
+/// @return false if they must be sent again: the store is not writable, the pending batch has
+/// failed or fails now, or a document's epoch cannot be read.
 bool recovery_sync_receive(struct node *node, struct peer_list records);
 
 /// Appends to a heartbeat the names of the documents whose recovery copies grew on this disk in the

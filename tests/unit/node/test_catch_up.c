@@ -532,6 +532,23 @@ Test(catch_up, a_returning_node_gets_the_copy_of_what_was_deleted_meanwhile)
     cr_assert(rig_keeps(b, "old and new"));
 }
 
+Test(catch_up, a_copy_is_fetched_again_if_the_epoch_of_its_document_was_unreadable)
+{
+    struct rig *a = rig_start("a", &no_journal, NULL);
+    struct rig *b = rig_start("b", &no_journal, "a");
+    rig_put(a, document, "old");
+    rig_request(a, &endpoint_delete_document, document, "");
+    rig_put(a, document, "new");
+    rig_mesh(2000);
+    prune(b);
+    rig_restart(b);
+    rig_mesh(30000);
+    cr_assert(sim_store_damage(b->store, STORE_EPOCHS, rig_text(document)));
+    hand_in_late_edit(a, "written offline");
+    rig_mesh(30000);
+    cr_assert(rig_keeps(b, "written offline"));
+}
+
 Test(catch_up, late_edits_reach_the_copies_of_other_nodes_unless_they_were_erased)
 {
     struct rig *a = rig_start("a", NULL, NULL);
