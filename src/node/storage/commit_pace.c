@@ -17,6 +17,8 @@ uint32_t pace_delay_ms(struct node *node)
         pace->entries = node->storage.pending->entries;
         pace->grown_ms = node->now_ms;
     }
+    if (pace_has_backlog(node) && node->now_ms < pace->due_ms)
+        return (uint32_t)(pace->due_ms - node->now_ms);
     if (pace->used_ms <= node->now_ms + PACE_BURST_MS || pace->exempt > 0 || node->draining ||
         !is_small(node))
         return 0;
@@ -52,6 +54,23 @@ void pace_commit(struct node *node)
     pace->used_ms += node->commit_interval_ms;
     if (pace->used_ms > most_ms)
         pace->used_ms = most_ms; // so no batch waits longer than the interval
+}
+
+void pace_committed(struct node *node)
+{
+    uint64_t took_ms = node->now_ms - node->storage.inflight->started_ms;
+    node->storage.pace.due_ms = node->now_ms + took_ms;
+}
+
+void pace_set_backlog(struct node *node, bool remains)
+{
+    node->storage.pace.backlog_ms =
+        remains ? node->clock->now_ms(node->clock) + GATHER_PAUSE_MS : 0;
+}
+
+bool pace_has_backlog(const struct node *node)
+{
+    return node->storage.pace.backlog_ms != 0;
 }
 
 bool pace_is_busy(const struct node *node)

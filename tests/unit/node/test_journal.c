@@ -416,3 +416,43 @@ Test(journal, a_writer_that_waits_for_each_ack_is_hardly_slowed_down)
     struct rig *rig = rig_start("a", NULL, NULL);
     cr_expect_gt(edit_for_two_seconds(rig, 1, true), 1900);
 }
+
+/// Replaces a document with "1" to "20" during one commit. Each edit then takes all of a turn.
+static struct rig *start_backlog(uint32_t commit_ms)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    for (int i = 0; i <= 20; i++) {
+        char text[16];
+        snprintf(text, sizeof(text), "%d", i);
+        rig_begin_put(rig, document, text);
+        rig_turn(rig);
+    }
+    rig->now_ms += commit_ms;
+    rig->reading_ms = GATHER_RUN_MS / 2;
+    cr_assert(rig_commit(rig));
+    cr_assert_eq(rig->node->storage.gather.count, 19);
+    return rig;
+}
+
+Test(journal, queued_edits_continue_in_later_turns_and_keep_their_order)
+{
+    struct rig *rig = start_backlog(3000);
+    rig_begin_put(rig, document, "newest");
+    for (uint32_t left = 20; left > 0; left--) {
+        cr_assert_eq(rig->node->storage.gather.count, left);
+        rig_turn(rig);
+        cr_assert_gt(node_turn_delay_ms(rig->node), 0);
+    }
+    rig_turn(rig);
+    cr_assert(rig_commit(rig));
+    cr_assert_eq(rig->response.count, 22, "they have shared one commit");
+    cr_assert(rig_shows(rig, document, "newest"));
+}
+
+Test(journal, a_fast_disk_does_not_wait_for_queued_edits)
+{
+    struct rig *rig = start_backlog(1);
+    rig_turn(rig);
+    cr_assert(rig_commit(rig));
+    cr_assert_eq(rig->response.count, 2);
+}
