@@ -103,6 +103,7 @@ def deleted_directory():
     with Cluster(2).start() as cluster:
         renamed, member = cluster
         alone = cluster.add(join=False).start()
+        weft("put", alone.url, "saved", stdin=b"before")
         weft("compact", renamed.url)
         os.rename(renamed.data, f"{renamed.data}-renamed")
         for node in member, alone:  # one after the other, so that the renamed one checks its file meanwhile
@@ -112,6 +113,10 @@ def deleted_directory():
         member.process = None
         assert alone.request("PUT", alone.document("notes"), b"text").status >= 500
         assert renamed.request("PUT", renamed.document("notes"), b"text").status == 201
+        advice = weft("backup", alone.url, "-", check=False).stderr
+        assert b"`weft copy URL --prefix '' rescue.weft`" in advice, advice
+        weft("copy", alone.url, "--prefix", "", archive := f"{cluster.folder}/rescue.weft")
+        assert weft("cat", archive, "saved").stdout == b"before"
 
         successor = cluster.add(data=alone.data, join=False).start()
         alone.stop()
