@@ -8,7 +8,7 @@
 
 #include "programs/sync/sync.h"
 
-#define GIT_PATH_BYTES (2 * PATH_MAX + 32)
+#define GIT_PATH_BYTES (PATH_MAX + 32)
 #define PAUSE_US 100000
 #define PAUSES_MAX 30 // while git changes files
 
@@ -29,17 +29,6 @@ static const char *after(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : NULL;
 }
 
-/// Finds one of git's own files. In a worktree or a submodule, .git only says where they are.
-static void find_git_file(char path_out[GIT_PATH_BYTES], const char *repository, const char *name)
-{
-    char line[PATH_MAX];
-    snprintf(path_out, GIT_PATH_BYTES, "%s.git", repository);
-    read_line(line, sizeof(line), path_out);
-    const char *folder = after(line, "gitdir: ");
-    folder = folder ? folder : ".git";
-    snprintf(path_out, GIT_PATH_BYTES, "%s%s/%s", folder[0] == '/' ? "" : repository, folder, name);
-}
-
 static bool stop(struct sync *sync, const char *message)
 {
     sync_report(sync, EXIT_REFUSED, sync->directory, message);
@@ -55,15 +44,15 @@ static bool read_branch(char branch_out[SYNC_BRANCH_BYTES], struct sync *sync)
     char head[SYNC_BRANCH_BYTES];
     int pauses = 0;
     branch_out[0] = '\0';
-    if (sync->scan.repository[0] == '\0')
+    if (sync->scan.git[0] == '\0')
         return true;
-    find_git_file(path, sync->scan.repository, "index.lock");
+    snprintf(path, sizeof(path), "%s/index.lock", sync->scan.git);
     for (; access(path, F_OK) == 0; usleep(PAUSE_US))
         if (pauses++ == PAUSES_MAX)
             return stop(sync, "not synced: git is working here, or has left its index.lock behind");
     if (pauses > 0)
         usleep(PAUSE_US); // HEAD changes just after the lock is gone
-    find_git_file(path, sync->scan.repository, "HEAD");
+    snprintf(path, sizeof(path), "%s/HEAD", sync->scan.git);
     read_line(head, sizeof(head), path);
     const char *name = after(head, "ref: refs/heads/");
     snprintf(branch_out, SYNC_BRANCH_BYTES, "%s", name ? name : head);
@@ -91,9 +80,9 @@ bool sync_git_may_have_written(const struct sync *sync, const char *path)
     char index_path[GIT_PATH_BYTES];
     struct stat index;
     struct stat file;
-    if (sync->scan.repository[0] == '\0')
+    if (sync->scan.git[0] == '\0')
         return false;
-    find_git_file(index_path, sync->scan.repository, "index");
+    snprintf(index_path, sizeof(index_path), "%s/index", sync->scan.git);
     if (stat(index_path, &index) != 0 || fstatat(sync->folder.root, path, &file, 0) != 0)
         return false;
     return index.st_mtim.tv_sec == file.st_mtim.tv_sec
