@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """The files of src/packages with real proxies in front of three nodes, and with the metrics of a real node."""
+import concurrent.futures
 import contextlib
 import http.client
+import itertools
 import json
 import os
 import pathlib
@@ -63,6 +65,60 @@ def haproxy():
 def nginx():
     """behind nginx, one address uses all nodes, and nobody loses an edit when nodes are restarted or die"""
     behind(proxies.nginx, "nginx.conf")
+
+
+def status_behind(proxy, path):
+    connection = http.client.HTTPSConnection(proxy.address, proxies.PORT, context=proxy.tls, timeout=60)
+    with contextlib.closing(connection):
+        connection.request("GET", path, headers={"Host": "docs.example.org"})
+        return connection.getresponse().status
+
+
+def behind_each_nginx(check):
+    """Calls check(proxy, cluster) for both files, with one worker and with four."""
+    options = ["--insecure", "--public-url", "https://docs.example.org", "--trust-proxy", "127.0.0.0/8"]
+    with Cluster(3, options) as cluster:
+        address = cluster.start()[0].address.rsplit(".", 1)[0] + ".250"
+        for (name, shards), workers in itertools.product([("nginx.conf", 1), ("nginx-shards.conf", 3)], [1, 4]):
+            servers = [node.listen for node in cluster] * shards
+            with proxies.nginx(cluster.folder, address, name, servers, workers) as proxy:
+                check(proxy, cluster)
+
+
+def nginx_missing_image():
+    """behind nginx, a request that all nodes answer with 503 fails alone, whatever its document is called"""
+    def check(proxy, cluster):
+        image, page = "files/" + "a" * 64, cluster[0].get("/").status  # a build may have no pages
+        for path in map(cluster[0].document, ["report", "../../report"]):
+            headers = {"Content-Type": "text/markdown", "Prefer": "wait=replicated:3"}
+            cluster[0].request("PUT", f"{path}?rich=1", f"![]({image})", headers)
+            for _ in range(8):
+                statuses = [status_behind(proxy, each) for each in (f"{path}/{image}", path, "/")]
+                assert statuses == [503, 200, page], (path, statuses)
+
+    behind_each_nginx(check)
+
+
+def nginx_hung_node():
+    """behind nginx, a hung node gets only its share of the requests, although it has the fewest connections"""
+    def check(proxy, cluster):
+        with concurrent.futures.ThreadPoolExecutor(36) as pool, contextlib.ExitStack() as stack:
+            cluster[2].kill()
+            for _ in range(90):
+                socket = WebSocket(proxy.address, proxies.PORT, 60, tls=proxy.tls)
+                stack.callback(socket.close)
+                socket.send(msgpack.encode([HELLO, 0, "test", 0, None, 1]))
+            cluster[2].start()
+            time.sleep(3)  # real time: nginx tries a failed node again after fail_timeout
+            for _ in range(36):
+                status_behind(proxy, "/readyz")
+            cluster[2].pause()
+            stack.callback(cluster[2].resume)
+            requests = [pool.submit(status_behind, proxy, "/v1/docs") for _ in range(36)]
+            wait_until(lambda: sum(each.done() and each.result() == 200 for each in requests) >= 18, 20,
+                       "at least half of the requests are served")
+
+    behind_each_nginx(check)
 
 
 def key_exchange():
@@ -215,4 +271,4 @@ def limits():
 
 
 run(limits, advice, haproxy, nginx, key_exchange, reused_connections, sockets_on_used_connections, nginx_with_shards,
-    metrics)
+    nginx_missing_image, nginx_hung_node, metrics)

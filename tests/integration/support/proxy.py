@@ -105,13 +105,14 @@ def haproxy(folder, address, name, servers, connections=300):
     return Proxy(folder, address, "haproxy", ["-db", "-f"], text)
 
 
-def nginx(folder, address, name, servers):
+def nginx(folder, address, name, servers, workers=1):
     """nginx with a file of src/packages/proxies, in front of `servers` (HOST:PORT)."""
     paths = "".join(f"{kind}_temp_path {folder}/{kind}; "
                     for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
     text = changed(_replace_servers(read(name), servers), ("listen 80;", f"listen {address}:8080;"),
                    ("listen 443 ssl", f"listen {address}:{PORT} ssl"), ("/etc/nginx|/run", folder),
                    ("user www-data;", "daemon off;"), ("error_log .*", "error_log stderr;"),
-                   ("access_log .*", f"access_log off; {paths}"), ("worker_processes auto", "worker_processes 1"),
+                   ("access_log .*", f"access_log off; {paths}"),
+                   ("worker_processes auto", f"worker_processes {workers}"),
                    (r"(worker_rlimit_nofile|worker_connections) \d+", r"\1 1000"))
     return Proxy(folder, address, "nginx", ["-c"], text)
