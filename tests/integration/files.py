@@ -151,13 +151,17 @@ def files_have_the_rights_of_their_document():
 
         writer, viewer, stranger = bearer("d", "write"), bearer("d", "view"), bearer("e", "manage")
         equal(put(node, "d", PNG, headers=writer).status, 404, "a file before its document")
-        node.request("PUT", node.document("d"), "text", writer)
+        node.request("PUT", node.document("d"), "Our holiday", writer)
         equal([put(node, "d", PNG, headers=who).status for who in (None, stranger, viewer, writer)],
               [401, 403, 403, 201], "PUT")
         equal([get(node, "d", PNG, headers=who).status for who in (None, stranger, viewer)], [401, 403, 200], "GET")
         node.request("PATCH", node.document("d", "/data"), '{"trashed":true}', writer)
         equal([get(node, "d", PNG, headers=who).status for who in (viewer, writer)], [404, 200], "in the trash")
         equal(node.get("/v1/files", headers=writer).status, 403, "the list of all files")
+        node.stop()
+        data = pathlib.Path(node.data, "data.mdb")
+        data.write_bytes(data.read_bytes().replace(b"Our holiday", b"Our holidax"))
+        equal(get(node.start(), "d", PNG, headers=viewer).status, 503, "in the trash, and damaged")
 
 
 def files_follow_their_document():

@@ -3,7 +3,10 @@
 """A node whose limits are exceeded many times over keeps running, loses no acked edit, and leaks nothing."""
 import collections
 import concurrent.futures
+import contextlib
 import hashlib
+import json
+import mmap
 import os
 import random
 import re
@@ -11,19 +14,19 @@ import signal
 import socket
 import ssl
 import struct
-import subprocess
 import time
 
 from support.client import DURABLE, Closed, Editor
 from support.cluster import Cluster, Failed, wait_until, weft
-from support.tap import rounds, run, say, slow
+from support.tap import Skip, rounds, run, sanitized, say, slow
 from support.websocket import frame, handshake
 
 LIMITS = {"requests": 16, "clients": 16, "rooms-per-client": 1, "document-bytes": "1MiB", "documents-bytes": "4MiB",
           "journal-bytes": "1MiB", "gather-bytes": "64KiB", "ring-bytes": "64KiB", "recovery-bytes": "1KiB"}
 GAUGES = ("clients edge_clients slow_clients subscriptions pending_connections clients_waiting client_partial_bytes "
           "http_connections http_held_bytes requests watchers gathered_bytes deferred_bytes presence_people").split()
-READS = ["/readyz", "/?doc=large", "/v1/docs", "/v1/docs?search=words", "/v1/docs/large", "/v1/docs/large/versions", "/v1/backup"]
+READS = ["/readyz", "/?doc=large", "/v1/docs", "/v1/docs?search=words", "/v1/docs/large", "/v1/docs/large/versions",
+         "/v1/backup"]
 STREAMS = ["/v1/docs/notes/changes", "/v1/docs/large/changes", "/v1/changes"]
 ACTIONS = ["follow", "read", "put", "upload", "abandon", "type"]
 BURST = 64
@@ -49,7 +52,8 @@ class Crowd:
         return f"{self.node.address.rpartition('.')[0]}.{random.randrange(250, 254)}"
 
     def send(self, data):
-        connection = socket.create_connection((self.node.address, random.choice(self.ports)), 10 * slow(), (self.source(), 0))
+        target = self.node.address, random.choice(self.ports)
+        connection = socket.create_connection(target, 10 * slow(), (self.source(), 0))
         connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", random.randrange(2), 0))
         connection = self.tls.wrap_socket(connection) if self.tls else connection
         connection.sendall(data)
@@ -84,7 +88,8 @@ class Crowd:
 
     def abandon(self):
         data = random.choice([self.request("PUT", "/v1/docs/large", LARGE + random.randbytes(4).hex().encode()),
-                              self.request("POST", "/v1/compact"), handshake(self.node.address, 9338) + frame(bytes(9000))])
+                              self.request("POST", "/v1/compact"),
+                              handshake(self.node.address, 9338) + frame(bytes(9000))])
         self.send(data[:random.randrange(1, len(data) * 3 // 2)])
         return "cut"
 
@@ -143,11 +148,8 @@ def check(tls=False, guarded=False, edge=False, nodes=1):
     with Cluster(nodes, [word for name, most in LIMITS.items() for word in (f"--max-{name}", str(most))]) as cluster:
         node, context, key = cluster[0], None, None
         if tls:
-            files = [f"{cluster.folder}/tls.{kind}" for kind in ("pem", "key")]
-            subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=weft", "-out", files[0],
-                            "-keyout", files[1]], check=True, capture_output=True)
-            node.options += ["--tls-cert", files[0], "--tls-key", files[1]]
-            context = ssl.create_default_context(cafile=files[0])
+            node.options += cluster.tls_options()
+            context = ssl.create_default_context(cafile=f"{cluster.folder}/tls.pem")
             context.check_hostname = False
         node.options += ["--public-url", "https://docs.example.org", "--audit", f"{cluster.folder}/audit"] * guarded
         processes = [each.start() for each in cluster] + ([cluster.edge(node).start()] if edge else [])
@@ -203,5 +205,57 @@ def with_an_edge():
     check(edge=True, nodes=2)
 
 
-if __name__ == "__main__":
-    run(alone, with_tls, with_an_edge)
+def start_with_public_document(node):
+    node.options += ["--public-url", "https://docs.example.org"]
+    weft("put", node.start().data, "notes", stdin=b"Notes")
+    weft("access", "grant", node.data, "anyone", "view", "notes")
+    return Crowd(node, [9338], None, None)
+
+
+def last_descriptors():
+    """a newcomer gets in while strangers try to hold all descriptors with streams"""
+    with Cluster(1) as (node,):
+        node.prefix = ["prlimit", "--nofile=256"]
+        crowd = start_with_public_document(node)
+        held = [crowd.send(crowd.request("GET", STREAMS[0])) for _ in range(250)]
+        wait_until(lambda: int(metrics(node)["watchers"]) >= len(held) / 2, 20, "the streams have begun")
+        assert node.text("notes") == "Notes"
+
+
+def endless_bodies():
+    """no endpoint reads an endless body from somebody who may only view a document"""
+    with Cluster(1) as (node,):
+        crowd = start_with_public_document(node)
+        paths = json.loads(node.get("/v1/openapi.json").body)["paths"]
+        requests = [f"{method.upper()} {re.sub('{.*?}', 'notes', path)}{query}" for path in paths
+                    for method in paths[path].keys() & {"put", "post", "patch", "delete"} for query in ("", "?base=%")]
+        assert len(requests) > 40
+        for request in requests:
+            head = f"{request} HTTP/1.1\r\nHost: {node.address}\r\nTransfer-Encoding: chunked\r\n\r\n"
+            assert 400 <= crowd.status(head.encode() + b"1\r\na\r\n" * 4000) < 500, request
+
+
+def failed_allocations():
+    """whichever allocation fails during an edit, the node exits with 4, and the edit is whole or absent"""
+    if sanitized():
+        raise Skip("the sanitizer has its own allocator")
+    text = "0123456789" * 20  # Jansson's buffer grows several times
+    with Cluster(1, ["--search", "off"]) as cluster, open(f"{cluster.folder}/countdown", "w+b") as file:
+        file.truncate(8)
+        node, countdown, exits = cluster[0], mmap.mmap(file.fileno(), 8), 0
+        node.env = {"LD_PRELOAD": os.environ["WEFT_NO_MEMORY"], "COUNTDOWN": file.name}
+        node.start()
+        for number in range(1, 41):
+            node.request("PUT", path := node.document(str(number)), "Pay ")
+            countdown[:] = struct.pack("q", number)
+            with contextlib.suppress(OSError):
+                node.request("PATCH", path, json.dumps([{"append": text}]), {"Content-Type": "application/json"})
+            countdown[:] = bytes(8)
+            code = node.stop()
+            assert code == 0 or (code == 4 and "out of memory" in node.tail()), code
+            exits += code == 4
+            assert node.start().text(str(number)) in ("Pay ", "Pay " + text)
+        assert exits >= 10, exits
+
+
+run(alone, with_tls, with_an_edge, last_descriptors, endless_bodies, failed_allocations)
