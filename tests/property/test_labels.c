@@ -57,7 +57,7 @@ static bool check_label(void *context, const struct weft_label *label)
     enum weft_status status = weft_doc_label_version(&version, check->doc, label->id);
     CHECK(p, status || check->is_copy || span_equal(span_of_buffer(&version), given),
           "the version");
-    if (check->is_copy || past_check_covered(check->doc, given) == WEFT_OK) {
+    if (check->is_copy || version_lookup_check_covered(check->doc, given) == WEFT_OK) {
         CHECK_OK(p, status);
         CHECK_OK(p, weft_doc_text_at(&text, check->doc, version.data, version.size));
         CHECK(
@@ -195,7 +195,7 @@ static uint64_t label_often(struct property *p, uint64_t agents, int count)
         weft_buffer_init(&named, NULL);
         CHECK_OK(p,
                  weft_doc_set_label(doc, (const uint8_t *)"a", 1, version.data, version.size, 1));
-        CHECK_OK(p, past_label(&named, doc, span_of_text("a")));
+        CHECK_OK(p, version_lookup_label(&named, doc, span_of_text("a")));
         CHECK(p, span_equal(span_of_buffer(&named), span_of_buffer(&version)), "label %d", i);
         first = first ? first : weft_doc_stats(doc).payload_bytes;
         weft_buffer_finish(&named);

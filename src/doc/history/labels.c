@@ -305,7 +305,7 @@ static enum weft_status find_base(struct base *base, const struct weft_doc *doc,
     for (size_t tried = 0; status == WEFT_OK && left > 0 && tried < BASES_TRIED_MAX &&
                            base->rest.size > WHOLE_BYTES_MAX;) {
         const struct part *part = &parts[--left];
-        const struct version_entry *entry = past_entry_of(
+        const struct version_entry *entry = version_lookup_entry(
             (void *)entries.data, entries.size / sizeof(*entry), part->label.id.agent);
         if (part->vector.size == 0 || !entry || entry->next <= part->label.id.seq)
             continue;
@@ -369,7 +369,8 @@ enum weft_status weft_doc_set_label(struct weft_doc *doc, const uint8_t *name, s
         return WEFT_INVALID;
     if (version_size == 0)
         return write_part(doc, wall_ms, (struct span){name, name_size}, base.id, NULL);
-    enum weft_status status = past_check_covered(doc, (struct span){version, version_size});
+    enum weft_status status =
+        version_lookup_check_covered(doc, (struct span){version, version_size});
     if (status != WEFT_OK)
         return status;
     weft_buffer_init(&base.rest, &doc_rga(doc)->allocator);

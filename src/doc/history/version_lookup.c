@@ -21,7 +21,8 @@ struct moment {
     bool changed;
 };
 
-struct version_entry *past_entry_of(struct version_entry *entries, size_t count, uint64_t agent)
+struct version_entry *version_lookup_entry(struct version_entry *entries, size_t count,
+                                           uint64_t agent)
 {
     for (size_t low = 0, high = count; low < high;) {
         size_t middle = low + (high - low) / 2;
@@ -63,7 +64,7 @@ static bool has_names(const struct moment *moment, const struct weft_run *run)
     payload_refs_reader_init(&names, run);
     for (struct weft_id name; payload_refs_reader_next(&names, &name);) {
         const struct version_entry *entry =
-            past_entry_of(moment->entries, moment->count, name.agent);
+            version_lookup_entry(moment->entries, moment->count, name.agent);
         if (name.agent != 0 && (!entry || name.seq >= entry->next))
             return false;
     }
@@ -74,7 +75,7 @@ static bool has_names(const struct moment *moment, const struct weft_run *run)
 static bool cut_run(void *context, const struct weft_run *run)
 {
     struct moment *moment = context;
-    struct version_entry *own = past_entry_of(moment->entries, moment->count, run->agent);
+    struct version_entry *own = version_lookup_entry(moment->entries, moment->count, run->agent);
     bool root = run->kind == WEFT_RUN_INSERT && run->target.agent == 0;
     if (!own || own->next <= run->seq || root)
         return true;
@@ -86,7 +87,7 @@ static bool cut_run(void *context, const struct weft_run *run)
         return true;
     }
     const struct version_entry *target =
-        past_entry_of(moment->entries, moment->count, run->target.agent);
+        version_lookup_entry(moment->entries, moment->count, run->target.agent);
     uint64_t have = target ? target->next : 0;
     uint64_t count = own->next - run->seq < run->length ? own->next - run->seq : run->length;
     uint64_t good = count;
@@ -125,8 +126,8 @@ static enum weft_status read_entries(struct moment *moment, struct span version)
     return status == WEFT_NOT_FOUND ? WEFT_OK : status;
 }
 
-enum weft_status past_version(struct weft_buffer *out, const struct weft_doc *doc,
-                              const struct times *times, uint64_t second)
+enum weft_status version_lookup_at(struct weft_buffer *out, const struct weft_doc *doc,
+                                   const struct times *times, uint64_t second)
 {
     struct moment moment = {.count = 0};
     struct weft_buffer whole;
@@ -166,7 +167,8 @@ static bool take_label(void *context, const struct weft_label *label)
     return false;
 }
 
-enum weft_status past_label(struct weft_buffer *out, const struct weft_doc *doc, struct span name)
+enum weft_status version_lookup_label(struct weft_buffer *out, const struct weft_doc *doc,
+                                      struct span name)
 {
     struct wanted wanted = {doc, name, out, WEFT_NOT_FOUND};
     enum weft_status status = weft_doc_visit_labels(doc, take_label, &wanted);
@@ -175,7 +177,7 @@ enum weft_status past_label(struct weft_buffer *out, const struct weft_doc *doc,
 
 // ------------------------------------------------------------------------------ parts of a version
 
-enum weft_status past_check_covered(const struct weft_doc *doc, struct span version)
+enum weft_status version_lookup_check_covered(const struct weft_doc *doc, struct span version)
 {
     struct version_reader reader;
     struct version_entry entry;
@@ -191,7 +193,7 @@ enum weft_status past_check_covered(const struct weft_doc *doc, struct span vers
     return covered ? WEFT_OK : WEFT_BEHIND;
 }
 
-enum weft_status past_timed(struct weft_buffer *out, const struct times *times)
+enum weft_status version_lookup_timed(struct weft_buffer *out, const struct times *times)
 {
     size_t count = times_count(times);
     size_t agents = 0;
@@ -234,8 +236,9 @@ static uint32_t last_row_of(const struct weft_doc *doc, const struct version_ent
     return oplog_find(&rga->log, agent, (uint32_t)entry->next - 1);
 }
 
-enum weft_status past_latest(struct weft_buffer *out, struct span version, size_t count_max,
-                             const struct weft_doc *doc, const struct times *times)
+enum weft_status version_lookup_latest(struct weft_buffer *out, struct span version,
+                                       size_t count_max, const struct weft_doc *doc,
+                                       const struct times *times)
 {
     struct moment moment = {.count = 0};
     struct weft_buffer arrivals;
@@ -273,16 +276,16 @@ static void rewind_others(struct moment *all, const struct weft_doc *doc,
     for (uint32_t row = rga->log.ops.count; atoms > 0;) {
         const struct op *op = oplog_at(&rga->log, --row);
         uint64_t agent = agents_id(&rga->agents, op->agent);
-        if (past_entry_of(except->entries, except->count, agent))
+        if (version_lookup_entry(except->entries, except->count, agent))
             continue;
         uint64_t taken = op_length(op) < atoms ? op_length(op) : atoms;
-        past_entry_of(all->entries, all->count, agent)->next -= taken;
+        version_lookup_entry(all->entries, all->count, agent)->next -= taken;
         atoms -= taken;
     }
 }
 
-enum weft_status past_complete(struct weft_buffer *out, const struct weft_doc *doc,
-                               struct span latest, uint64_t atoms)
+enum weft_status version_lookup_complete(struct weft_buffer *out, const struct weft_doc *doc,
+                                         struct span latest, uint64_t atoms)
 {
     struct moment listed = {.count = 0};
     struct moment all = {.count = 0};
@@ -303,7 +306,7 @@ enum weft_status past_complete(struct weft_buffer *out, const struct weft_doc *d
         status = entry.next > atoms ? WEFT_MALFORMED : WEFT_BEHIND;
         if (entry.next > atoms || entry.next > next)
             goto out;
-        *past_entry_of(all.entries, all.count, entry.agent) = entry;
+        *version_lookup_entry(all.entries, all.count, entry.agent) = entry;
         atoms -= entry.next;
         others -= next;
     }
@@ -343,7 +346,7 @@ static bool add_step(void *context, const struct weft_run *run)
     struct step_search *search = context;
     struct weft_author author;
     const struct version_entry *before =
-        past_entry_of(search->since.entries, search->since.count, run->agent);
+        version_lookup_entry(search->since.entries, search->since.count, run->agent);
     struct weft_undo_step step = {run->agent, run->seq, run->seq + run->length};
     if (before && before->next > step.first)
         step.first = before->next;
@@ -362,8 +365,8 @@ static bool add_step(void *context, const struct weft_run *run)
     return search->status == WEFT_OK;
 }
 
-enum weft_status past_steps_of(struct weft_buffer *out, const struct weft_doc *doc,
-                               struct span author, struct span since)
+enum weft_status version_lookup_steps(struct weft_buffer *out, const struct weft_doc *doc,
+                                      struct span author, struct span since)
 {
     struct step_search search = {.doc = doc, .author = author, .steps = out};
     weft_buffer_init(&search.since.bytes, &out->allocator);

@@ -85,13 +85,13 @@ static bool encode(struct weft_buffer *out, struct span name, const struct weft_
     return true;
 }
 
-/// @param doc, times As for past_latest().
+/// @param doc, times As for version_lookup_latest().
 static bool write_token(struct weft_buffer *out, struct span name, const struct weft_epoch *epoch,
                         struct span version, const struct weft_doc *doc, const struct times *times)
 {
     struct weft_buffer latest;
     weft_buffer_init(&latest, &out->allocator);
-    bool written = past_latest(&latest, version, AGENTS_MAX, doc, times) == WEFT_OK &&
+    bool written = version_lookup_latest(&latest, version, AGENTS_MAX, doc, times) == WEFT_OK &&
                    encode(out, name, epoch, version, span_of_buffer(&latest));
     weft_buffer_finish(&latest);
     return written;
@@ -119,7 +119,7 @@ bool base_write_stored_token(struct weft_buffer *out, const struct node *node, s
     weft_buffer_init(&version, &out->allocator);
     times_init(&times, &out->allocator);
     bool written = doc_store_times(&times, &node->storage.doc_store, name) == WEFT_OK &&
-                   past_timed(&version, &times) == WEFT_OK &&
+                   version_lookup_timed(&version, &times) == WEFT_OK &&
                    count_atoms(span_of_buffer(&version)) == head->atoms &&
                    write_token(out, name, &head->epoch, span_of_buffer(&version), NULL, &times);
     times_finish(&times);
@@ -247,7 +247,7 @@ static enum weft_status resolve(struct weft_buffer *out, const struct room *room
                                                                                 : WEFT_CONFLICT;
     out->size = 0;
     enum weft_status status =
-        order > 0 ? WEFT_BEHIND : past_complete(out, room->doc, latest, token->atoms);
+        order > 0 ? WEFT_BEHIND : version_lookup_complete(out, room->doc, latest, token->atoms);
     if (status == WEFT_BEHIND && has_cut_agent(room, latest))
         return WEFT_NOT_FOUND;
     if (status == WEFT_OK &&
@@ -353,13 +353,15 @@ enum weft_status base_edit(struct node *node, const struct request_params *param
     if (count_atoms(version) == weft_doc_stats(room->doc).atoms)
         return request_change_text(node, params, room->doc, agent);
     bool corrects = !params->json || request_patch_only_replaces(params);
-    struct past_edit_options options = {corrects ? PAST_EDIT_MERGE : PAST_EDIT_APPLY, agent,
-                                        corrector, params->agent && may_be_unheard(node, room)};
-    node->requests.outcome.past = past_edit_create(&node->allocator, room->doc, version, options);
+    struct edit_from_version_options options = {
+        corrects ? EDIT_FROM_VERSION_MERGE : EDIT_FROM_VERSION_APPLY, agent, corrector,
+        params->agent && may_be_unheard(node, room)};
+    node->requests.outcome.past =
+        edit_from_version_create(&node->allocator, room->doc, version, options);
     return node->requests.outcome.past ? WEFT_OK : WEFT_NO_MEMORY;
 }
 
-static enum weft_status change_past(const struct past_edit *edit, struct node *node,
+static enum weft_status change_past(const struct edit_from_version *edit, struct node *node,
                                     const struct request_params *params, const struct room *room)
 {
     // A version that leaves out all deletes may have any number of lines.
@@ -367,7 +369,7 @@ static enum weft_status change_past(const struct past_edit *edit, struct node *n
         node->requests.outcome.problem = LINE_QUOTA_PROBLEM;
         return WEFT_LIMIT;
     }
-    if (edit->options.kind == PAST_EDIT_RESTORE)
+    if (edit->options.kind == EDIT_FROM_VERSION_RESTORE)
         return request_allows_text(node, params, edit->text_bytes) ? WEFT_OK : WEFT_LIMIT;
     if (weft_doc_stats(edit->past).atoms != count_atoms(span_of_buffer(&edit->version))) {
         node->requests.outcome.problem = "base is not a version that this document has had";
@@ -381,7 +383,7 @@ static enum weft_status change_past(const struct past_edit *edit, struct node *n
     return request_allows_text(node, params, size - edit->text_bytes) ? WEFT_OK : WEFT_LIMIT;
 }
 
-void base_change_past(struct past_edit *edit, struct node *node,
+void base_change_past(struct edit_from_version *edit, struct node *node,
                       const struct request_params *params, const struct room *room)
 {
     if (edit->status)

@@ -36,7 +36,7 @@ WEFT_MUST_USE enum weft_status base_read_vector(struct weft_buffer *out,
 /// @param hex The token, or a text for base_read_vector(). Untrusted.
 /// @return WEFT_OK, WEFT_MALFORMED (not a token of this document), WEFT_BEHIND (the version may
 /// still arrive), WEFT_CONFLICT (its epoch has ended), WEFT_INVALID (it was erased), WEFT_NOT_FOUND
-/// (this node cannot find it) or WEFT_NO_MEMORY. Cost: as past_complete().
+/// (this node cannot find it) or WEFT_NO_MEMORY. Cost: as version_lookup_complete().
 WEFT_MUST_USE enum weft_status base_find(struct weft_buffer *out, struct node *node,
                                          const struct room *room, struct span hex);
 /// Responds to an error of base_find(): 400 for a malformed token, 410 for a version that is gone
@@ -69,10 +69,10 @@ WEFT_MUST_USE enum weft_status base_edit(struct node *node, const struct request
                                          struct room *room, struct span version, uint64_t agent,
                                          uint64_t corrector);
 /// Applies a PUT or PATCH to edit->past, the copy of the document at the base version, between
-/// past_edit_begin() and past_edit_complete(). For a restore, it only checks limits. Sets
-/// edit->status and edit->problem, and resets node->requests.outcome. Does nothing if the edit has
-/// failed already.
-void base_change_past(struct past_edit *edit, struct node *node,
+/// edit_from_version_begin() and edit_from_version_complete(). For a restore, it only checks
+/// limits. Sets edit->status and edit->problem, and resets node->requests.outcome. Does nothing if
+/// the edit has failed already.
+void base_change_past(struct edit_from_version *edit, struct node *node,
                       const struct request_params *params, const struct room *room);
 /// Writes the token of `version` plus an agent's operations before the seq `end`: the version that
 /// a requester knows after its edit.

@@ -109,7 +109,7 @@ void request_destroy(struct node *node, struct request *request)
 {
     assert(node->metrics.requests > 0);
     request_drop_body(node, request);
-    past_edit_destroy(request->past);
+    edit_from_version_destroy(request->past);
     weft_buffer_finish(&request->token);
     idmap_remove(&node->requests.table, request->id.value);
     principal_release(node, request->params.principal);

@@ -24,7 +24,7 @@ enum request_state {
 };
 
 struct follower;
-struct past_edit;
+struct edit_from_version;
 struct waiting_export;
 struct shared_changes;
 
@@ -67,7 +67,7 @@ struct request {
     bool behind;
     struct room_reader reader;       // REQUEST_DOWNLOADING
     struct waiting_export *exported; // REQUEST_EXPORTING; owned
-    struct past_edit *past;          // owned: its edit, before and after the worker has it
+    struct edit_from_version *past;  // owned: its edit, before and after the worker has it
     size_t bytes_size;
     uint8_t bytes[];
 };
@@ -81,12 +81,12 @@ struct request_batch {
 
 /// What the handler of an edit reports besides its status.
 struct request_outcome {
-    const char *problem;    // a static sentence about its error; NULL: the usual one
-    uint32_t code;          // of its error; 0: the usual one
-    struct weft_id comment; // that it created; agent 0: none
-    uint32_t left_out;      // the kinds of notes that a renewal could not keep
-    bool keeps_part;        // what it has done before an error stays
-    struct past_edit *past; // owned: what is left to do; the document is unchanged so far
+    const char *problem;            // a static sentence about its error; NULL: the usual one
+    uint32_t code;                  // of its error; 0: the usual one
+    struct weft_id comment;         // that it created; agent 0: none
+    uint32_t left_out;              // the kinds of notes that a renewal could not keep
+    bool keeps_part;                // what it has done before an error stays
+    struct edit_from_version *past; // owned: what is left to do; the document is unchanged so far
 };
 
 /// What the search index lacked after the last round.

@@ -10,23 +10,23 @@
 #include "rich/formats/export.h"
 #include "rich/merge/merge_doc.h"
 
-struct past_edit *past_edit_create(const struct weft_allocator *allocator,
-                                   const struct weft_doc *doc, struct span version,
-                                   struct past_edit_options options)
+struct edit_from_version *edit_from_version_create(const struct weft_allocator *allocator,
+                                                   const struct weft_doc *doc, struct span version,
+                                                   struct edit_from_version_options options)
 {
-    struct past_edit *edit = memory_alloc(allocator, sizeof(*edit));
+    struct edit_from_version *edit = memory_alloc(allocator, sizeof(*edit));
     if (!edit)
         return NULL;
-    *edit = (struct past_edit){.options = options,
-                               .agent_seq = weft_doc_next_seq(doc, options.agent),
-                               .corrector_seq = weft_doc_next_seq(doc, options.corrector)};
+    *edit = (struct edit_from_version){.options = options,
+                                       .agent_seq = weft_doc_next_seq(doc, options.agent),
+                                       .corrector_seq = weft_doc_next_seq(doc, options.corrector)};
     weft_buffer_init(&edit->version, allocator);
     weft_buffer_init(&edit->delta, allocator);
     edit->status = weft_buffer_append(&edit->version, version.data, version.size);
     return edit;
 }
 
-void past_edit_destroy(struct past_edit *edit)
+void edit_from_version_destroy(struct edit_from_version *edit)
 {
     if (!edit)
         return;
@@ -37,7 +37,7 @@ void past_edit_destroy(struct past_edit *edit)
     memory_free(&allocator, edit, sizeof(*edit));
 }
 
-static enum weft_status measure(struct past_edit *edit, const struct weft_doc *doc)
+static enum weft_status measure(struct edit_from_version *edit, const struct weft_doc *doc)
 {
     struct span version = span_of_buffer(&edit->version);
     struct weft_buffer text;
@@ -53,12 +53,12 @@ static enum weft_status measure(struct past_edit *edit, const struct weft_doc *d
     return status;
 }
 
-void past_edit_begin(struct past_edit *edit, const struct weft_doc *doc)
+void edit_from_version_begin(struct edit_from_version *edit, const struct weft_doc *doc)
 {
     struct span version = span_of_buffer(&edit->version);
     if (edit->status)
         return;
-    if (edit->options.kind == PAST_EDIT_RESTORE) {
+    if (edit->options.kind == EDIT_FROM_VERSION_RESTORE) {
         edit->status = measure(edit, doc);
         return;
     }
@@ -81,7 +81,7 @@ static enum weft_status apply_all(struct weft_doc *doc, const struct weft_buffer
 }
 
 /// Applies the agent's edits of the version. A retry must have made the same operations.
-static enum weft_status apply_own(const struct past_edit *edit, struct weft_doc *doc)
+static enum weft_status apply_own(const struct edit_from_version *edit, struct weft_doc *doc)
 {
     struct weft_buffer delta;
     struct weft_id unlike;
@@ -99,7 +99,7 @@ static enum weft_status apply_own(const struct past_edit *edit, struct weft_doc 
 }
 
 /// Like apply_own(), for a whole text that is new. It also corrects the result.
-static enum weft_status merge(struct past_edit *edit, struct weft_doc *doc)
+static enum weft_status merge(struct edit_from_version *edit, struct weft_doc *doc)
 {
     struct weft_buffer local;
     struct weft_buffer remote;
@@ -117,23 +117,23 @@ static enum weft_status merge(struct past_edit *edit, struct weft_doc *doc)
     return status;
 }
 
-static enum weft_status change(struct past_edit *edit, struct weft_doc *doc)
+static enum weft_status change(struct edit_from_version *edit, struct weft_doc *doc)
 {
     enum weft_status status;
-    if (edit->options.kind == PAST_EDIT_RESTORE) {
+    if (edit->options.kind == EDIT_FROM_VERSION_RESTORE) {
         status = weft_doc_set_agent(doc, edit->options.agent);
         return status ? status : weft_doc_restore(doc, edit->version.data, edit->version.size);
     }
     edit->end = weft_doc_next_seq(edit->past, edit->options.agent);
     bool is_new = edit->agent_seq == edit->first && edit->end > edit->first;
-    status =
-        is_new && edit->options.kind == PAST_EDIT_MERGE ? merge(edit, doc) : apply_own(edit, doc);
+    status = is_new && edit->options.kind == EDIT_FROM_VERSION_MERGE ? merge(edit, doc)
+                                                                     : apply_own(edit, doc);
     if (status == WEFT_CONFLICT)
         edit->problem = "this X-Weft-Id was used for another edit of that version";
     return status;
 }
 
-void past_edit_complete(struct past_edit *edit, struct weft_doc *doc)
+void edit_from_version_complete(struct edit_from_version *edit, struct weft_doc *doc)
 {
     if (edit->status == WEFT_OK)
         edit->status = change(edit, doc);
@@ -142,25 +142,25 @@ void past_edit_complete(struct past_edit *edit, struct weft_doc *doc)
     edit->is_complete = true;
 }
 
-void past_edit_complete_copy(struct past_edit *edit, struct weft_doc *copy)
+void edit_from_version_complete_copy(struct edit_from_version *edit, struct weft_doc *copy)
 {
     struct weft_buffer before;
     weft_buffer_init(&before, &edit->version.allocator);
     if (edit->status == WEFT_OK)
         edit->status = weft_doc_version(&before, copy);
-    past_edit_complete(edit, copy);
+    edit_from_version_complete(edit, copy);
     if (edit->status == WEFT_OK)
         edit->status = weft_doc_delta_since(&edit->delta, copy, before.data, before.size);
     weft_buffer_finish(&before);
 }
 
-bool past_edit_fits(const struct past_edit *edit, const struct weft_doc *doc)
+bool edit_from_version_fits(const struct edit_from_version *edit, const struct weft_doc *doc)
 {
     return weft_doc_next_seq(doc, edit->options.agent) == edit->agent_seq &&
            weft_doc_next_seq(doc, edit->options.corrector) == edit->corrector_seq;
 }
 
-void past_edit_apply(struct past_edit *edit, struct weft_doc *doc)
+void edit_from_version_apply(struct edit_from_version *edit, struct weft_doc *doc)
 {
     if (edit->status == WEFT_OK && edit->delta.size > 0)
         edit->status = apply_all(doc, &edit->delta);

@@ -24,7 +24,7 @@ enum weft_status renewal_describe(struct weft_buffer *out, const struct weft_doc
     weft_buffer_init(out, &whole.allocator);
     status = weft_buffer_append(out, head, sizeof(head));
     if (status == WEFT_OK)
-        status = past_latest(out, span_of_buffer(&whole), ROOM_RENEWAL_AGENTS, doc, NULL);
+        status = version_lookup_latest(out, span_of_buffer(&whole), ROOM_RENEWAL_AGENTS, doc, NULL);
     weft_buffer_finish(&whole);
     return status;
 }
@@ -40,7 +40,7 @@ static void complete(struct weft_buffer *from, const struct weft_doc *doc)
     struct span latest = {from->data + SHORT_HEAD_SIZE, from->size - SHORT_HEAD_SIZE};
     struct weft_buffer whole;
     weft_buffer_init(&whole, &from->allocator);
-    if (past_complete(&whole, doc, latest, endian_get_u64(from->data + 1))) {
+    if (version_lookup_complete(&whole, doc, latest, endian_get_u64(from->data + 1))) {
         weft_buffer_finish(&whole);
         return;
     }

@@ -30,7 +30,7 @@ static enum weft_status use_copy(struct task *task, struct span name)
     if (memcmp(digest.bytes, task->digest.bytes, sizeof(digest.bytes)) != 0)
         return WEFT_CONFLICT;
     if (task->kind == TASK_EDIT)
-        past_edit_begin(task->edit, task->doc);
+        edit_from_version_begin(task->edit, task->doc);
     else
         task->export_status = export_write(&task->body, task->doc, name, &task->options);
     return WEFT_OK;
@@ -49,7 +49,7 @@ static void run(struct worker_task *port, struct store *store)
     struct span name = record_key_span(&task->name);
     struct doc_store doc_store = task->doc_store;
     if (task->doc) {
-        past_edit_complete_copy(task->edit, task->doc);
+        edit_from_version_complete_copy(task->edit, task->doc);
         drop_copy(task);
         return;
     }
@@ -123,7 +123,7 @@ void task_destroy(struct node *node, struct task *task)
     if (task->room)
         room_unpin(node, task->room);
     weft_doc_destroy(task->doc);
-    past_edit_destroy(task->edit);
+    edit_from_version_destroy(task->edit);
     weft_buffer_finish(&task->version);
     weft_buffer_finish(&task->body);
     times_finish(&task->times);

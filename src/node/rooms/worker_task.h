@@ -51,7 +51,7 @@ struct task {
     struct doc_store_snapshot snapshot; // TASK_CHECKPOINT
     enum weft_status export_status;     // TASK_EXPORT: of export_write()
     struct weft_buffer body;
-    struct past_edit *edit; // TASK_EDIT; owned
+    struct edit_from_version *edit; // TASK_EDIT; owned
 
     uint32_t number_count;
     uint64_t numbers[]; // of the document's journal entries; constant too

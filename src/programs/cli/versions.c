@@ -128,7 +128,8 @@ struct candidate {
 
 static uint64_t next_of(const struct candidate *candidate, uint64_t agent)
 {
-    const struct version_entry *entry = past_entry_of(candidate->entries, candidate->count, agent);
+    const struct version_entry *entry =
+        version_lookup_entry(candidate->entries, candidate->count, agent);
     return entry ? entry->next : 0;
 }
 
@@ -256,9 +257,9 @@ int version_read(struct weft_buffer *out, const struct weft_doc *doc, const stru
     status = read_spelled(out, &epoch, text, weft_doc_epoch(doc));
     bool spelled = status == WEFT_OK;
     if (status == WEFT_MALFORMED && time_parse(&wall_ms, text, end))
-        status = past_version(out, doc, times, wall_ms / 1000);
+        status = version_lookup_at(out, doc, times, wall_ms / 1000);
     else if (status == WEFT_MALFORMED)
-        status = past_label(out, doc, span_of_text(text));
+        status = version_lookup_label(out, doc, span_of_text(text));
     if (status == WEFT_NOT_FOUND)
         return print_error(
             EXIT_USAGE,

@@ -37,7 +37,7 @@ enum weft_status request_read_version(struct weft_buffer *out, struct node *node
                : status == WEFT_NOT_FOUND ? WEFT_BEHIND
                                           : status;
     out->size = 0;
-    status = past_label(out, room->doc, words);
+    status = version_lookup_label(out, room->doc, words);
     return status == WEFT_NOT_FOUND ? WEFT_MALFORMED : status;
 }
 
@@ -76,9 +76,9 @@ enum weft_status handle_restore_version(struct node *node, const struct request_
     enum weft_status status = request_read_version(version, node, room, params->body);
     if (status)
         return status;
-    struct past_edit_options options = {.kind = PAST_EDIT_RESTORE, .agent = agent};
+    struct edit_from_version_options options = {.kind = EDIT_FROM_VERSION_RESTORE, .agent = agent};
     node->requests.outcome.past =
-        past_edit_create(&node->allocator, room->doc, span_of_buffer(version), options);
+        edit_from_version_create(&node->allocator, room->doc, span_of_buffer(version), options);
     return node->requests.outcome.past ? WEFT_OK : WEFT_NO_MEMORY;
 }
 
@@ -114,7 +114,7 @@ static enum weft_status find_version(struct weft_buffer *out, struct node *node,
     uint64_t second;
     out->size = 0;
     if (read_time(&second, at, TIME_LAST))
-        return past_version(out, room->doc, &room->times, second);
+        return version_lookup_at(out, room->doc, &room->times, second);
     enum weft_status status = request_read_version(out, node, room, at);
     return status == WEFT_MALFORMED ? WEFT_RANGE : status;
 }
@@ -126,7 +126,7 @@ static enum weft_status check_size_at(struct node *node, const struct request_pa
     struct weft_doc_stats stats = weft_doc_stats(room->doc);
     uint64_t bytes = 4 * (stats.length + stats.tombstones); // at most; measuring reads the history
     if (request_allows_text(node, params, bytes))
-        return past_check_covered(room->doc, span_of_buffer(version));
+        return version_lookup_check_covered(room->doc, span_of_buffer(version));
     enum weft_status status =
         weft_doc_length_at(&bytes, room->doc, WEFT_UTF8, version->data, version->size);
     if (status)
@@ -182,7 +182,7 @@ static enum weft_status find_version_before(struct weft_buffer *out, struct node
         return find_version(out, node, room, since);
     out->size = 0;
     // For a time with seconds, both are that second.
-    return past_version(out, room->doc, &room->times, before - (before == last && before > 0));
+    return version_lookup_at(out, room->doc, &room->times, before - (before == last && before > 0));
 }
 
 struct undoing {
@@ -226,7 +226,8 @@ enum weft_status handle_undo_author(struct node *node, const struct request_para
         return WEFT_MALFORMED;
     }
     weft_buffer_init(&steps, &node->allocator);
-    status = past_steps_of(&steps, room->doc, params->author, span_of_buffer(&node->version));
+    status =
+        version_lookup_steps(&steps, room->doc, params->author, span_of_buffer(&node->version));
     if (status == WEFT_OK && steps.size == 0) {
         node->requests.outcome.problem = "nobody with that name has edited the document since then";
         status = WEFT_RANGE;
