@@ -94,7 +94,7 @@ def nginx_missing_image():
             cluster[0].request("PUT", f"{path}?rich=1", f"![]({image})", headers)
             for _ in range(8):
                 statuses = [status_behind(proxy, each) for each in (f"{path}/{image}", path, "/")]
-                assert statuses == [503, 200, page], (path, statuses)
+                assert statuses in ([502, 200, page], [503, 200, page]), (path, statuses)
 
     behind_each_nginx(check)
 

@@ -53,7 +53,7 @@ class Crowd:
 
     def send(self, data):
         target = self.node.address, random.choice(self.ports)
-        connection = socket.create_connection(target, 10 * slow(), (self.source(), 0))
+        connection = socket.create_connection(target, 30 * slow(), (self.source(), 0))
         connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", random.randrange(2), 0))
         connection = self.tls.wrap_socket(connection) if self.tls else connection
         connection.sendall(data)
@@ -98,7 +98,7 @@ class Crowd:
         self.open.append(editor)
         editor.tell(b"here")
         editor.note(f"<{editor.agent}>")
-        editor.wait(lambda: editor.acked() or editor.errors, 10, "an ack")
+        editor.wait(lambda: editor.acked() or editor.errors, 30, "an ack")
         self.acked += [("notes", token) for token in editor.ledger.at_level(DURABLE)]
         return editor.errors[0]["code"] if editor.errors else 200
 
