@@ -123,6 +123,20 @@ Test(worker, an_edit_over_http_keeps_its_body_while_the_document_is_loaded)
     cr_assert(text_begins(rig, "second"));
 }
 
+Test(worker, edits_over_http_keep_their_order_if_the_load_ends_during_a_commit)
+{
+    struct rig *rig = start(false);
+    rig_begin_put(rig, document, "older");
+    rig_begin_put(rig, "small", "text");
+    rig_turn(rig);
+    rig_begin_put(rig, document, "newer");
+    rig_run_task(rig);
+    rig->task = NULL;
+    rig_step(rig, &(struct node_event){.kind = NODE_WORKED});
+    resume(rig);
+    cr_assert(text_begins(rig, "newer"));
+}
+
 Test(worker, a_load_is_dropped_if_the_document_has_changed_and_was_evicted_meanwhile)
 {
     struct rig *a = start(false);
