@@ -15,6 +15,7 @@ import { remember, remembered, storageKey } from "../shell/dom.js";
  * @property {boolean} [starred]
  * @property {{ stamp: string, atMs: number }} [kept] which state of a starred document was last fetched, and when
  * @property {boolean} [isNew] it was started on this device, and nobody has written in it yet
+ * @property {boolean} [isPublic] by the node's last answer
  * @property {number} [leftMs] when the user last had the document on screen, by the clock of the nodes
  */
 

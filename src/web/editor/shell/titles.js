@@ -20,6 +20,9 @@ export function randomName(prefix = "") {
  */
 export const isRandomName = (name) => RANDOM.test(name);
 
+/** What precedes the random part of a name. For other names, it is everything up to the last slash. */
+export const prefixOf = (/** @type {string} */ name) => name.replace(isRandomName(name) ? RANDOM : /[^/]*$/, "");
+
 /**
  * What people call a document. `title` is the value in its data, which any program may have set to anything.
  * @param {string} name
