@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { openTab } from "./support/account.mjs";
 import { TcpProxy } from "./support/tcp_proxy.mjs";
 import {
-  becomes, colleague, create, inspectBoth, leave, node, ready, request, runWithTeam, setOffline, TEXT, weft,
+  becomes, colleague, create, inspectBoth, leave, node, ready, request, runWithTeam, select, setOffline, TEXT, weft,
 } from "./support/team.mjs";
 
 const PICTURE = readFileSync(new URL("../../docs/images/editor-phone.png", import.meta.url));
@@ -155,10 +155,71 @@ async function onASilentNetworkStarredDocumentsOpenAndOthersSayThatTheyAreMissin
   }
 }
 
+// Somebody selects a word and changes something offline. Then they lose their access.
+async function editBeforeRevocation(person, edit) {
+  await create("Offer", "Our price\n");
+  const page = await ready(await colleague(person, "write", "Offer", { serviceWorkers: "block" }));
+  await setOffline(page, true);
+  await select(page, "price");
+  await edit(page);
+  await isSaved(page, "Offer");
+  weft("access revoke", person);
+  return page;
+}
+
+async function refusedDeletionsAndFormattingGetANotice() {
+  for (const [person, key] of [["Hana", "Backspace"], ["Ivo", "Control+b"]]) {
+    const page = await editBeforeRevocation(person, ({ keyboard }) => keyboard.press(key));
+    await setOffline(page, false);
+    await page.waitForSelector(".notice >> text=Your latest changes were not saved.");
+    assert.equal(await page.locator(".notice >> text=Download").count(), 0);
+    await leave(page);
+  }
+}
+
+async function refusedCommentsCanBeDownloadedFromTheDocumentOrTheList() {
+  for (const [person, path] of [["Jan", "/?doc=Offer"], ["Kim", "/"]]) {
+    const page = await editBeforeRevocation(person, async (writer) => {
+      await writer.keyboard.press("Control+Alt+m");
+      await writer.getByLabel("Add a comment").fill("Too high");
+      await writer.keyboard.press("Control+Enter");
+    });
+    await page.evaluate(() => localStorage.removeItem("weft.offline"));
+    await page.close();
+    const tab = await openTab(page, node.origin + path);
+    const [file] = await Promise.all([tab.waitForEvent("download"), tab.click(".notice >> text=Download")]);
+    assert.equal(readFileSync(await file.path(), "utf8"), "Too high");
+    await leave(page);
+  }
+}
+
+async function theStorageWarningEndsWhenTheStorageWorksAgain() {
+  await create("Shopping", "Milk\n");
+  const page = await ready(await colleague("Lea", "write", "Shopping"));
+  const warning = page.locator(".notice >> text=can't store your changes");
+  await page.evaluate(() => {
+    const { transaction } = IDBDatabase.prototype;
+    window.repairStorage = () => void (IDBDatabase.prototype.transaction = transaction);
+    IDBDatabase.prototype.transaction = () => {
+      throw new DOMException("closed", "InvalidStateError");
+    };
+  });
+  await select(page, "Milk", true);
+  await page.keyboard.type(" and eggs");
+  await becomes(() => textAtNode("Shopping"), "Milk and eggs");
+  await warning.waitFor();
+  await page.evaluate(() => window.repairStorage());
+  await warning.waitFor({ state: "detached" });
+  await leave(page);
+}
+
 await runWithTeam([
   anOpenTabSendsTheEditsOfAClosedOneOrSaysWhyNot,
   editsWaitForTheNextSignIn,
   anotherPersonIsAskedBeforeEditsGetTheirName,
   imagesAndTheHistoryWorkOfflineWithoutAServiceWorker,
   onASilentNetworkStarredDocumentsOpenAndOthersSayThatTheyAreMissing,
+  refusedDeletionsAndFormattingGetANotice,
+  refusedCommentsCanBeDownloadedFromTheDocumentOrTheList,
+  theStorageWarningEndsWhenTheStorageWorksAgain,
 ]);

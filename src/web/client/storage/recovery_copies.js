@@ -25,7 +25,8 @@ export function copyOfReplica(replica, { reason, version }, rich) {
     const agents = replica.waiting([], version).map(({ agent }) => agent);
     const comments = rich?.commentsSince(agents, version) ?? [];
     const text = [textOf(doc, agents, version), ...comments].filter(Boolean).join("\n");
-    return text === "" ? null : { epoch, text, delta, at, reason };
+    const hasEdits = agents.some((agent) => doc.nextSeq(agent) > (version.get(agent) ?? 0n)); // deletions have no text
+    return hasEdits ? { epoch, text, delta, at, reason } : null;
   }
   const text = doc.text();
   return text === "" && ledger.waiting().length === 0 ? null : { epoch, text, delta: doc.deltaSince(), at, reason };

@@ -100,9 +100,10 @@ export class Recovery {
 
   // The user wrote offline, and has since lost the right to write.
   showRefused({ text }) {
-    notice("refused", "You can't edit this document any more. What you wrote offline is saved on this device.", {
+    const result = text ? "What you wrote offline is saved on this device." : "Your latest changes were not saved.";
+    notice("refused", `You can't edit this document any more. ${result}`, {
       tone: "bad",
-      actions: { Download: () => download(this.doc.name, text) },
+      actions: text ? { Download: () => download(this.doc.name, text) } : {},
     });
   }
 

@@ -6,6 +6,7 @@ import { rememberedTitle, rememberHeading } from "../list/fetch_documents.js";
 import { recordConflicts } from "../document/conflicts.js";
 import { go, nameOf } from "./page_url.js";
 import { hasSignedOut, remember, remembered } from "./dom.js";
+import { download } from "./download.js";
 import { notice } from "./notices.js";
 import { credentialsFor, currentUser, databaseOf, entered, hasPasses, onlyViews } from "../account/access_passes.js";
 
@@ -145,11 +146,12 @@ export const whenSynced = (doc) =>
 // Nobody is looking at the document, so its own notices are not shown.
 function reportFailures(/** @type {WeftDocument} */ doc) {
   const { name, pending } = doc;
-  const report = (what) =>
+  const report = (what, actions = {}) =>
     nameOf(location) !== name &&
     notice(`unsent ${name}`, `Your edits to “${rememberedTitle(name)}” ${what}`, {
       tone: "bad",
       actions: {
+        ...actions,
         Open(close) {
           close();
           go(name);
@@ -157,10 +159,11 @@ function reportFailures(/** @type {WeftDocument} */ doc) {
       },
     });
   doc.on("error", ({ reason }) => reason === "edits_lost" && report("were damaged on this device, and some are lost."));
-  doc.on(
-    "epoch",
-    ({ recovery }) => pending.count > 0 && recovery && report("couldn't be sent. A copy is saved on this device."),
-  );
+  doc.on("epoch", ({ recovery }) => {
+    if (pending.count === 0 || !recovery) return;
+    if (recovery.text === "") report("couldn't be sent.");
+    else report("couldn't be sent. A copy is saved on this device.", { Download: () => download(name, recovery.text) });
+  });
   doc.on("conflict", () => report("collided with someone else's."));
 }
 
