@@ -80,11 +80,14 @@ async function choose(page, label) {
   await hasFocus(page);
 }
 
-const paste = (page, formats) => page.$eval(TEXT, (text, all) => {
-  const clipboardData = new DataTransfer();
+// Unless it `mayTimeOut`, the paste waits for the node however busy the machine is.
+const paste = (page, formats, { mayTimeOut = false } = {}) => page.$eval(TEXT, (text, [all, hasTimeout]) => {
+  const clipboardData = new DataTransfer(), { setTimeout } = window;
+  if (!hasTimeout) window.setTimeout = (call, ms, ...rest) => setTimeout(call, ms > 3000 ? 100 * ms : ms, ...rest);
   for (const [type, value] of Object.entries(all)) clipboardData.setData(type, value);
   text.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true, cancelable: true }));
-}, formats);
+  window.setTimeout = setTimeout;
+}, [formats, mayTimeOut]);
 
 const NOTES = `## Notes
 
@@ -584,6 +587,62 @@ async function codeCanBeCopied() {
   await leave(page);
 }
 
+// Delays the node's conversions of Markdown. Resolves to a function that lets the one with some word finish.
+async function holdConversions(page) {
+  await page.$eval(TEXT, ({ editor: { rich: { doc } } }) => {
+    const http = doc.http.bind(doc);
+    window.held = [];
+    doc.http = async (what, options) => {
+      const response = await http(what, options);
+      if (what !== "convert") return response;
+      const json = await response.text();
+      await new Promise((release) => window.held.push({ json, release }));
+      return { ok: true, text: () => json };
+    };
+  });
+  return (word) => page.waitForFunction((wanted) => {
+    const found = window.held.find(({ json }) => json.includes(wanted));
+    found?.release();
+    return found;
+  }, word);
+}
+
+async function delayedMarkdownLeavesALaterSelectionAlone() {
+  const name = await create("Read this today.\n\nThe price is final."), page = await write(name);
+  const release = await holdConversions(page), text = "[the plan](https://example.org/)";
+  await select(page, "this");
+  await paste(page, { "text/plain": text });
+  await select(page, "price");
+  await release("plan");
+  await saved(name, `Read ${text} today.\n\nThe price is final.`);
+  await page.click(".notice >> text=Keep as plain text");
+  await becomes(() => page.locator(`${TEXT} > p`).allTextContents(), [`Read ${text} today.`, "The price is final."]);
+  await leave(page);
+}
+
+async function delayedMarkdownStaysInlineAndInOrder() {
+  const name = await create("Pay XX today."), page = await write(name), release = await holdConversions(page);
+  const links = ["[Ann](https://example.org/a)", "[Bob](https://example.org/b)"];
+  await select(page, "XX");
+  for (const link of links) await paste(page, { "text/plain": link });
+  await page.keyboard.type(": 15");
+  for (const word of ["Bob", "Ann"]) await release(word);
+  await saved(name, `Pay ${links.join("")}: 15 today.`);
+  await leave(page);
+}
+
+async function delayedMarkdownBecomesPlainTextIfTheNodeIsSilent() {
+  const page = await write(await create("Before after"));
+  await holdConversions(page);
+  await select(page, "Before ", { after: true });
+  for (const text of ["# One\n\n- a\n- **b**\n", "# Two\n\n- c\n- **d** "])
+    await paste(page, { "text/plain": text }, { mayTimeOut: true });
+  await page.waitForSelector(".notice >> text=Pasted as plain text.", { timeout: 25000 }); // a request ends after 30 s
+  await becomes(() => page.locator(`${TEXT} > p`).allTextContents(),
+    ["Before # One", "- a", "- **b**", "# Two", "- c", "- **d** after"]);
+  await leave(page);
+}
+
 await runWithTeam([
   notesCanBeWrittenWithTheToolbar,
   notesCanBeWrittenWithTheKeyboardAlone,
@@ -608,4 +667,7 @@ await runWithTeam([
   readingWritesNothingAndNoLineMoves,
   thePageLoadsOneEditor,
   codeCanBeCopied,
+  delayedMarkdownLeavesALaterSelectionAlone,
+  delayedMarkdownStaysInlineAndInOrder,
+  delayedMarkdownBecomesPlainTextIfTheNodeIsSilent,
 ]);
