@@ -643,6 +643,34 @@ async function delayedMarkdownBecomesPlainTextIfTheNodeIsSilent() {
   await leave(page);
 }
 
+async function aPopupClosesOnlyIfAColleagueDeletesItsTarget() {
+  const name = await create("| a | b | c |\n| - | - | - |\n| Ann | Mon | 1 |\n| Bob | Tue | 2 |\n| Cy | Fri | 3 |\n\n" +
+    "See this plan\n\n![one](https://example.org/1.png)![two](https://example.org/2.png)");
+  const anna = await write(name), ben = await write(name, "Ben");
+  const selectImage = (page) => page.$eval(TEXT, ({ editor }) => {
+    editor.commands.setNodeSelection(editor.state.doc.content.size - 3);
+    editor.view.focus();
+  });
+  for (const [index, [selectTarget, open, command]] of [
+    [(page) => select(page, "Bob", { after: true }), () => anna.click(".handle.of-row"), "deleteRow"],
+    [(page) => select(page, "Mon", { after: true }), () => anna.click(".handle.of-column"), "deleteColumn"],
+    [(page) => select(page, "this"), () => anna.keyboard.press("Control+k"), "deleteSelection"],
+    [selectImage, () => anna.keyboard.press("Enter"), "deleteSelection"],
+  ].entries()) {
+    await selectTarget(anna);
+    await open();
+    await anna.waitForSelector("dialog.popup[open]");
+    await select(ben, "See", { after: true });
+    await ben.keyboard.type(String(index));
+    await anna.waitForSelector(`${TEXT} >> text=See${index}`);
+    expect(await anna.isVisible("dialog.popup[open]"), `an edit elsewhere closed popup ${index}`);
+    await selectTarget(ben);
+    await ben.$eval(TEXT, ({ editor }, wanted) => editor.commands[wanted](), command);
+    await becomes(async () => [index, await anna.locator("dialog.popup").count()], [index, 0]);
+  }
+  await leave(anna, ben);
+}
+
 await runWithTeam([
   notesCanBeWrittenWithTheToolbar,
   notesCanBeWrittenWithTheKeyboardAlone,
@@ -670,4 +698,5 @@ await runWithTeam([
   delayedMarkdownLeavesALaterSelectionAlone,
   delayedMarkdownStaysInlineAndInOrder,
   delayedMarkdownBecomesPlainTextIfTheNodeIsSilent,
+  aPopupClosesOnlyIfAColleagueDeletesItsTarget,
 ]);
