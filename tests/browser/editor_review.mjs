@@ -523,6 +523,42 @@ async function theOutlineTakesAClickWhileAHeadingChanges() {
   await leave(anna, chen);
 }
 
+async function struckAndSuggestedWordsAreNeverJoined() {
+  const [page] = await create("joined", "# Prices\n\nWe pay 100 euros at once.\n\n# Two\n\n# Three", ["Anna", "write"]);
+  await chooseMode(page, "Suggesting");
+  for (const [old, text] of [["Prices", "Costs"], ["100", "250"], ["at once", "now"]]) {
+    await select(page, old);
+    await page.keyboard.type(text);
+  }
+  await chooseMode(page, "Editing");
+  const sentence = (await linesOf(page)).split("|")[1];
+  await select(page, sentence);
+  await becomes(() => page.$eval(TEXT, ({ editor: { view } }) =>
+    view.serializeForClipboard(view.state.selection.content()).text), "We pay 250 euros now.");
+  await page.click("#menu");
+  await becomes(() => page.textContent("#menu_count"), "5 of 8 words");
+  await page.keyboard.press("Escape");
+  if (!IS_PHONE) {
+    await page.click("#outline >> text='Prices'");
+    await becomes(() => page.evaluate(() => location.hash), "#prices");
+  }
+  await comment(page, sentence, "Why?");
+  await becomes(() => page.$eval(TEXT, ({ editor }) => editor.rich.doc.comments.list()[0].data.quote),
+    "We pay 250 euros now.");
+
+  await select(page, "250");
+  await page.keyboard.press("Control+f");
+  for (const name of ["Whole word", "Replace"]) await press(page, name);
+  await page.getByLabel("Replace with").fill("300");
+  await press(page, "Replace all");
+  await becomes(() => suggested(page), ["Costs300now", "Prices100at once"]);
+  await page.getByLabel("Find", { exact: true }).fill("pay 100");
+  await press(page, "Replace all");
+  await page.waitForSelector(".notice >> text=weren't replaced");
+  await showing(page, "We pay 100300 euros");
+  await leave(page);
+}
+
 await runWithTeam([
   aReviewGoesFromCommentToResolutionAndSurvivesARestore,
   aGuestCommentsWithTheKeyboardAndTheThreadOutlivesItsText,
@@ -537,4 +573,5 @@ await runWithTeam([
   aColleaguesKeysLeaveTheChosenRowChosen,
   theListOfCommentsKeepsTheFocusWhileOthersWrite,
   theOutlineTakesAClickWhileAHeadingChanges,
+  struckAndSuggestedWordsAreNeverJoined,
 ]);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The plain text of what is copied: a line for each paragraph, signs before list items, and tabs between cells.
-import { linesOf } from "./suggestion_model.js";
+import { isSuggested, linesOf } from "./suggestion_model.js";
 
 /** @import { Slice } from "@tiptap/pm/model" */
 
@@ -12,7 +12,7 @@ function signOf(list, item, index) {
 const itemOf = (sign, item) => sign + textOf(item).replaceAll("\n", `\n${" ".repeat(sign.length)}`);
 
 // Beside its replacement, a suggested deletion would turn 100 and 250 into 100250.
-const withoutDeletions = (nodes) => nodes.filter(({ marks }) => marks.every(({ type }) => type.name !== "deletion"));
+const withoutDeletions = (nodes) => nodes.filter((node) => !isSuggested(node, "deletion"));
 
 function textOf(node) {
   const { name } = node.type;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Finds a text in a ProseMirror document. Nothing here needs a browser.
+import { isSuggested } from "./suggestion_model.js";
 
 /** @import { Node } from "@tiptap/pm/model" */
 
@@ -21,6 +22,13 @@ function patternOf(character) {
 const splitsWord = (text, at) =>
   ENDS_IN_WORD.test(text.slice(Math.max(at - 2, 0), at)) && STARTS_IN_WORD.test(text.slice(at, at + 2));
 
+// Whether struck text meets its replacement at an offset. They are two words, although no space separates them.
+function isBetweenAlternatives(block, at) {
+  const sides = [block.childBefore(at).node, block.childAfter(at).node];
+  const kept = sides.filter((node) => !isSuggested(node, "deletion"));
+  return kept.length === 1 && isSuggested(kept[0], "insertion");
+}
+
 /**
  * Returns a function that lists the matches in a document, in order. It searches only the blocks that have changed.
  * @param {string} wanted
@@ -35,9 +43,10 @@ export function matcherFor(wanted, { matchCase = false, wholeWord = false } = {}
   const known = new WeakMap();
   const search = (block) => {
     const text = block.textBetween(0, block.content.size, "", "\ufffc");
+    const isEdge = (at) => !splitsWord(text, at) || isBetweenAlternatives(block, at);
     return [...text.matchAll(pattern)]
       .map(({ index, 0: found }) => ({ from: index, to: index + found.length }))
-      .filter(({ from, to }) => !wholeWord || !(splitsWord(text, from) || splitsWord(text, to)));
+      .filter(({ from, to }) => !wholeWord || (isEdge(from) && isEdge(to)));
   };
   return (doc) => {
     const all = [];

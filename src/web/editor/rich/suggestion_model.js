@@ -153,6 +153,28 @@ export function suggest(tr, from, to, lines, fresh, inPlace = false) {
 }
 
 /**
+ * Whether a node is a suggested "insertion" or "deletion".
+ * @param {Node} node
+ * @param {string} kind
+ */
+export const isSuggested = ({ marks }, kind) => marks.some(({ type }) => type.name === kind);
+
+/**
+ * The text of a range, in one line. It leaves out suggested deletions, which would run into their replacements.
+ * @param {Node} parent
+ * @param {string} [leaf] stands for an image, or anything else that is not text
+ */
+export function unstruckText(parent, from = 0, to = parent.content.size, leaf = " ") {
+  let text = "";
+  parent.nodesBetween(from, to, (node, pos) => {
+    if (node.isTextblock && text !== "") text += " ";
+    if (node.isLeaf && !isSuggested(node, "deletion"))
+      text += node.text?.slice(Math.max(from - pos, 0), to - pos) ?? leaf;
+  });
+  return text;
+}
+
+/**
  * The lines of a slice, for suggest(). Only text and line breaks can be suggested.
  * @param {Slice} slice
  * @returns {Node[][]}
@@ -161,8 +183,7 @@ export function linesOf({ content }) {
   const lines = [];
   content.descendants((node) => {
     if (node.isTextblock || (node.isInline && lines.length === 0)) lines.push([]);
-    const isDeleted = node.marks.some(({ type }) => type.name === "deletion");
-    if (isDeleted) return;
+    if (isSuggested(node, "deletion")) return;
     if (node.type.name === "hardBreak") lines.at(-1).push(node);
     // The text of a code block has line breaks of its own.
     node.text?.split("\n").forEach((text, index) => {
