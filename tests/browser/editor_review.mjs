@@ -559,6 +559,20 @@ async function struckAndSuggestedWordsAreNeverJoined() {
   await leave(page);
 }
 
+async function aLongCommentIsRefusedInsteadOfCut() {
+  const [page] = await create("long", "The proposal", ["Anna", "write"]), fitting = "a".repeat(3000);
+  await select(page, "proposal");
+  await page.keyboard.press("Control+Alt+m");
+  const field = await page.waitForSelector("#cards textarea:focus");
+  await field.evaluate((_, text) => document.execCommand("insertText", false, text), `${fitting}!`);
+  await page.keyboard.press("Control+Enter");
+  await becomes(() => field.evaluate(({ value, validationMessage }) => [value.length, validationMessage]),
+    [3001, "A comment can have up to 3000 characters."]);
+  for (const key of ["Backspace", "Control+Enter"]) await page.keyboard.press(key);
+  await becomes(async () => (await commentsOf("long")).map(({ body }) => body), [fitting]);
+  await leave(page);
+}
+
 await runWithTeam([
   aReviewGoesFromCommentToResolutionAndSurvivesARestore,
   aGuestCommentsWithTheKeyboardAndTheThreadOutlivesItsText,
@@ -574,4 +588,5 @@ await runWithTeam([
   theListOfCommentsKeepsTheFocusWhileOthersWrite,
   theOutlineTakesAClickWhileAHeadingChanges,
   struckAndSuggestedWordsAreNeverJoined,
+  aLongCommentIsRefusedInsteadOfCut,
 ]);

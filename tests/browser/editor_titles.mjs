@@ -94,7 +94,19 @@ async function aLinkSurvivesRenamingAndTheTrashButNotDeletion() {
   await leave(anna, phone, guest);
 }
 
+async function aTitleThatIsCutOffGetsANotice() {
+  const page = await colleague("Dana", "write");
+  await startDocument(page);
+  const notice = page.locator(".notice >> text=A title can have up to 200 characters");
+  await page.keyboard.insertText("A whole paragraph. ".repeat(11));
+  await notice.waitFor();
+  await page.fill("#headline_field", "Short");
+  await notice.waitFor({ state: "detached" });
+  await leave(page);
+}
+
 await runWithTeam([
   aNewDocumentHasARandomNameAndIsStoredOnceSomethingIsTyped,
   aLinkSurvivesRenamingAndTheTrashButNotDeletion,
+  aTitleThatIsCutOffGetsANotice,
 ]);

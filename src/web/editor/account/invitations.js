@@ -6,6 +6,7 @@ import { authorization, myName } from "./access_passes.js";
 import { copyButton } from "./share.js";
 
 const RIGHTS = { write: "Can edit", comment: "Can comment", view: "Can view", manage: "Can manage", read: "Can read" };
+const NAME_LENGTH_MAX = 40;
 const OFFERED = ["write", "comment", "view", "manage"];
 
 // Resolves to the node's answer. The message of an error is a sentence for the user.
@@ -26,7 +27,7 @@ function describe({ right, pattern, expires }) {
 }
 
 class People {
-  #name = element("input", { id: "invited_name", required: true, maxLength: 40, autocomplete: "off", dir: "auto" });
+  #name = element("input", { id: "invited_name", required: true, autocomplete: "off", dir: "auto" });
   #right = element(
     "select",
     { "aria-label": "Right" },
@@ -96,6 +97,7 @@ class People {
       "The new link signs in as the same person, and the earlier one keeps working. " +
       "If this is someone else, cancel and choose another name.";
     if (name === "") throw new Error("Enter the person's name.");
+    if (name.length > NAME_LENGTH_MAX) throw new Error(`A name can have up to ${NAME_LENGTH_MAX} characters.`);
     if (
       this.#names.includes(name) &&
       !(await showQuestion(`Invite ${name} again?`, [element("p", {}, again)], "Invite"))

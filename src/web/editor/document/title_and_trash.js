@@ -7,7 +7,7 @@ import { hide } from "../shell/dialogs.js";
 import { rememberHeading } from "../list/fetch_documents.js";
 import { $, query, speak } from "../shell/dom.js";
 import { takeStarted } from "../list/new_document.js";
-import { removeNotice } from "../shell/notices.js";
+import { notice, removeNotice } from "../shell/notices.js";
 import { isRandomName, titleOf, UNTITLED } from "../shell/titles.js";
 import { announceTrashed, setTrashed } from "../shell/trash.js";
 import { isUnwritten } from "./editor_loader.js";
@@ -19,6 +19,12 @@ import { findEarly } from "../shell/server_rendered_text.js";
 const POLL_MS = 2000; // for viewers, who have no replica
 
 const fields = () => [$("title_field"), $("headline_field")];
+
+// Browsers silently cut off what doesn't fit. They stop one short rather than split an emoji.
+function warnIfFull({ value, maxLength }) {
+  if (value.length < maxLength - 1) removeNotice("title");
+  else notice("title", `A title can have up to ${maxLength} characters. Anything longer is cut off.`, { tone: "bad" });
+}
 
 export class TitleAndTrash {
   /** @type {Record<string, unknown>} */
@@ -50,6 +56,7 @@ export class TitleAndTrash {
     for (const field of fields()) {
       listen(field, "focus", () => (this.#before = field.value));
       listen(field, "input", () => this.#rename(field.value.replaceAll("\n", " ")));
+      listen(field, "input", () => warnIfFull(field));
       listen(field, "blur", () => this.#show());
       listen(field, "keydown", (event) => this.#onKey(event));
       field.blur();
