@@ -671,6 +671,26 @@ async function aPopupClosesOnlyIfAColleagueDeletesItsTarget() {
   await leave(anna, ben);
 }
 
+async function restoringAVersionKeepsTheTitleTheFolderAndOtherData() {
+  const name = await create("A good text"), now = { folder: "Published", status: "approved", title: "Final" };
+  const setData = (data) => request(name, "/data", { method: "PATCH", body: JSON.stringify(data) });
+  await setData({ folder: "Ideas", title: "Sketch", trashed: true });
+  await request(name, "/versions?label=first", { method: "POST" });
+  await setData({ ...now, trashed: null });
+  await put(name, "A poor text");
+  const page = await write(name);
+  await openFromBar(page, "history");
+  await page.click("#past_list >> text=first");
+  await page.click("#past_restore");
+  const dataOf = async () => Object.entries(await (await request(name, "/data")).json()).sort();
+  await saved(name, "A good text");
+  await becomes(dataOf, Object.entries(now));
+  await page.click(".notice >> text=Undo");
+  await saved(name, "A poor text");
+  await becomes(dataOf, Object.entries(now));
+  await leave(page);
+}
+
 await runWithTeam([
   notesCanBeWrittenWithTheToolbar,
   notesCanBeWrittenWithTheKeyboardAlone,
@@ -699,4 +719,5 @@ await runWithTeam([
   delayedMarkdownStaysInlineAndInOrder,
   delayedMarkdownBecomesPlainTextIfTheNodeIsSilent,
   aPopupClosesOnlyIfAColleagueDeletesItsTarget,
+  restoringAVersionKeepsTheTitleTheFolderAndOtherData,
 ]);

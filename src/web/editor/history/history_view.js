@@ -26,7 +26,6 @@ const PAUSE_MS = 30 * 60 * 1000; // edits by the same people with shorter pauses
 const AUTHORS_SHOWN = 8;
 const LOADING_MS = 300; // before "Loading" is shown
 const NOTHING = Uint8Array.of(0); // the version before the first
-const KEPT = ["title", "folder", "trashed"]; // the history doesn't show their old values, so restoring leaves them
 
 // Whether this is an Escape that no search panel or dialog has used.
 const leaves = (event) => event.key === "Escape" && !event.defaultPrevented && !closest(event, "dialog");
@@ -255,10 +254,11 @@ export class HistoryView {
     const contentOf = () => JSON.stringify(doc.rich.toJSON());
     const before = contentOf();
     const data = doc.data.toJSON();
+    // The history doesn't show the data, such as the title and the folder, so that stays as it is.
     // A listener runs before the restore is sent, so nobody else sees the old values.
-    const stop = doc.on("data", () => {
+    const stop = doc.on("data", ({ keys }) => {
       stop();
-      for (const key of KEPT) if (doc.data.get(key) !== data[key]) doc.undo.ignore(() => doc.data.set(key, data[key]));
+      for (const key of keys) doc.undo.ignore(() => doc.data.set(key, data[key]));
     });
     await doc.history.restore(chosen.version).finally(stop);
     const changed = contentOf() !== before;
