@@ -113,8 +113,9 @@ def deleted_directory():
         member.process = None
         assert alone.request("PUT", alone.document("notes"), b"text").status >= 500
         assert renamed.request("PUT", renamed.document("notes"), b"text").status == 201
-        advice = weft("backup", alone.url, "-", check=False).stderr
-        assert b"`weft copy URL --prefix '' rescue.weft`" in advice, advice
+        for target in "-", f"{cluster.folder}/backup":
+            advice = weft("backup", alone.url, target, check=False).stderr
+            assert b"`weft copy URL --prefix '' rescue.weft`" in advice, advice
         weft("copy", alone.url, "--prefix", "", archive := f"{cluster.folder}/rescue.weft")
         assert weft("cat", archive, "saved").stdout == b"before"
 
