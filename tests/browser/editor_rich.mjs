@@ -631,6 +631,18 @@ async function delayedMarkdownStaysInlineAndInOrder() {
   await leave(page);
 }
 
+async function delayedMarkdownFollowsItsWordsAndKeepsItsSpaces() {
+  const name = await create("Pay XX. Thanks"), page = await write(name), release = await holdConversions(page);
+  const text = " to [Ann](https://example.org/a)";
+  await select(page, "XX", { after: true });
+  await paste(page, { "text/plain": text });
+  await put(name, "Hello\n\nPay XX. Thanks again");
+  await page.waitForSelector(`${TEXT} >> text=again`);
+  await release("Ann");
+  await saved(name, `Hello\n\nPay XX${text}. Thanks again`);
+  await leave(page);
+}
+
 async function delayedMarkdownBecomesPlainTextIfTheNodeIsSilent() {
   const page = await write(await create("Before after"));
   await holdConversions(page);
@@ -717,6 +729,7 @@ await runWithTeam([
   codeCanBeCopied,
   delayedMarkdownLeavesALaterSelectionAlone,
   delayedMarkdownStaysInlineAndInOrder,
+  delayedMarkdownFollowsItsWordsAndKeepsItsSpaces,
   delayedMarkdownBecomesPlainTextIfTheNodeIsSilent,
   aPopupClosesOnlyIfAColleagueDeletesItsTarget,
   restoringAVersionKeepsTheTitleTheFolderAndOtherData,
