@@ -264,12 +264,16 @@ export const writablePatterns = () =>
  */
 export const hadLinkTo = (name) => remembered("linked", []).some((each) => each === name);
 
+const isLinkedList = Boolean(history.state?.isLinked); // this page was opened with a link to several documents
+
 /**
  * Whether a document must stay closed until a node has checked its link. A guest would write as the last user.
  * @param {string} name
  */
-export const awaitsLink = (name) =>
-  isInDoubt() && remembered("linked", []).some((each, index) => each === name && index < known().filter(isKey).length);
+export function awaitsLink(name) {
+  const unchecked = remembered("linked", []).slice(0, known().filter(isKey).length);
+  return isInDoubt() && unchecked.some((each) => each === name || isLinkedList);
+}
 
 /**
  * Call this if the user has declined a link.

@@ -11,6 +11,10 @@ export function takeKey() {
   if (pass === undefined) return false;
   remember("passes", [...remembered("passes", []), { pass }]);
   remember("linked", [nameOf(location), ...remembered("linked", [])].slice(0, LINKED_MAX));
-  history.replaceState(history.state, "", location.pathname + location.search);
+  history.replaceState(
+    nameOf(location) === "" ? { isLinked: true } : history.state,
+    "",
+    location.pathname + location.search,
+  );
   return true;
 }
