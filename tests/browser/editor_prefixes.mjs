@@ -202,6 +202,18 @@ async function onePrefixNeedsConfirmingIfItMayBeTheWrongOne() {
   await leave(page);
 }
 
+async function aSlowNodeStillLabelsAPrefixThatHasBecomePublic() {
+  weft("access grant", "anyone none sandbox/*");
+  const page = await signIn(await newPage(), ["sales"]);
+  await until("the page knows the prefixes", () => savedValue(page, "writable"));
+  weft("access grant", "anyone view sales/*");
+  await page.route("**/v1/cluster/members", (route) => page.waitForURL(/doc=/).then(() => route.continue()));
+  await page.click("#create");
+  await page.waitForSelector("#public");
+  weft("access grant", "anyone none sales/*");
+  await leave(page);
+}
+
 async function nobodyCanReadWhatThePageDidNotAnnounce() {
   weft("access grant", "anyone write sandbox/*");
   const page = await signIn(await newPage(), ["hr", "staff"]);
@@ -307,6 +319,7 @@ async function aVisitorsOnlyPrefixIsNotUsedUnaskedForImportsOrAMember() {
 try {
   if (there()) await start();
   await run([aNewGroupStartsItsFirstDocumentUnasked, onePrefixNeedsConfirmingIfItMayBeTheWrongOne,
+    aSlowNodeStillLabelsAPrefixThatHasBecomePublic,
     nobodyCanReadWhatThePageDidNotAnnounce, theQuestionWorksByKeyboardAndOnAPhone,
     aSinglePublicDocumentIsLabelledAndWritersOfEverythingAreNotAsked,
     aVisitorsOnlyPrefixIsNotUsedUnaskedForImportsOrAMember], { skip: there() ? null : "no chromium" });
