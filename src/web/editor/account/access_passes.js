@@ -264,7 +264,8 @@ export const writablePatterns = () =>
  */
 export const hadLinkTo = (name) => remembered("linked", []).some((each) => each === name);
 
-const isLinkedList = Boolean(history.state?.isLinked); // this page was opened with a link to several documents
+// Whether this page was opened with a link to several documents.
+const isLinkedList = Boolean(globalThis.history?.state?.isLinked);
 
 /**
  * Whether a document must stay closed until a node has checked its link. A guest would write as the last user.
