@@ -27,6 +27,7 @@
 #include "node/sync/repair_corruption.h"
 
 #define FETCH_FAILURES_MAX 6U
+#define REPAIR_BACKOFF_MAX 7U // times PULL_RETRY_MS; low, because a repair can take many answers
 #define BATCH_SIZE_MIN 4U
 
 // ------------------------------------------------------------------------------------------ ending
@@ -73,9 +74,10 @@ static void fail(struct node *node, struct fetch *fetch)
 {
     fetch->ticket = 0;
     fetch->failures++;
+    uint64_t backoff = fetch->failures < REPAIR_BACKOFF_MAX ? fetch->failures : REPAIR_BACKOFF_MAX;
     fetch->not_before_ms = node->now_ms + PULL_RETRY_MS;
     if (fetch->reason == FETCH_DAMAGED)
-        fetch->not_before_ms = node->now_ms + PULL_RETRY_MS * (fetch->failures % 32);
+        fetch->not_before_ms = node->now_ms + PULL_RETRY_MS * backoff;
     else if (fetch->failures >= FETCH_FAILURES_MAX)
         end(node, fetch, false);
 }
