@@ -9,6 +9,7 @@ import re
 import shutil
 import stat
 import subprocess
+import sys
 import tempfile
 import time
 
@@ -249,18 +250,24 @@ def backup_leaves_the_image():
         subprocess.run(["umount", f"{root}/data"], check=True)
 
 
+def unpack_tarball(root, architecture, loader_options=""):
+    """Afterwards ROOT/weft runs on this machine."""
+    os.mkdir(root)
+    subprocess.run(["tar", "-xf", *glob.glob(f"{PACKAGES}/weft-*-{architecture}.tar.xz"), "-C", root,
+                    "--strip-components=1"], check=True)
+    script = read(f"{root}/weft").replace("--argv0", f"{loader_options} --argv0")
+    if architecture == "arm64":  # the kernel cannot start the loader that the script names, so qemu does
+        script = script.replace("exec ", "exec qemu-aarch64 ")
+    with open(f"{root}/weft", "w", encoding="utf-8") as file:
+        file.write(script)
+
+
 def arm64():
     """the image and the tarball for arm64 restore a backup from amd64, and form a cluster with it"""
     weft = start_image("amd64")
     image, tarball_root = os.path.join(SCRATCH, "arm64"), os.path.join(SCRATCH, "arm64-tarball")
     unpack(image, "arm64")
-    os.mkdir(tarball_root)
-    subprocess.run(["tar", "-xf", *glob.glob(f"{PACKAGES}/weft-*-arm64.tar.xz"), "-C", tarball_root,
-                    "--strip-components=1"], check=True)
-    # The kernel cannot start the loader that the tarball's script names, so qemu does.
-    script = read(f"{tarball_root}/weft").replace("exec ", "exec qemu-aarch64 ")
-    with open(f"{tarball_root}/weft", "w", encoding="utf-8") as file:
-        file.write(script)
+    unpack_tarball(tarball_root, "arm64")
     inside = ["nsenter", f"--target={network.pid}", "--net", "env", "-i", "PATH=/usr/bin"]
     nodes = {9348: [*inside, "qemu-aarch64", "-L", image, f"{image}/usr/bin/weft"],
              9358: [*inside, f"{tarball_root}/weft"]}
@@ -274,6 +281,17 @@ def arm64():
     wait("all agree", lambda: agree(weft, URL, *(f"http://127.0.0.1:{port}" for port in nodes)))
     pipe([*nodes[9358], "check", f"{SCRATCH}/9348"])
     stop_nodes()
+
+
+def failed_allocations():
+    """on both architectures, a node exits with 4 if an allocation fails"""
+    for architecture, cpu in (("amd64", "x86_64"), ("arm64", "aarch64")):
+        root, sysroot = f"{SCRATCH}/no-memory-{architecture}", f"{SOURCE}/build-{architecture}/root"
+        unpack_tarball(root, architecture, "${COUNTDOWN:+--preload no_memory.so}")  # LD_PRELOAD would reach the shell
+        pipe([f"{cpu}-linux-gnu-gcc", f"--sysroot={sysroot}", f"-B{sysroot}/usr/lib/{cpu}-linux-gnu", "-shared",
+              "-fPIC", "-o", f"{root}/lib/no_memory.so", f"{SOURCE}/tests/integration/recorder/no_memory.c"])
+        pipe(["env", f"WEFT_BINARY={root}/weft", "WEFT_NO_MEMORY=", sys.executable,
+              f"{SOURCE}/tests/integration/limits.py", "failed_allocations"])
 
 
 def contents():
@@ -290,4 +308,4 @@ def contents():
                        check=True)
 
 
-tap.run(library, tarball, compose, kubernetes, backup_leaves_the_image, arm64, contents)
+tap.run(library, tarball, compose, kubernetes, backup_leaves_the_image, arm64, failed_allocations, contents)
