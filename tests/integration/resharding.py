@@ -272,7 +272,9 @@ class People:
 
     def _find_wrong_tokens(self, acked, names):
         wrong = collections.defaultdict(list)
-        responses = {name: self.site.read(path_of(name)) for name in names}
+        # People create documents meanwhile, so a slow check makes each later one slower still.
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            responses = dict(zip(names, pool.map(self.site.read, map(path_of, names))))
         deleting = {event["token"] for event in self.events if event["event"] == "deleting"}
         for name, (status, body) in responses.items():
             assert status in (200, 307, 404), f"{name}: {status} {body}"
