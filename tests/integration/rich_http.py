@@ -517,6 +517,10 @@ def scripts_are_harmless():
         put(node, "source", MARKDOWN, f"---\na: {evil}\n---\n<script>a</script>\n\nb <img onerror=c> ${evil}$")
         page = Marked(get(node, "source", HTML), shown=False)
         equal((page.tags, page.attributes), ({"pre", "code", "p", "span"}, {"data-type", "hidden"}), "verbatim text")
+        shift = "\x1b$B"  # if a browser took the file for ISO-2022-JP, this would hide the next quotation mark
+        image = {"type": "image", "attrs": {"src": "a.png", "alt": shift}}
+        put(node, "shift", JSON, {"type": "doc", "content": [paragraph(image, text(f"日本\t{shift}"))]})
+        equal(get(node, "shift", HTML).strip(), '<p><img src="a.png" alt="&#27;$B">日本\t&#27;$B</p>', "ESC")
 
 
 def cpu_seconds(node):
