@@ -45,6 +45,8 @@ def _interrupt(number, _):
 def run(*scenarios):
     """Runs all, or those whose name holds the first argument, and ends the process."""
     wanted = sys.argv[1] if len(sys.argv) > 1 else ""
+    if not any(wanted in scenario.__name__ for scenario in scenarios):
+        sys.exit(f'no scenario has "{wanted}" in its name')
     failed = False
     signal.signal(signal.SIGTERM, _interrupt)
     print(f"1..{len(scenarios)}", flush=True)
