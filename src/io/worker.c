@@ -24,6 +24,7 @@ static void start(struct worker *self, struct worker_task *task)
     sigset_t all;
     sigset_t before;
     sigfillset(&all);
+    sigdelset(&all, SIGBUS); // if it were blocked, a full disk could end the process silently
     pthread_sigmask(SIG_SETMASK, &all, &before);
     worker->has_thread = pthread_create(&worker->thread, NULL, run_thread, worker) == 0;
     pthread_sigmask(SIG_SETMASK, &before, NULL);
