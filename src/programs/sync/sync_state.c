@@ -67,6 +67,17 @@ bool sync_is_unchanged(struct sync *sync, const char *name)
     return strcmp(hash, sync_string(json_object_get(sync->entries, name), "hash")) == 0;
 }
 
+bool sync_check_place(struct sync *sync, struct sync_pair *pair, const char *path)
+{
+    pthread_mutex_lock(&sync->lock);
+    bool is_in_place = sync_scan_check_place(&sync->scan, sync->folder.root, path);
+    pthread_mutex_unlock(&sync->lock);
+    if (!is_in_place)
+        sync_report(sync, EXIT_DIFFERENT, path, "not synced yet: it has just been replaced");
+    pair->has_failed |= !is_in_place;
+    return is_in_place;
+}
+
 bool sync_is_new_text(const struct sync *sync, const char *path)
 {
     return !json_object_get(sync->owners, path) && utf8_is_valid(span_of_text(path)) &&
