@@ -374,5 +374,22 @@ def newer_is_not_damaged():
             node.kill()
 
 
+def joining_many_damages():
+    """a new node serves the intact documents of a member with many damaged ones, and calls none of those missing"""
+    with Cluster(1, OPTIONS).start() as cluster:
+        node, names = cluster[0], [f"{number:0250}" for number in range(40)]  # their total size matters
+        for name in names:
+            call(node, "PUT", name, "Title\n" + "x" * 300 + " needle")
+        call(node, "PUT", "intact", "Words")
+        node.stop()
+        file = pathlib.Path(node.data, "data.mdb")
+        file.write_bytes(file.read_bytes().replace(b" needle", b" noodle"))
+        node.start()
+        new = cluster.add().start(wait=False).wait_ready(60)
+        expect(new.text("intact"), "Words", "the intact document")
+        expect(new.get(new.document(names[-1])).status, 503, "a damaged document")
+
+
 run(seeded_damages, documents_are_restored, damaged_keys, other_records_are_repaired, clusters_repair_themselves,
-    damaged_access_list, backups_name_damage, lost_roots, newer_is_not_damaged, quarantine_at_a_url)
+    damaged_access_list, backups_name_damage, lost_roots, newer_is_not_damaged, quarantine_at_a_url,
+    joining_many_damages)

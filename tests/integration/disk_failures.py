@@ -146,4 +146,28 @@ def terminal_closed():
             raise Failed(node.tail())
 
 
-run(failed, hangs, behind_a_proxy, deleted_directory, renamed_directory, terminal_closed)
+def mapped_file_fails():
+    """if a mapped file cannot be used, as on a full btrfs, the node names the disk, whichever thread finds out"""
+    def blocks(thread):
+        try:
+            mask = (thread / "status").read_text().split("SigBlk:")[1].split()[0]
+        except OSError:  # it has just ended
+            return 0
+        return int(mask, 16) >> (signal.SIGBUS - 1) & 1
+
+    with Cluster(1).start() as cluster:
+        node = cluster[0]
+        weft("put", node.url, "d", stdin=b"text")
+        threads = pathlib.Path(f"/proc/{node.process.pid}/task")
+        wait_until(lambda: sum(map(blocks, threads.iterdir())) <= 1, 10,
+                   "only the relay for peers, which maps no file, blocks SIGBUS")
+        os.truncate(f"{node.data}/lock.mdb", 0)
+        weft("put", node.url, "d", stdin=b"more text", check=False)
+        if node.process.wait(20 * slow()) != 4 or "the disk is full" not in node.tail():
+            raise Failed(f"exit {node.process.returncode}: {node.tail()}")
+        node.process = None
+        if node.start().text("d") != "text":
+            raise Failed("the acked text is lost")
+
+
+run(failed, hangs, behind_a_proxy, deleted_directory, renamed_directory, terminal_closed, mapped_file_fails)
