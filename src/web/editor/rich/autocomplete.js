@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // A list to choose from while the focus stays where people type: in the text after `/` or `@`, or in a field.
+import { fromDocument } from "../../bindings/prosemirror.js";
 import { $, element, updateChildren } from "../shell/dom.js";
+import { notice } from "../shell/notices.js";
 import { placeBeside, rowOf, STEPS } from "./popup.js";
 
 /** @import { Row } from "./popup.js" */
@@ -107,6 +109,12 @@ export class Choices {
   }
 }
 
+// The user's own undo also comes from the document, but it scrolls.
+function explainExit({ transaction }) {
+  if (transaction.getMeta(fromDocument) && !transaction.scrolledIntoView)
+    notice("choices", "The menu closed because someone else changed this line.");
+}
+
 /**
  * Shows choices at the caret, as `render` of Tiptap's Suggestion. The items come from here, because Suggestion would
  * deliver them only after the next key may have come.
@@ -136,7 +144,8 @@ export function renderChoices(label, itemsOf) {
       update();
     },
     onKeyDown: ({ event }) => choices?.onKey(event) ?? false,
-    onExit() {
+    onExit({ editor }) {
+      if (choices?.chosen) editor.once("transaction", explainExit); // the one that is being applied
       stop();
       choices?.destroy();
       choices = null;

@@ -3,7 +3,7 @@
 // under "For me". It gives nobody access.
 import { PluginKey } from "@tiptap/pm/state";
 import { Suggestion } from "@tiptap/suggestion";
-import { Extension } from "@tiptap/core";
+import { Extension, isActive } from "@tiptap/core";
 import { findColleagues, rememberedColleagues } from "../list/fetch_documents.js";
 import { hasWords } from "../list/search_highlights.js";
 import { Choices, renderChoices } from "./autocomplete.js";
@@ -49,8 +49,8 @@ export const Mentioning = Extension.create({
           return text ? { range: { from: pos - text.length, to: pos }, query: query ?? "", text } : null;
         },
         render: () => renderChoices("Colleagues", ({ query }, changed) => offer(query, changed)),
-        allow: ({ editor }) =>
-          editor.rich?.mode === "editing" && !editor.isActive("code") && !editor.isActive("codeBlock"),
+        allow: ({ editor, state }) =>
+          editor.rich?.mode === "editing" && !isActive(state, "code") && !isActive(state, "codeBlock"),
         command({ editor, range, props: { id, label } }) {
           const content = [
             { type: "mention", attrs: { id, label } },
