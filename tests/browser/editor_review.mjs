@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Comments and suggestions in the editor page, on a node with access control.
-import { withInputMethod } from "./support/browser.mjs";
+import { BROWSER, withInputMethod } from "./support/browser.mjs";
 import { until } from "./support/cluster.mjs";
 import { diagnostic, expect } from "./support/tap.mjs";
 import {
@@ -510,6 +510,49 @@ async function theListOfCommentsKeepsTheFocusWhileOthersWrite() {
   await leave(anna, chen);
 }
 
+async function aCardStaysOnlyWhileItIsInUse() {
+  const [anna, chen] = await create("in-use", "one two three\n", ["Anna", "write"], ["Chen", "write"]);
+  const listed = (count) => becomes(() => anna.locator("#review .card").count(), count);
+  const choose = async (label) => {
+    await anna.click("#review [aria-label=More]");
+    await press(anna, label, "dialog[open].menu");
+  };
+  for (const word of ["one", "three"]) await comment(anna, word, "Why?");
+  await anna.click("#comments");
+  await choose("Edit");
+  await anna.fill("#review .editing textarea", "Why not?");
+  await chen.waitForSelector("#comments[aria-label*='2 open']");
+  await chen.$eval(TEXT, ({ editor: { rich: { doc } } }) =>
+    doc.comments.list().forEach(({ id }) => doc.comments.resolve(id)));
+  await listed(1);
+  for (const tab of ["Resolved", "Open"]) await press(anna, tab, "#review");
+  await becomes(() => anna.inputValue("#review .editing textarea"), "Why not?");
+  await press(anna, "Cancel", "#review");
+  await listed(0);
+
+  await press(anna, "Resolved", "#review");
+  for (const label of ["Edit", "Delete"]) await choose(label);
+  await listed(1);
+  await press(anna, "Reopen", "#review");
+  await listed(0);
+  await leave(anna, chen);
+}
+
+async function aCardKeepsTheFocusWhenItMovesUpTheList() {
+  if (BROWSER !== "chromium") return "it uses the clipboard";
+  const [anna, chen] = await create("moved", "one apple\n\ntwo pear trees\n", ["Anna", "write"], ["Chen", "write"]);
+  for (const word of ["apple", "pear"]) await comment(anna, word, "Why?");
+  await anna.click("#comments");
+  await anna.focus("#review .card:has-text('pear')");
+  await chen.waitForSelector("#comments[aria-label*='2 open']");
+  await select(chen, "two pear trees");
+  await chen.keyboard.press("Control+x");
+  await select(chen, "one", 0);
+  await chen.keyboard.press("Control+v");
+  await anna.waitForSelector("#review .card:first-child:focus");
+  await leave(anna, chen);
+}
+
 async function theOutlineTakesAClickWhileAHeadingChanges() {
   const wide = { viewport: { width: 1600, height: 900 } };
   const [anna, chen] = await create("outlined", "Intro\n\n## One\n\n## Two\n\n## Six\n", ["Anna", "write", wide],
@@ -521,6 +564,16 @@ async function theOutlineTakesAClickWhileAHeadingChanges() {
   });
   await becomes(() => anna.evaluate(() => location.hash), "#two");
   await leave(anna, chen);
+}
+
+async function theOutlinesMenuSaysIfAHeadingIsGone() {
+  const [page] = await create("gone", "a\n\n# One\n\n# Two\n\n# Three\n", ["Anna", "write", PHONE]);
+  for (const button of ["#menu", "#menu_outline"]) await page.click(button);
+  await create("gone", "a\n\n# One\n\n# Three\n");
+  await becomes(() => linesOf(page), "a|One|Three");
+  await press(page, "Two", "dialog[open]");
+  await page.waitForSelector(".notice >> text=That heading has just changed.");
+  await leave(page);
 }
 
 async function struckAndSuggestedWordsAreNeverJoined() {
@@ -586,7 +639,10 @@ await runWithTeam([
   aClickCountsAlthoughOthersChangeWhatIsAroundIt,
   aColleaguesKeysLeaveTheChosenRowChosen,
   theListOfCommentsKeepsTheFocusWhileOthersWrite,
+  aCardStaysOnlyWhileItIsInUse,
+  aCardKeepsTheFocusWhenItMovesUpTheList,
   theOutlineTakesAClickWhileAHeadingChanges,
+  theOutlinesMenuSaysIfAHeadingIsGone,
   struckAndSuggestedWordsAreNeverJoined,
   aLongCommentIsRefusedInsteadOfCut,
 ]);

@@ -13,6 +13,8 @@ const SHOWN = 100; // cards at first, and with each "Show more"
 export class ReviewList {
   /** @type {Map<string, Card>} */
   #cards = new Map();
+  /** @type {Map<string, Card>} those of the other tab */
+  #otherCards = new Map();
   #showsResolved = false;
   #limit = SHOWN;
   /** @type {string | null} the id of an item that is shown even beyond the limit */
@@ -69,6 +71,7 @@ export class ReviewList {
   }
 
   #choose(resolved, limit = SHOWN) {
+    if (resolved !== this.#showsResolved) [this.#cards, this.#otherCards] = [this.#otherCards, this.#cards];
     this.#limit = limit;
     this.#showsResolved = resolved;
     this.update();
@@ -102,9 +105,13 @@ export class ReviewList {
     const { review } = this;
     const hadFocus = this.dialog.contains(document.activeElement);
     const items = all.filter(
-      ({ id }, index) => index < this.#limit || id === this.#wanted || this.#cards.get(id)?.hasDraft,
+      ({ id }, index) => index < this.#limit || id === this.#wanted || this.#cards.get(id)?.isInUse,
     );
     this.#more.hidden = items.length === all.length;
+    // A card that is in use stays in its place, even if somebody resolves, reopens or deletes its thread.
+    for (const [index, { item, isInUse }] of [...this.#cards.values()].entries())
+      if (isInUse && !items.some(({ id }) => id === item.id))
+        items.splice(index, 0, review.items.find(({ id, isDraft }) => id === item.id && !isDraft) ?? item);
     this.#cards = new Map(items.map((item) => [item.id, this.#cards.get(item.id) ?? new Card(review, item, true)]));
     for (const item of items) this.#cards.get(item.id)?.update(item);
     const elements = [...this.#cards.values()].map((card) => card.element);
