@@ -316,13 +316,38 @@ async function aVisitorsOnlyPrefixIsNotUsedUnaskedForImportsOrAMember() {
   await leave(page);
 }
 
+async function aCopyKeepsItsFolderOnlyIfItGetsNoNewReaders() {
+  const headers = { Authorization: `Bearer ${linkKey("* write")}` }, folder = "HR/Layoffs";
+  const data = (name, options) =>
+    fetch(`${node.origin}/v1/docs/${encodeURIComponent(name)}/data`, { headers, ...options });
+  weft("access grant", "group:board write hr/board/*");
+  weft("put", "hr/board/plan", "Secret");
+  for (const name of ["hr/salaries", "hr/board/plan"])
+    await data(name, { method: "PATCH", body: JSON.stringify({ folder }) });
+  const page = await signIn(await newPage(), ["hr", "board", "staff"]);
+  for (const [original, prefix, wanted] of [["hr/salaries", "hr/", folder], ["hr/salaries", "all/"],
+    ["hr/salaries", "hr/board/"], ["hr/board/plan", "hr/", folder]]) {
+    await page.click(`#documents li:has(${linkTo(original)}) button`);
+    await page.click("text=Make a copy");
+    await page.check(`#prefixes [value="${prefix}"]`);
+    await page.click("dialog[open] .main");
+    await page.click(".notice:has-text('was created') >> text=Open");
+    await page.waitForSelector("#state:text-is('Saved')");
+    const name = new URL(page.url()).searchParams.get("doc");
+    assert.equal((await (await data(name)).json()).folder, wanted, `${original} to ${prefix}`);
+    await showList(page);
+  }
+  await leave(page);
+}
+
 try {
   if (there()) await start();
   await run([aNewGroupStartsItsFirstDocumentUnasked, onePrefixNeedsConfirmingIfItMayBeTheWrongOne,
     aSlowNodeStillLabelsAPrefixThatHasBecomePublic,
     nobodyCanReadWhatThePageDidNotAnnounce, theQuestionWorksByKeyboardAndOnAPhone,
     aSinglePublicDocumentIsLabelledAndWritersOfEverythingAreNotAsked,
-    aVisitorsOnlyPrefixIsNotUsedUnaskedForImportsOrAMember], { skip: there() ? null : "no chromium" });
+    aVisitorsOnlyPrefixIsNotUsedUnaskedForImportsOrAMember, aCopyKeepsItsFolderOnlyIfItGetsNoNewReaders],
+  { skip: there() ? null : "no chromium" });
 } finally {
   await browser?.close();
   await cluster?.stop();

@@ -473,6 +473,40 @@ async function lockedTextIsADocumentAndTakesCommentsFromTheKeyboard() {
   await leave(page);
 }
 
+async function dialogsFitOrScrollInLowWindows() {
+  if (IS_PHONE) return "it chooses its own windows";
+  await create("Low", "| a |\n| - |\n| b |\n", { folder: "House/Roof" });
+  const page = await ready(await colleague("Ada", "manage", "Low"));
+  const fits = (dialog) => {
+    const { top, bottom } = dialog.getBoundingClientRect();
+    const scrolls = innerHeight < 820 && getComputedStyle(dialog).overflowY === "auto";
+    return top >= 0 && bottom <= innerHeight + 1 && (scrolls || dialog.scrollHeight <= dialog.clientHeight);
+  };
+  await select(page, "b");
+  for (const buttons of [["#share"], ["#menu"], ["#menu", "#move"], ["#menu", "#help"], ["#comments"], ["#state"],
+    ["#people .you"], ["[name=table]"], ["[name=link]"], [".bar > a", "#invite"], ["#documents button"]]) {
+    for (const button of buttons) await page.click(button);
+    if (buttons[0] === "#share") await page.waitForSelector("#share_stop");
+    for (const [width, height] of [[1280, 650], [1280, 400], [800, 240], [640, 320], [1280, 900]]) {
+      await page.setViewportSize({ width, height });
+      await becomes(async () => [buttons, height, await page.$eval("dialog:modal", fits)], [buttons, height, true]);
+    }
+    await page.keyboard.press("Escape");
+  }
+  await leave(page);
+}
+
+async function restorePromisesTheHistoryOnlyToManagers() {
+  await create("Gone", "Our plan\n");
+  const ada = await ready(await colleague("Ada", "manage", "Gone")), ben = await open("Ben", "Gone");
+  await request("Gone", "", { method: "DELETE" });
+  await ada.waitForSelector("#gone >> text=its history back");
+  await ben.waitForSelector("#gone >> text=brings back only the text");
+  await ben.click("#gone_back");
+  await ada.waitForSelector(`${TEXT} >> text=Our plan`);
+  await leave(ada, ben);
+}
+
 await runWithTeam([aMentionAndItsReplyAppearUnderForMe, editingACommentChangesWhomItMentions,
   aMentionRevealsNothing, documentsMoveToFoldersAndGetStars,
   aReloadKeepsTheModeTheDraftsAndThePlace, anInputMethodReplacesASelectionWhileSuggesting,
@@ -481,5 +515,6 @@ await runWithTeam([aMentionAndItsReplyAppearUnderForMe, editingACommentChangesWh
   theCaretBeginsAtTheTopAndEnterRestylesOnlyItsSurroundings,
   aViewerGetsTheTitleButNotThePlainEditor, changingEveryParagraphTakesWorkInProportionToTheText,
   aViewerKeepsTheSelectionWhileOthersWriteAroundIt, thePageSaysWhatScreenReadersMiss,
-  lockedTextIsADocumentAndTakesCommentsFromTheKeyboard],
+  lockedTextIsADocumentAndTakesCommentsFromTheKeyboard, dialogsFitOrScrollInLowWindows,
+  restorePromisesTheHistoryOnlyToManagers],
 { nodes: 2 });
