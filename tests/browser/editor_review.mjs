@@ -538,6 +538,21 @@ async function aCardStaysOnlyWhileItIsInUse() {
   await leave(anna, chen);
 }
 
+async function aNewCommentKeepsItsWordsAfterAnUndoElsewhere() {
+  const [page] = await create("undone-elsewhere", "one two\n\nthree four\n", ["Anna", "write"]);
+  await select(page, "four", true);
+  await page.keyboard.type("s");
+  await select(page, "two");
+  await page.keyboard.press("Control+Alt+m");
+  await page.fill(".card.draft textarea", "Why?");
+  await page.$eval(TEXT, ({ editor }) => editor.commands.undo());
+  await becomes(() => linesOf(page), "one two|three four");
+  await page.$eval(".card.draft form", (form) => form.requestSubmit());
+  await page.waitForSelector("#comments[aria-label*='1 open']");
+  await becomes(() => page.locator(`${TEXT} [aria-details]`).allTextContents(), ["two"]);
+  await leave(page);
+}
+
 async function aCardKeepsTheFocusWhenItMovesUpTheList() {
   if (BROWSER !== "chromium") return "it uses the clipboard";
   const [anna, chen] = await create("moved", "one apple\n\ntwo pear trees\n", ["Anna", "write"], ["Chen", "write"]);
@@ -640,6 +655,7 @@ await runWithTeam([
   aColleaguesKeysLeaveTheChosenRowChosen,
   theListOfCommentsKeepsTheFocusWhileOthersWrite,
   aCardStaysOnlyWhileItIsInUse,
+  aNewCommentKeepsItsWordsAfterAnUndoElsewhere,
   aCardKeepsTheFocusWhenItMovesUpTheList,
   theOutlineTakesAClickWhileAHeadingChanges,
   theOutlinesMenuSaysIfAHeadingIsGone,
