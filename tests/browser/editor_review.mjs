@@ -155,6 +155,24 @@ async function aReviewGoesFromCommentToResolutionAndSurvivesARestore() {
   await leave(anna, chen, phone, guest);
 }
 
+async function onAPhoneTheNoticeOfAResolvedCommentCoversNothing() {
+  const [phone] = await create("roof", "The roof takes three weeks.\n", ["Anna", "write", PHONE]);
+  for (const [from, to, body] of [[5, 9, "Which roof?"], [16, 21, "Why so long?"]])
+    await request("roof", "/comments", { method: "POST", body: JSON.stringify({ from, to, body }) });
+  await phone.tap(".commented >> text=roof");
+  await press(phone, "Resolve", OPEN);
+  await phone.tap(".commented >> text=three");
+  await phone.waitForSelector(`${OPEN} >> text=Why so long?`);
+  const [text, notice, card] = await Promise.all(["#paper", ".notice:has-text('Comment resolved.')", "#cards"]
+    .map((selector) => phone.locator(selector).boundingBox()));
+  const isAbove = (upper, lower) => upper.y + upper.height <= lower.y + 1;
+  expect(isAbove(text, notice) && isAbove(notice, card), `they are at ${JSON.stringify({ text, notice, card })}`);
+  await inspect(phone, "review-resolved-phone");
+  await press(phone, "Undo", ".notice");
+  await becomes(() => texts(phone, ".commented"), ["roof", "three"]);
+  await leave(phone);
+}
+
 async function aGuestCommentsWithTheKeyboardAndTheThreadOutlivesItsText() {
   if (IS_PHONE) return NO_MARGIN;
   const [anna] = await create("thread", "The naïve plan is final.\n\nMore follows.\n", ["Anna", "write"]);
@@ -655,6 +673,7 @@ await runWithTeam([
   aColleaguesKeysLeaveTheChosenRowChosen,
   theListOfCommentsKeepsTheFocusWhileOthersWrite,
   aCardStaysOnlyWhileItIsInUse,
+  onAPhoneTheNoticeOfAResolvedCommentCoversNothing,
   aNewCommentKeepsItsWordsAfterAnUndoElsewhere,
   aCardKeepsTheFocusWhenItMovesUpTheList,
   theOutlineTakesAClickWhileAHeadingChanges,
