@@ -25,6 +25,7 @@
 #include "programs/cli/credential.h"
 #include "programs/cli/interrupt.h"
 #include "programs/cli/output.h"
+#include "programs/cli/source/remote_http.h"
 
 #define BACKLOG_ATOMS 8192  // edits ahead of the acks; typing waits beyond that
 #define PATCHES_PER_STEP 32 // between two checks of the network
@@ -87,8 +88,9 @@ static int create_client(struct client **client_out, struct client_options *opti
 static int report_end(const struct client *client)
 {
     uint32_t code = client_error_code(client);
-    return print_error(code == WIRE_NO_DOCUMENT ? EXIT_DIFFERENT : EXIT_REFUSED, "%s",
-                       client_failure(client));
+    bool needs_token = code == WIRE_UNAUTHORIZED || code == WIRE_FORBIDDEN;
+    return print_error(code == WIRE_NO_DOCUMENT ? EXIT_DIFFERENT : EXIT_REFUSED, "%s%s",
+                       client_failure(client), needs_token ? "; " REMOTE_TOKEN_HELP : "");
 }
 
 // ---------------------------------------------------------------------------------------- progress

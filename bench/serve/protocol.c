@@ -8,6 +8,7 @@
 #include "base/utf8.h"
 #include "base/varint.h"
 #include "codec/wire.h"
+#include "programs/cli/source/remote_http.h"
 
 void append_frame(struct outgoing *outgoing, enum opcode opcode, const void *bytes, size_t size)
 {
@@ -96,8 +97,9 @@ static void weft_greet(struct outgoing *outgoing, const struct protocol_state *s
 static struct answer refusal_of(const struct wire_message *message)
 {
     static char why[128];
-    snprintf(why, sizeof(why), "error %u %.*s", message->code, (int)message->reason.size,
-             (const char *)message->reason.data);
+    bool needs_token = message->code == WIRE_UNAUTHORIZED || message->code == WIRE_FORBIDDEN;
+    snprintf(why, sizeof(why), "error %u %.*s%s", message->code, (int)message->reason.size,
+             (const char *)message->reason.data, needs_token ? "; " REMOTE_TOKEN_HELP : "");
     return (struct answer){.kind = MESSAGE_REFUSAL, .why = why};
 }
 

@@ -1,12 +1,16 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """Rules for the whole command line: help, short flags, WEFT_URL and questions."""
+import http.server
 import os
 import re
 import subprocess
+import threading
 
 from support.cluster import BINARY, Cluster, Failed, environment, wait_until, weft
 from support.tap import run, slow
+
+SMALL_LOAD = ("--connections", "10", "-d", "1", "-s", "1")
 
 
 def expect(got, wanted, what):
@@ -92,6 +96,52 @@ def missing_token():
                 error = weft(*words, stdin=b"text", env=env, check=False).stderr
                 expect(b"WEFT_TOKEN" in error, True, f"{words}: {error}")
 
+        trace = os.path.join(cluster.folder, "trace.json.gz")
+        weft("trace", "generate", trace, "--edits", "10")
+        for token in ("", weft("link", node.data, "other", "read").stdout.decode()):
+            for words in (("bench", "serve", node.url, *SMALL_LOAD), ("replay", trace, "--doc", "a", "--to", node.url)):
+                result = weft(*words, env={"WEFT_TOKEN": token}, check=False)
+                output = result.stdout + result.stderr
+                expect(bool(re.search(rb"(\b440[13] ?\w*|: forbidden); give .* WEFT_TOKEN", output)), True, output)
+
+
+def missing_right_to_operate():
+    """a command that operates a node names the right that it lacks, and no other command does"""
+    with Cluster(1, ["--public-url", "https://docs.example.org"]) as cluster:
+        node, backup = cluster[0].start(), os.path.join(cluster.folder, "backup")
+        for token in ("", weft("link", node.data, "*", "manage").stdout.decode()):
+            for words in (("backup", node.url, "-"), ("backup", node.url, backup), ("compact", node.url),
+                          ("cluster", "leave", node.url)):
+                result = weft(*words, env={"WEFT_TOKEN": token}, check=False)
+                expect((result.returncode, b"the right 'operate'" in result.stderr), (4, True), result.stderr)
+        expect(b"operate" in weft("cat", node.url, "a", check=False).stderr, False, "advice that would not help")
+
+
+def missing_tls():
+    """a command that is redirected from http:// to https:// says so, but not if that leads to a login page"""
+    class Redirect(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            self.send_response_only(302)
+            self.send_header("Location", self.server.target + self.path)
+            self.end_headers()
+
+    advice = b"use https:// instead of http://"
+    with Cluster(1) as cluster, http.server.HTTPServer((cluster[0].address, 0), Redirect) as proxy:
+        node = cluster[0]
+        node.options = cluster.tls_options()
+        node.start()
+        for words in (("ls", node.url), ("put", node.url, "a/\u00e4"), ("watch", node.url, "a"),
+                      ("backup", node.url, "-"), ("sync", node.url, os.path.join(cluster.folder, "files")),
+                      ("bench", "serve", node.url, *SMALL_LOAD)):
+            result = weft(*words, stdin=b"text", check=False)
+            expect((result.returncode, advice in result.stderr), (4, True), result.stderr)
+
+        threading.Thread(target=proxy.serve_forever, args=(0.02,), daemon=True).start()
+        for proxy.target, is_same_page in (("https://example.org", True), ("https://example.org/login?to=", False)):
+            result = weft("ls", f"http://{node.address}:{proxy.server_port}", check=False)
+            expect((result.returncode, advice in result.stderr), (4, is_same_page), result.stderr)
+        proxy.shutdown()
+
 
 def empty_input():
     """empty input creates a document, but empties one only with --allow-empty"""
@@ -148,4 +198,5 @@ def fewer_copies():
             expect((result.returncode, "[y/N]" in result.stderr), (0, shard == "b"), result.stderr)
 
 
-run(short_flags, no_dangerous_guess, default_address, missing_token, empty_input, questions, fewer_copies)
+run(short_flags, no_dangerous_guess, default_address, missing_token, missing_right_to_operate, missing_tls, empty_input,
+    questions, fewer_copies)

@@ -422,6 +422,17 @@ long remote_node_status(const struct remote *remote)
     return is_from_node ? remote->status : 0;
 }
 
+/// Returns whether the last response redirects from http:// to the same path with https://.
+static bool needs_tls(const struct remote *remote)
+{
+    const char *from = NULL;
+    const char *to = NULL;
+    curl_easy_getinfo(remote->curl, CURLINFO_EFFECTIVE_URL, &from);
+    curl_easy_getinfo(remote->curl, CURLINFO_REDIRECT_URL, &to);
+    return from && to && strncmp(from, "http://", 7) == 0 && strncmp(to, "https://", 8) == 0 &&
+           strcmp(from + 7 + strcspn(from + 7, "/"), to + 8 + strcspn(to + 8, "/")) == 0;
+}
+
 int remote_refusal(const struct remote *remote, const struct remote_request *request)
 {
     char subject[300];
@@ -431,6 +442,8 @@ int remote_refusal(const struct remote *remote, const struct remote_request *req
     long status = remote->status;
     remote_problem(reason, remote, "reason");
     remote_problem(detail, remote, "detail");
+    if (remote_node_status(remote) == 0 && needs_tls(remote))
+        return print_error(EXIT_REFUSED, "%s " REMOTE_TLS_HELP, where);
     if (remote_node_status(remote) == 0)
         snprintf(reason, sizeof(reason), "from something that is not a weft node");
     if (request->subject)

@@ -26,6 +26,7 @@
 #define REMOTE_FILE_TYPE "application/gzip" // of a response that goes into a file
 #define REMOTE_STALL_S 30L                  // without any data of an answer
 #define REMOTE_URL_HELP "a node's URL begins with http://, and comes first or from WEFT_URL"
+#define REMOTE_TLS_HELP "needs TLS; use https:// instead of http://"
 #define REMOTE_TOKEN_HELP "give a valid link or token in WEFT_TOKEN, or with --token FILE"
 
 /// A node, and a connection that is kept between requests. It uses the clients' port, or the
