@@ -3,8 +3,9 @@
 #include "io/worker.h"
 
 #include <assert.h>
-#include <signal.h>
 #include <time.h>
+
+#include "io/system/thread.h"
 
 static void *run_thread(void *context)
 {
@@ -20,14 +21,7 @@ static void start(struct worker *self, struct worker_task *task)
     struct worker_thread *worker = (struct worker_thread *)self;
     assert(!worker->task);
     worker->task = task;
-    // The loop handles all signals.
-    sigset_t all;
-    sigset_t before;
-    sigfillset(&all);
-    sigdelset(&all, SIGBUS); // if it were blocked, a full disk could end the process silently
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    worker->has_thread = pthread_create(&worker->thread, NULL, run_thread, worker) == 0;
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    worker->has_thread = thread_start(&worker->thread, run_thread, worker) == 0;
     if (!worker->has_thread)
         uv_async_send(&worker->finished);
 }
