@@ -2,9 +2,10 @@
 #include "programs/cli/interrupt.h"
 
 #include <signal.h>
+#include <stdatomic.h>
 #include <string.h>
 
-static volatile sig_atomic_t requested;
+static atomic_int requested; // other threads read it too; lock-free, so a handler may set it
 
 static void on_signal(int number)
 {
