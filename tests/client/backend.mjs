@@ -131,7 +131,7 @@ async function aGeneratedClientDrivesANode() {
 
 // ----------------------------------------------------------------------------------------------------------- weft hook
 
-// A server that records webhooks, and responds with its statusOf(event) or `status`. 0: it never responds.
+// A server that records webhooks, and responds with its statusOf(event) or `status`, and `body`. 0: it never responds.
 async function startTarget() {
   const target = { status: 200, received: [] };
   target.server = createServer(async (incoming, response) => {
@@ -139,7 +139,7 @@ async function startTarget() {
     for await (const bytes of incoming) body += bytes;
     const event = JSON.parse(body), status = target.statusOf?.(event) ?? target.status;
     target.received.push({ ...event, body, url: incoming.url, headers: incoming.headers, status });
-    if (status !== 0) response.writeHead(status).end();
+    if (status !== 0) response.writeHead(status).end(target.body);
   }).unref();
   await once(target.server.listen(0, "127.0.0.1"), "listening");
   target.url = `http://127.0.0.1:${target.server.address().port}/hook/?key=1`;
@@ -176,6 +176,23 @@ async function webhooksAreSignedRetriedAndResumedAfterAKill() {
   second.kill("SIGTERM");
   assert.deepEqual(await second.exited, [0, null]);
   assert.equal((await startHook(...options, "--to", "http://127.0.0.1:1").exited)[0], 2, "the state is another's");
+}
+
+async function aTargetMayRespondWithABody() {
+  const target = Object.assign(await startTarget(), { body: "Thank you! ".repeat(100000) });
+  target.statusOf = () => (target.received.length === 0 ? 500 : 200);
+  put("body.token", token());
+  const hook = startHook("--to", target.url, "--token", "body.token", "--state", "body.json", "--prefix", "body/");
+  await until("it has a position", () => readState("body.json").since);
+  await request("PUT", "body/a", "one");
+  await until("it retries", () => target.received.length >= 2);
+  await request("PUT", "body/a", "two");
+  await until("the next event arrives", () => target.received.length >= 3);
+  hook.kill("SIGTERM");
+  assert.deepEqual(await hook.exited, [0, null]);
+  const ids = target.received.map(({ headers }) => headers["webhook-id"]);
+  assert.deepEqual(ids.map((id) => id === ids[0]), [true, true, false]);
+  assert.deepEqual(hook.output.match(/status \d+|Thank you/g), ["status 500"]);
 }
 
 async function webhooksHaveKindsAndAuthorsAndNoDocumentHoldsUpAnother() {
@@ -434,7 +451,7 @@ await run([
   aModelListsSearchesReadsAndEditsThroughMcp, everyBodyCanBeSentAsJsonOrAsBytes,
   webhooksHaveKindsAndAuthorsAndNoDocumentHoldsUpAnother, theMailExampleWritesAboutMentionsAndReplies,
   aLongHistoryIsReadOnce, aNodeThatLacksADocumentNeitherDeletesNorHidesIt,
-  mentionsAreReportedOnceAndCannotFloodTheTarget, aCommentCannotNameItsOwnAuthor,
+  mentionsAreReportedOnceAndCannotFloodTheTarget, aCommentCannotNameItsOwnAuthor, aTargetMayRespondWithABody,
 ]);
 for (const child of children) child.kill();
 await Promise.all(children.map(({ exited }) => exited));

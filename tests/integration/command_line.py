@@ -2,9 +2,11 @@
 # SPDX-License-Identifier: MIT
 """Rules for the whole command line: help, short flags, WEFT_URL and questions."""
 import http.server
+import json
 import os
 import re
 import subprocess
+import tempfile
 import threading
 
 from support.cluster import BINARY, Cluster, Failed, environment, wait_until, weft
@@ -143,6 +145,20 @@ def missing_tls():
         proxy.shutdown()
 
 
+def printing_the_configuration():
+    """weft config print shows each value and its source: a flag before the environment, and that before the file"""
+    with tempfile.NamedTemporaryFile("w") as file:
+        file.write("node = from-file\nmax_clients = 100\nshard = from-file\n")
+        file.flush()
+        result = weft("config", "print", "--config", file.name, "--node", "from-flag", "-o", "json",
+                      env={"WEFT_NODE": "from-environment", "WEFT_MAX_CLIENTS": "200"})
+    rows = {row["name"]: (row["value"], row["from"].split()[0]) for row in json.loads(result.stdout)}
+    expect([rows[name] for name in ("node", "max_clients", "shard", "listen")],
+           [("from-flag", "flag"), ("200", "environment"), ("from-file", "file"), ("127.0.0.1:9338", "default")],
+           "the settings")
+    expect(weft("config", "print", "--max-clients", "many", check=False).returncode, 2, "an invalid value")
+
+
 def empty_input():
     """empty input creates a document, but empties one only with --allow-empty"""
     with Cluster(1) as cluster:
@@ -198,5 +214,5 @@ def fewer_copies():
             expect((result.returncode, "[y/N]" in result.stderr), (0, shard == "b"), result.stderr)
 
 
-run(short_flags, no_dangerous_guess, default_address, missing_token, missing_right_to_operate, missing_tls, empty_input,
-    questions, fewer_copies)
+run(short_flags, no_dangerous_guess, default_address, missing_token, missing_right_to_operate, missing_tls,
+    printing_the_configuration, empty_input, questions, fewer_copies)

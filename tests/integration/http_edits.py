@@ -48,7 +48,7 @@ class Editor:
         self.feed.close()
 
     def take_event(self):
-        """Waits for the next event and does what it says."""
+        """Waits for the next event, does what it says, and returns it."""
         fields = {}
         while True:
             line = self.events.readline().decode()
@@ -64,6 +64,7 @@ class Editor:
         for position, deleted, inserted in event.get("patches", ()):
             self.text = self.text[:position] + inserted + self.text[position + deleted:]
         self.etag, self.next = event["digest"], event["next"]
+        return event
 
     def request(self, position, inserted):
         """One insertion, as a request that can be sent again."""
@@ -96,6 +97,32 @@ def check_once(text, tokens):
     wrong = [token for token in tokens if text.count(token) != 1]
     expect(not wrong and len(text) == sum(map(len, tokens)),
            f"{len(wrong)} of {len(tokens)} tokens are not there once, the first is {wrong[:1]}: {text}")
+
+
+def a_slow_reader_of_the_feed_skips_changes():
+    """a reader who falls behind the change feed holds up nobody, gets the whole text, and then changes again"""
+    with open("/proc/sys/net/ipv4/tcp_wmem", encoding="ascii") as setting:
+        buffer_bytes = int(setting.read().split()[2])
+    with Cluster(1).start() as (node,):
+        def replace(text):
+            change = json.dumps([[0, len(node.text("d") or ""), text]])
+            response = node.request("PATCH", node.document("d"), change, {"Content-Type": "application/json"})
+            expect(response.status < 300, f"{response.status} {response.body}")
+
+        reader = Editor(node, "d", random.Random(SEED))
+        reader.feed.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 16)
+        # JSON takes six bytes for each of these characters. The events are twice as much as the kernel holds.
+        texts = [str(number) + "\x01" * 50000 for number in range(2 * buffer_bytes // 300000 + 2)]
+        for text in texts:
+            replace(text)
+        seen = []
+        while reader.text != texts[-1]:
+            event = reader.take_event()
+            seen.append(reader.text)
+        expect("text" in event and len(seen) < len(texts) and set(seen) <= set(texts), f"{len(seen)} events")
+        replace("caught up")
+        expect("patches" in reader.take_event() and reader.text == "caught up", "no change has followed")
+        reader.leave()
 
 
 def the_node_serves_the_page_and_all_its_assets():
@@ -356,4 +383,4 @@ run(restoring_too_many_lines, versions_from_a_pipe, labels_are_unambiguous,
     documents_are_compressed_for_clients_that_accept_it,
     large_texts_are_sent_in_pieces, many_requests_at_once, the_example_finds_what_was_just_written,
     the_node_serves_the_page_and_all_its_assets, editors_at_two_nodes_agree,
-    an_unanswered_edit_is_retried_on_another_node)
+    an_unanswered_edit_is_retried_on_another_node, a_slow_reader_of_the_feed_skips_changes)

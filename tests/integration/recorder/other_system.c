@@ -3,6 +3,7 @@
 // is older than 5.11, its pages have 16 KB, and all its files are on NFS. Includes nothing of weft.
 // Linux with glibc.
 #include <errno.h>
+#include <stdio.h>
 #include <sys/socket.h>
 #include <sys/statfs.h>
 #include <sys/syscall.h>
@@ -23,6 +24,14 @@ int statfs64(const char *path, struct statfs64 *system)
     int result = (int)syscall(SYS_statfs, path, system);
     system->f_type = NFS_MAGIC;
     return result;
+}
+
+int renameat2(int old_folder, const char *old, int new_folder, const char *new, unsigned flags)
+{
+    if (flags == 0)
+        return renameat(old_folder, old, new_folder, new);
+    errno = EINVAL; // NFS can neither exchange files nor refuse to replace one
+    return -1;
 }
 
 long __sysconf(int name); // glibc's other name for it
