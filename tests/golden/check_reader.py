@@ -15,7 +15,7 @@ from reader import (AUTHOR, CANCEL, COMMENTS, DELETE, INSERT, MARK, MISTAKES, NE
                     Authors, Comments, Document, Run, Tree, Unsupported, blake, difference, find_cut, heal, heir_of,
                     runs_of, u64, varint, without_empty)
 from support import libweft
-from support.tap import run
+from support.tap import rounds, run, sanitized
 
 FOLDER = os.path.dirname(os.path.abspath(__file__))
 
@@ -269,7 +269,7 @@ def random_history(draw):
 
 def seeds():
     first = int(os.environ.get("WEFT_SEED", 0))
-    return range(first, first + int(os.environ.get("WEFT_ROUNDS", 200)))
+    return range(first, first + rounds(200))
 
 
 def random_documents():
@@ -368,6 +368,6 @@ def random_discussions():
 
 
 if __name__ == "__main__":
-    run(vectors_pass, comment_vectors, fork_vectors, malformed_vectors, access_vectors, mistakes_show,
-        broken_rules_show, random_documents, many_authors, random_damage, random_forks, random_discussions,
-        label_vectors)
+    without_libweft = [vectors_pass, access_vectors, label_vectors, mistakes_show, broken_rules_show]
+    run(*([] if sanitized() else without_libweft), comment_vectors, fork_vectors, malformed_vectors, random_documents,
+        many_authors, random_damage, random_forks, random_discussions)

@@ -16,7 +16,7 @@ from support import msgpack, proxy as proxies
 from support.client import HELLO, NODE_HELLO
 from support.cluster import BINARY, Cluster, Failed, environment, wait_until, weft
 from support.proxy import read
-from support.tap import run, say
+from support.tap import run, sanitized, say
 from support.websocket import Closed, WebSocket
 from support.writer import Writer
 
@@ -270,5 +270,6 @@ def limits():
     assert setting("../debian/weft.service", "LimitNOFILE") >= 2 * 3 * at_node
 
 
-run(limits, advice, haproxy, nginx, key_exchange, reused_connections, sockets_on_used_connections, nginx_with_shards,
-    nginx_missing_image, nginx_hung_node, metrics)
+ABOUT_THE_PROXIES = [key_exchange, nginx_missing_image, nginx_hung_node]  # their nodes only answer ordinary requests
+run(limits, advice, haproxy, nginx, reused_connections, sockets_on_used_connections, nginx_with_shards, metrics,
+    *([] if sanitized() else ABOUT_THE_PROXIES))

@@ -24,9 +24,10 @@ SIZES = [
 
 def search(switches):
     """Returns the verifier's report."""
+    level = "-O1" if sys.argv[1:] else "-O0"  # the usual sizes take longer to optimise than to search
     with tempfile.TemporaryDirectory() as folder:
         for command in (["spin", *("-D" + switch for switch in switches.split()), "-a", MODEL],
-                        ["cc", "-O1", "-w", "-DSAFETY", "-DMEMLIM=8000", "-o", "pan", "pan.c"]):
+                        ["cc", level, "-w", "-DSAFETY", "-DMEMLIM=8000", "-o", "pan", "pan.c"]):
             subprocess.run(command, cwd=folder, check=True)
         return subprocess.run(["./pan"], cwd=folder, stdout=subprocess.PIPE, text=True).stdout
 

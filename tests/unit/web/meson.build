@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
-# Only where node is installed: nothing else here needs it.
+# Only where node is installed: nothing else here needs it. A sanitized build would only repeat these tests.
 node_js = find_program('node', 'nodejs', required: false)
-if node_js.found()
+if get_option('b_sanitize') == 'none' and node_js.found()
   test('editor_words', node_js, args: files('test_editor.mjs'), suite: 'unit', timeout: 60, protocol: 'tap')
   test('cluster_nodes', node_js, args: files('test_cluster.mjs'), suite: 'unit', timeout: 60, protocol: 'tap')
   test('merged_lists', node_js, args: files('test_list.mjs'), suite: 'unit', timeout: 60, protocol: 'tap')
