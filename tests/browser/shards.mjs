@@ -110,6 +110,12 @@ async function useShards(cluster, origin) {
       await page.context().close();
     }
 
+    const guest = await visit(`${origin}/#k=${keyOf(stays, "view")}`);
+    await becomes(() => listed(guest), [stays]);
+    await guest.goto(`${origin}/?search=pear#k=${keyOf(moves, "view")}`);
+    await becomes(async () => (await listed(guest)).sort(), [moves, stays]);
+    await guest.context().close();
+
     await berta.goto(`${origin}/`);
     await becomes(() => listed(berta), [moves, stays]);
     await berta.getByRole("searchbox").fill("offline");

@@ -115,7 +115,7 @@ export async function renewCookie() {
   await requestPass(pass ? "POST" : "DELETE", pass).catch(() => {}); // only a node can remove one that is HttpOnly
 }
 
-// The list uses only the first pass. A person's new link leads, unless the old one allows more and still works.
+// The first pass says who writes. A person's new link leads, unless the old one allows more and still works.
 async function shouldLead(pass) {
   const first = known().find(({ name }) => name);
   if (!first || first.person !== pass.person) return false;
@@ -243,6 +243,23 @@ export async function authorization(best = false) {
   const all = (await tokensFor("*")).filter(fitsHeader);
   const pass = best && !signedIn() ? all.at(-1) : all[0];
   return pass ? { Authorization: `Bearer ${pass}` } : {};
+}
+
+/** @type {(pass: Pass, name: string) => boolean} */
+export const reaches = (pass, name) => rightIn(pass, name) >= 0;
+
+/**
+ * The passes besides the credential of authorization(), the latest first. A link that was opened twice counts once.
+ * @param {boolean} [firstWorks] leaves out those that allow no more than the first link does
+ */
+export function furtherPasses(firstWorks = false) {
+  const linkOf = (/** @type {Pass} */ { person, can }) => JSON.stringify([person, can]);
+  const all = hasSignedOut() ? [] : known().filter((pass) => !isKey(pass));
+  const first = signedIn() ? undefined : all[0];
+  const adds = (pass) => !first || (linkOf(pass) !== linkOf(first) && !(firstWorks && covers(first, pass)));
+  const latest = all.filter(adds).reverse();
+  const links = latest.map(linkOf);
+  return latest.filter((_, index) => links.indexOf(links[index]) === index);
 }
 
 /** Whether the user is a guest who has only links for viewing. */
