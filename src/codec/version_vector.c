@@ -187,6 +187,18 @@ enum weft_status version_exceeded(struct weft_buffer *out, struct span a, struct
     return combine(out, a, b, EXCEEDED);
 }
 
+uint64_t version_next_seq(struct span version, uint64_t agent)
+{
+    struct version_reader reader;
+    struct version_entry entry;
+    if (version_reader_init(&reader, version))
+        return 0;
+    while (version_reader_next(&reader, &entry) == WEFT_OK && entry.agent <= agent)
+        if (entry.agent == agent)
+            return entry.next;
+    return 0;
+}
+
 enum weft_status version_beyond(struct weft_buffer *out, struct span a, struct span b)
 {
     return combine(out, a, b, BEYOND);

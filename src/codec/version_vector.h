@@ -30,6 +30,9 @@ enum weft_status version_reader_next(struct version_reader *reader,
 /// Checks a whole vector.
 /// @return WEFT_OK or WEFT_MALFORMED.
 enum weft_status version_check(struct span bytes);
+/// Returns an agent's entry in an encoded version vector: the seq of its next operation; 0 if
+/// absent.
+uint64_t version_next_seq(struct span version, uint64_t agent);
 
 /// Finds the agents of which `a` has more than `b`, and appends where `b` ends for each. Entries of
 /// this vector may be 0. The bytes are untrusted.

@@ -296,18 +296,6 @@ void base_refuse(struct node *node, struct request_id id, const struct room *roo
 
 // ----------------------------------------------------------------------------------------- editing
 
-uint64_t base_next_seq(struct span version, uint64_t agent)
-{
-    struct version_reader reader;
-    struct version_entry entry;
-    if (version_reader_init(&reader, version))
-        return 0;
-    while (version_reader_next(&reader, &entry) == WEFT_OK && entry.agent <= agent)
-        if (entry.agent == agent)
-            return entry.next;
-    return 0;
-}
-
 static uint64_t lane_agent(struct node *node, const struct room *room, struct span name,
                            struct span owner, unsigned index)
 {
@@ -324,7 +312,7 @@ uint64_t base_agent(struct node *node, const struct room *room, struct span vers
 {
     for (unsigned i = 0; i < LANES_MAX; i++) {
         uint64_t agent = lane_agent(node, room, name, owner, i);
-        if (weft_doc_next_seq(room->doc, agent) == base_next_seq(version, agent) &&
+        if (weft_doc_next_seq(room->doc, agent) == version_next_seq(version, agent) &&
             !heal_is_cut(room, agent))
             return agent;
     }

@@ -44,9 +44,6 @@ WEFT_MUST_USE enum weft_status base_find(struct weft_buffer *out, struct node *n
 void base_refuse(struct node *node, struct request_id id, const struct room *room,
                  enum weft_status status);
 
-/// Returns an agent's entry in an encoded version vector: the seq of its next operation; 0 if
-/// absent.
-uint64_t base_next_seq(struct span version, uint64_t agent);
 /// Returns an agent of this node that can edit a version, because the version has all of its
 /// operations. It reuses one of the author's agents if it can, and otherwise makes a new one.
 /// @param name, owner As for node_agents_get().
