@@ -13,12 +13,13 @@
 static void count_lines(void *context, const uint8_t *text, size_t size)
 {
     uint64_t *count = context;
-    for (size_t i = 0; i < size; i++) {
-        // In Markdown, a carriage return by itself also ends a line of code.
-        bool is_return = text[i] == '\r' && (i + 1 == size || text[i + 1] != '\n');
-        *count += text[i] == '\n' || is_return ||
-                  (text[i] == 0xef && size - i >= 3 && memcmp(text + i, WEFT_RICH_EMBED, 3) == 0);
-    }
+    const uint8_t *end = size > 0 ? text + size : text;
+    for (const char *first = "\n\r\xef"; *first != '\0'; first++)
+        for (const uint8_t *at = text; at < end && (at = memchr(at, *first, (size_t)(end - at)));
+             at++)
+            // In Markdown, a carriage return by itself also ends a line of code.
+            *count += *at == '\n' || (*at == '\r' && (at + 1 == end || at[1] != '\n')) ||
+                      (end - at >= 3 && memcmp(at, WEFT_RICH_EMBED, 3) == 0);
 }
 
 uint64_t export_count_lines(struct span text)
