@@ -358,6 +358,29 @@ def words_stay_in_a_streamed_item():
             equal(("mine" in lines[2], lines[3:]), (True, ["- Order"]), lines)
 
 
+def a_change_counts_once():
+    """a change that a document has already changes nothing, also beside other edits, and its sender can go on"""
+    table = "| day | cook |\n| --- | --- |\n| Monday | Iris |\n| Friday | {} |\n"
+    changes = [(table, table.replace("Monday | Iris", "Wed | Oscar")),
+               ("Be **kind** here.\n\n{}\n", "Be, above all, **patient and kind** here.\n\n{}\n"),
+               ("> Note\n> Bring boots.\n\n{}\n", "> Note: rain\n> Bring boots.\n\n{}\n"),
+               ("Bring boots\n\n{}\n", "- Bring boots\n- Bring a map\n\n{}\n"),
+               ("- plus\n- minus\n\n{}\n", "| sign | name |\n| --- | --- |\n| a | plus |\n| b | minus |\n\n{}\n")]
+    with Cluster(1).start() as (node,):
+        for number, ((old, new), agents, words) in enumerate(itertools.product(
+                changes, ((1, 2), (2, 1)), (("Ask Ben", "Ask Ben"), ("Ask Eve", "Ask Ben"), ("Ask Ben", "Ask Eve")))):
+            name = f"note-{number}"
+            put(node, name, MARKDOWN, old.format("Ask Ben"), If_None_Match="*")
+            writers = [Writer(node, name, agent) for agent in agents]
+            for writer in writers:
+                writer.read()
+            for writer, word in zip(writers, words):
+                writer.write(MARKDOWN, new.format(word))
+            equal(get(node, name, MARKDOWN), new.format(max(words)), f"{agents} sent {words}")
+            writers[1].write(MARKDOWN, new.format(words[1]) + "\n- More\n")
+            equal(get(node, name, MARKDOWN), new.format(max(words)) + "\n- More\n", "the next edit")
+
+
 def headings_have_addresses():
     """in HTML, headings have the ids that GitHub gives them"""
     with Cluster(1).start() as (node,):
@@ -669,7 +692,7 @@ def the_page_begins_with_html():
 
 
 run(the_page_begins_with_html, open_suggestions_count_as_rejected, markdown_comes_back_as_it_was_written,
-    headings_have_addresses, saved_files_can_be_put_back,
+    a_change_counts_once, headings_have_addresses, saved_files_can_be_put_back,
     markdown_survives_other_nodes_and_the_command_line, commands_show_notes,
     markdown_changes_only_what_it_can_express, small_changes_of_markdown_stay_small, written_markdown_means_the_same,
     plain_documents_stay_plain, each_format_has_an_etag, comments_and_data_work_in_plain_documents,

@@ -5,6 +5,9 @@ foreach name : ['algebra', 'build', 'fork', 'history', 'hostile', 'initial', 'in
                 'labels', 'model', 'rejection', 'rich', 'undo', 'units']
   properties += {name: executable('test_property_' + name, 'test_' + name + '.c', dependencies: test_support_dep)}
 endforeach
+properties += {'merge_rich':
+  executable('test_property_merge_rich', 'test_merge_rich.c',
+    dependencies: [test_support_dep, format_dep, message_dep])}
 # The same properties, with small tree nodes and short text pages.
 foreach name : ['build', 'history', 'interleaving', 'memory', 'model', 'rich']
   properties += {name + '_small':

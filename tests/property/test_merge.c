@@ -74,7 +74,7 @@ static struct result merge_documents(const struct property *p, struct texts text
     CHECK(p, span_equal(span_of_buffer(&sent), span_of_text(texts.local)), "%s", texts.local);
     replica_pull(p, doc, copy);
     struct merge_doc_versions versions = {span_of_buffer(&base), span_of_buffer(&local),
-                                          span_of_buffer(&remote), variant & 4};
+                                          span_of_buffer(&remote), variant & 4, copy};
     struct result result;
     CHECK_OK(p, merge_doc_correct(&result.conflicts, doc, CORRECTOR, &versions));
     result.corrections = weft_doc_next_seq(doc, CORRECTOR);
@@ -339,7 +339,7 @@ static void merge_contested(const struct property *p, struct weft_doc *doc, stru
     struct weft_buffer local = document_version(p, sent);
     struct weft_buffer remote = document_version(p, doc);
     struct merge_doc_versions versions = {base, span_of_buffer(&local), span_of_buffer(&remote),
-                                          true};
+                                          true, sent};
     replica_pull(p, doc, sent);
     CHECK_OK(p, merge_doc_correct(&(uint32_t){0}, doc, corrector, &versions));
     weft_buffer_finish(&local);

@@ -109,7 +109,8 @@ static enum weft_status merge(struct edit_from_version *edit, struct weft_doc *d
     if (!weft_doc_version(&local, edit->past) && !weft_doc_version(&remote, doc))
         status = apply_own(edit, doc);
     struct merge_doc_versions versions = {span_of_buffer(&edit->version), span_of_buffer(&local),
-                                          span_of_buffer(&remote), edit->options.is_contested};
+                                          span_of_buffer(&remote), edit->options.is_contested,
+                                          edit->past};
     if (status == WEFT_OK)
         status = merge_doc_correct(&edit->conflicts, doc, edit->options.corrector, &versions);
     weft_buffer_finish(&local);

@@ -15,6 +15,7 @@
 #include "base/bytes.h"
 
 /// Step 1 for plain text: like weft_doc_replace_text(), but a word is kept or replaced as a whole.
+/// In a rich document, the new words get the blocks and marks of the old.
 /// @return As weft_doc_insert(). After an error, a rich document may have some of the edits.
 WEFT_MUST_USE enum weft_status merge_doc_replace_text(struct weft_doc *doc, struct span text);
 /// Like weft_doc_replace_text(), for the plain text of a rich document, whose blocks it keeps
@@ -31,14 +32,16 @@ struct merge_doc_versions {
     /// a change is the one that was there before, so both keep the one with the greater Lamport
     /// time.
     bool is_contested;
+    const struct weft_doc *sent; // the copy of step 1, which is at `local`
 };
 
-/// Step 2. Plain text becomes exactly the result of merge_texts(). In rich text, each part between
-/// two lines that both sides have kept is merged by itself, unless that would harm its structure.
+/// Step 2. Plain text becomes exactly the result of merge_texts(). Rich text becomes that of
+/// merge_blocks(), if that is needed and possible. Otherwise each part between two lines that both
+/// sides have kept is merged by itself, unless that would harm its structure.
 /// @param conflicts_out As in struct merge.
 /// @param agent Makes the corrections. Not the sender's.
 /// @return As weft_doc_insert(); after an error, some corrections may have been made.
-/// Cost: O(spans + runs), and as merge_texts().
+/// Cost: O(spans + runs), and as merge_texts() and merge_blocks().
 WEFT_MUST_USE enum weft_status merge_doc_correct(uint32_t *conflicts_out, struct weft_doc *doc,
                                                  uint64_t agent,
                                                  const struct merge_doc_versions *versions);

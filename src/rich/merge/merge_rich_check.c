@@ -6,6 +6,7 @@
 
 #include "codec/version_vector.h"
 #include "doc/doc_impl.h"
+#include "rich/rich_index.h"
 #include "rich/rich_values.h"
 
 enum weft_status merge_rich_compare(bool *alike_out, const struct weft_doc *doc, int32_t a,
@@ -118,16 +119,56 @@ enum weft_status merge_rich_delete_rows(struct weft_doc *doc, const struct weft_
     return status;
 }
 
+struct empty_search {
+    struct rich_index *index;
+    bool found;
+};
+
+static bool visit_empty(void *context, const struct weft_rich_line *line)
+{
+    struct empty_search *search = context;
+    struct rich_index *index = search->index;
+    uint32_t box = rich_index_box(index, rich_index_atom(index->rga, line->parent), false);
+    search->found = line->shape == WEFT_SHAPE_PLAIN && line->length == 0 &&
+                    (box == RICH_NONE || rich_lines_box_shape(index, box) != WEFT_SHAPE_CELL);
+    return !search->found;
+}
+
+enum weft_status merge_rich_find_empty(bool *found_out, const struct weft_doc *doc, int32_t start,
+                                       int32_t end)
+{
+    struct empty_search search = {doc->rich->index, false};
+    enum weft_status status = weft_rich_lines(doc, WEFT_UTF8, (uint64_t)start,
+                                              (uint64_t)(end - start), visit_empty, &search);
+    *found_out = search.found;
+    return status;
+}
+
 static bool has_atom(struct span version, struct weft_id id)
 {
-    struct version_reader reader;
-    struct version_entry entry;
-    if (version_reader_init(&reader, version))
-        return false;
-    while (version_reader_next(&reader, &entry) == WEFT_OK)
-        if (entry.agent == id.agent)
-            return id.seq < entry.next;
+    return id.seq < version_next_seq(version, id.agent);
+}
+
+bool merge_rich_sender_formats(const struct weft_doc *doc, struct span remote)
+{
+    const struct rich_index *index = doc->rich->index;
+    for (uint32_t i = index->notes.count; i-- > 0;) { // the sender's notes have arrived last
+        const struct rich_note *note = rich_note_at(index, i);
+        if (has_atom(remote, rich_index_id(index, note->atom)))
+            break;
+        if (note->form != WEFT_NOTE_SET || note->pair_count != 1 ||
+            rich_pair_at(index, note->first_pair)->key != NOTES_GONE)
+            return true;
+    }
     return false;
+}
+
+bool merge_rich_others_format(const struct weft_doc *doc, const struct weft_doc *sent)
+{
+    struct rich_index *all = doc->rich->index;
+    struct rich_index *own;
+    return rich_index_open(&own, sent) != WEFT_OK ||
+           all->notes.count - all->comments.count > own->notes.count - own->comments.count;
 }
 
 struct move_search {

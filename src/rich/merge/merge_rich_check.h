@@ -27,6 +27,18 @@ WEFT_MUST_USE enum weft_status merge_rich_find_rows(struct weft_buffer *rows,
 WEFT_MUST_USE enum weft_status merge_rich_delete_rows(struct weft_doc *doc,
                                                       const struct weft_buffer *rows);
 
+/// Finds out whether a range of bytes in a rich document has an empty line that is no code or cell.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status merge_rich_find_empty(bool *found_out, const struct weft_doc *doc,
+                                                     int32_t start, int32_t end);
+
+/// Returns whether the sender has written notes that say more than that a line was deleted.
+/// @param doc Its notes have been read since it last changed.
+/// @param remote As in struct merge_doc_versions.
+bool merge_rich_sender_formats(const struct weft_doc *doc, struct span remote);
+/// Returns whether such a document may have notes, other than comments, that `sent` lacks.
+bool merge_rich_others_format(const struct weft_doc *doc, const struct weft_doc *sent);
+
 /// Finds out whether the sender has moved text away from a range of bytes.
 /// @param remote As in struct merge_doc_versions.
 /// @return WEFT_OK or WEFT_NO_MEMORY.

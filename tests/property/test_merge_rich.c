@@ -1,0 +1,557 @@
+// SPDX-License-Identifier: MIT
+// The laws of merging whole texts into rich documents, on random documents with marks, lists,
+// quotes, code and tables. Each law is checked in both orders of the agents, contested or not:
+//
+//   beside   somebody else has edited another block: both changes are there
+//   twice    the same text is sent again from the same base: nothing changes
+//   both     somebody else has made the same change, and edited another block: nothing changes
+//
+// If that other block is directly beside a change, the last law holds as far as it does for text,
+// or a conflict is reported.
+#include <criterion/criterion.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "doc/doc_impl.h"
+#include "rich/formats/format.h"
+#include "rich/merge/merge.h"
+#include "rich/merge/merge_doc.h"
+#include "tests/support/documents.h"
+#include "tests/support/rich.h"
+
+enum { LINES_MAX = 40, WORDS_MAX = 12, TEXT_BYTES = 8192, CORRECTOR = 500, VARIANTS = 4 };
+
+// ---------------------------------------------------------------------------------- random content
+
+enum kind { PARAGRAPH, HEADING, BULLET, NESTED, NUMBERED, QUOTE, CODE, ROW, KINDS };
+enum mark { NO_MARK, BOLD, ITALIC, LINK, BREAK, MARKS };
+
+struct word {
+    unsigned number; // each word occurs once
+    enum mark mark;
+};
+
+struct line {
+    enum kind kind;
+    bool is_other; // the other edit changes it, and nothing else does
+    size_t count;
+    struct word words[WORDS_MAX];
+};
+
+struct content {
+    struct line lines[LINES_MAX];
+    size_t count;
+    size_t columns; // of all tables
+    unsigned next_word;
+};
+
+static struct word new_word(struct random *random, struct content *content)
+{
+    enum mark mark = random_permille(random, 350) ? random_below(random, MARKS) : NO_MARK;
+    return (struct word){content->next_word++, mark};
+}
+
+static void insert_line(struct content *content, size_t at, struct line line)
+{
+    struct line *lines = content->lines;
+    memmove(&lines[at + 1], &lines[at], (content->count++ - at) * sizeof(line));
+    lines[at] = line;
+}
+
+static struct line remove_line(struct content *content, size_t at)
+{
+    struct line line = content->lines[at];
+    memmove(&content->lines[at], &content->lines[at + 1], (--content->count - at) * sizeof(line));
+    return line;
+}
+
+static void insert_lines(struct random *random, struct content *content, size_t at, enum kind kind)
+{
+    for (uint64_t left = random_between(random, 1, 3); left > 0; left--) {
+        struct line line = {kind, .count = random_between(random, 1, 5)};
+        for (size_t i = 0; i < line.count; i++)
+            line.words[i] = new_word(random, content);
+        insert_line(content, at, line);
+    }
+}
+
+static struct content random_content(struct random *random)
+{
+    struct content content = {.columns = random_between(random, 1, 3), .next_word = 1};
+    for (uint64_t left = random_between(random, 1, 4); left > 0; left--)
+        insert_lines(random, &content, 0, random_below(random, KINDS));
+    insert_line(&content, random_below(random, content.count + 1),
+                (struct line){PARAGRAPH, .is_other = true});
+    return content;
+}
+
+static void change_words(struct random *random, struct content *content, struct line *line)
+{
+    size_t at = random_below(random, line->count);
+    struct word *word = &line->words[at];
+    switch (random_below(random, 4)) {
+    case 0:
+        word->mark = random_below(random, MARKS);
+        break;
+    case 1:
+        memmove(word + 1, word, (line->count++ - at) * sizeof(*word));
+        word[random_below(random, 2)] = new_word(random, content);
+        break;
+    case 2:
+        if (line->count > 1)
+            memmove(word, word + 1, (--line->count - at) * sizeof(*word));
+        break;
+    default:
+        for (uint64_t left = random_between(random, 1, 3); left > 0 && at++ < line->count; left--)
+            (word++)->number = content->next_word++;
+    }
+}
+
+static struct content changed(struct random *random, struct content content)
+{
+    for (uint64_t left = random_between(random, 1, 3); left > 0; left--) {
+        size_t at = random_below(random, content.count);
+        struct line *line = &content.lines[at];
+        enum kind kind = random_below(random, KINDS);
+        uint64_t choice = line->is_other ? 0 : random_below(random, 10);
+        if (choice == 0) {
+            insert_lines(random, &content, at + random_below(random, 2), kind);
+        } else if (choice == 1) {
+            insert_lines(random, &content, at + random_below(random, 2), line->kind);
+        } else if (choice == 2) {
+            remove_line(&content, at);
+        } else if (choice == 3) {
+            struct line moved = remove_line(&content, at);
+            for (uint64_t steps = random_between(random, 1, 3);
+                 steps > 0 && at < content.count && !content.lines[at].is_other; steps--)
+                at++;
+            insert_line(&content, at, moved);
+        } else if (choice == 4) {
+            for (enum kind old = line->kind;
+                 at++ < content.count && line->kind == old && !line->is_other; line++)
+                line->kind = kind;
+        } else if (choice == 5 && line->kind == ROW) {
+            content.columns = random_between(random, 1, 3);
+        } else {
+            change_words(random, &content, line);
+        }
+    }
+    return content;
+}
+
+struct markdown {
+    char bytes[TEXT_BYTES];
+};
+
+static void append(struct markdown *text, const char *more)
+{
+    strncat(text->bytes, more, TEXT_BYTES - 1 - strlen(text->bytes));
+}
+
+/// Words differ in their letters, and share some by chance, as real ones do.
+static void write_word(struct markdown *text, struct word word)
+{
+    static const char *const around[MARKS][2] = {
+        {"", ""}, {"**", "**"}, {"*", "*"}, {"[", "](https://example.org)"}, {"", ""}};
+    struct random random = random_seeded(word.number);
+    char letters[16] = {0};
+    size_t size = random_between(&random, 1, 5);
+    for (size_t i = 0; i < size; i++)
+        letters[i] = "etaoinsr"[random_below(&random, 8)];
+    letters[size] = (char)('a' + word.number % 26);
+    letters[size + 1] = (char)('a' + word.number / 26 % 26);
+    append(text, around[word.mark][0]);
+    append(text, letters);
+    append(text, around[word.mark][1]);
+}
+
+static void write_words(struct markdown *text, const struct line *line, size_t columns)
+{
+    for (size_t i = 0; i < line->count; i++) {
+        struct word word = line->words[i];
+        if (i > 0 && line->kind == ROW && i < columns)
+            append(text, " | ");
+        else if (i > 0)
+            append(text, word.mark == BREAK && line->kind == PARAGRAPH ? "\n"
+                         : word.mark == BREAK && line->kind == QUOTE   ? "\n> "
+                                                                       : " ");
+        write_word(text, (struct word){word.number, line->kind == CODE ? NO_MARK : word.mark});
+    }
+}
+
+/// @param other The text of the line that the other edit changes.
+static struct markdown markdown_of(const struct content *content, const char *other)
+{
+    static const char *const starts[KINDS] = {"", "## ", "- ", "  - ", "1. ", "> ", "", "| "};
+    struct markdown text = {""};
+    enum kind last = KINDS;
+    for (const struct line *line = content->lines; line < content->lines + content->count; line++) {
+        bool is_nested = line->kind == NESTED && (last == BULLET || last == NESTED);
+        enum kind kind = line->kind == NESTED && !is_nested ? BULLET : line->kind;
+        bool continues = is_nested || (kind == last && kind > HEADING);
+        append(&text, last == CODE && !continues ? "```\n" : "");
+        append(&text, !continues ? "\n" : kind == QUOTE ? ">\n" : "");
+        append(&text, kind == CODE && !continues ? "```\n" : starts[kind]);
+        append(&text, line->is_other ? other : "");
+        write_words(&text, line, content->columns);
+        for (size_t i = line->count; kind == ROW && i < content->columns; i++)
+            append(&text, " |");
+        append(&text, kind == ROW ? " |\n" : "\n");
+        for (size_t i = 0; kind == ROW && !continues && i < content->columns; i++)
+            append(&text, i + 1 < content->columns ? "| - " : "| - |\n");
+        last = kind == NESTED ? BULLET : kind;
+    }
+    append(&text, last == CODE ? "```\n" : "");
+    return text;
+}
+
+// ---------------------------------------------------------------------------------- what nodes do
+
+static void put_markdown(const struct property *p, struct weft_doc *doc, const struct markdown *text)
+{
+    struct format_content content;
+    CHECK_OK(p, format_read(&content, doc, DOC_FORMAT_MARKDOWN, span_of_text(text->bytes),
+                            &doc->memory->parent));
+    CHECK_OK(p, weft_rich_replace(doc, content.tree,
+                                  &(struct weft_rich_replace_options){content.base}));
+    format_content_finish(&content);
+}
+
+static struct weft_doc *copy_for(const struct property *p, const struct weft_doc *doc,
+                                 uint64_t agent)
+{
+    struct weft_doc *copy = replica_reload(p, doc, NULL);
+    CHECK_OK(p, weft_doc_set_agent(copy, agent));
+    return copy;
+}
+
+/// Returns a copy of a document in which an agent has put a text. The caller destroys it.
+static struct weft_doc *edited(const struct property *p, const struct weft_doc *base,
+                               uint64_t agent, const struct markdown *text)
+{
+    struct weft_doc *copy = copy_for(p, base, agent);
+    put_markdown(p, copy, text);
+    return copy;
+}
+
+/// Like edited(), but the agent puts only the plain text of that Markdown.
+static struct weft_doc *edited_as_text(const struct property *p, const struct weft_doc *base,
+                                       uint64_t agent, const struct markdown *text)
+{
+    struct weft_doc *source = edited(p, base, 1, text);
+    struct weft_buffer plain = document_text(p, source);
+    struct weft_doc *copy = copy_for(p, base, agent);
+    CHECK_OK(p, merge_doc_replace_text(copy, span_of_buffer(&plain)));
+    struct weft_buffer result = document_text(p, copy);
+    CHECK(p, span_equal(span_of_buffer(&result), span_of_buffer(&plain)), "%s", text->bytes);
+    weft_buffer_finish(&result);
+    weft_buffer_finish(&plain);
+    weft_doc_destroy(source);
+    return copy;
+}
+
+/// Merges `sent`, which was made from `base`, as a node does.
+/// @return The number of conflicts.
+static uint32_t merge(const struct property *p, struct weft_doc *doc, const struct weft_doc *base,
+                      const struct weft_doc *sent, uint64_t corrector, bool is_contested)
+{
+    struct weft_buffer vectors[] = {document_version(p, base), document_version(p, sent),
+                                    document_version(p, doc)};
+    struct merge_doc_versions versions = {span_of_buffer(&vectors[0]), span_of_buffer(&vectors[1]),
+                                          span_of_buffer(&vectors[2]), is_contested, sent};
+    uint32_t conflicts;
+    replica_pull(p, doc, sent);
+    CHECK_OK(p, merge_doc_correct(&conflicts, doc, corrector, &versions));
+    for (size_t i = 0; i < 3; i++)
+        weft_buffer_finish(&vectors[i]);
+    return conflicts;
+}
+
+// ------------------------------------------------------------------------------------------ rounds
+
+/// A document, a change of it, and another edit.
+struct round {
+    struct property *p;
+    struct content before, after;
+    bool is_apart;       // unchanged paragraphs are around the other edit
+    const char *stays;   // the line of the other edit, without it
+    struct markdown base, sent, other, both;
+    struct weft_doc *doc; // with `base`
+    uint64_t first_agent, second_agent;
+    bool is_contested;
+};
+
+static void check_law(const char *name, void (*law)(const struct round *round))
+{
+    static const char *const lines[][2] = {
+        {"This is OLD", "This is NEW"},
+        {"Above\n\nThis is OLD\n\nBelow", "Above\n\nThis is NEW\n\nBelow"}};
+    static struct round round;
+    for (struct property p = property_start(name, 200); property_next(&p);) {
+        round = (struct round){&p, random_content(&p.random), .first_agent = 2};
+        round.after = changed(&p.random, round.before);
+        round.is_apart = random_permille(&p.random, 500);
+        round.stays = lines[round.is_apart][0];
+        round.base = markdown_of(&round.before, round.stays);
+        round.sent = markdown_of(&round.after, round.stays);
+        round.other = markdown_of(&round.before, lines[round.is_apart][1]);
+        round.both = markdown_of(&round.after, lines[round.is_apart][1]);
+        CHECK_OK(&p, weft_doc_create(&round.doc, NULL));
+        CHECK_OK(&p, weft_doc_set_agent(round.doc, 100));
+        put_markdown(&p, round.doc, &round.base);
+        for (unsigned variant = 0; variant < VARIANTS; variant++) {
+            round.second_agent = variant & 1 ? 1 : 3;
+            round.is_contested = variant & 2;
+            law(&round);
+        }
+        weft_doc_destroy(round.doc);
+    }
+}
+
+static uint32_t merge_sent(const struct round *round, struct weft_doc *doc, struct weft_doc *sent)
+{
+    uint32_t conflicts = merge(round->p, doc, round->doc, sent, CORRECTOR, round->is_contested);
+    weft_doc_destroy(sent);
+    return conflicts;
+}
+
+/// Checks that a document is what one PUT of `wanted` makes of the base, and destroys it.
+static void check_content(const struct round *round, struct weft_doc *doc,
+                          const struct markdown *wanted)
+{
+    struct weft_doc *model = edited(round->p, round->doc, 1, wanted);
+    struct weft_buffer json[] = {rich_document_json(round->p, doc),
+                                 rich_document_json(round->p, model)};
+    bool is_equal = span_equal(span_of_buffer(&json[0]), span_of_buffer(&json[1]));
+    if (!is_equal)
+        fprintf(stderr, "--- base\n%s--- wanted\n%s--- merged\n%s\n", round->base.bytes,
+                wanted->bytes, (const char *)json[0].data);
+    CHECK(round->p, is_equal, "agent %d, contested %d; see above", (int)round->second_agent,
+          round->is_contested);
+    weft_buffer_finish(&json[0]);
+    weft_buffer_finish(&json[1]);
+    weft_doc_destroy(model);
+    weft_doc_destroy(doc);
+}
+
+/// Returns whether the plain texts of the base and two documents merge to one of the two.
+static bool texts_merge(const struct round *round, struct weft_doc *a, struct weft_doc *b)
+{
+    struct weft_buffer texts[] = {document_text(round->p, round->doc), document_text(round->p, a),
+                                  document_text(round->p, b)};
+    struct merge_input input = {span_of_buffer(&texts[0]),
+                                {span_of_buffer(&texts[1]), span_of_buffer(&texts[2])},
+                                .is_rich = true};
+    struct merge result;
+    merge_init(&result, NULL);
+    CHECK_OK(round->p, merge_texts(&result, &input));
+    struct span text = span_of_buffer(&result.text);
+    bool merges = result.conflicts == 0 &&
+                  (span_equal(text, input.texts[0]) || span_equal(text, input.texts[1]));
+    merge_finish(&result);
+    for (size_t i = 0; i < 3; i++)
+        weft_buffer_finish(&texts[i]);
+    return merges;
+}
+
+/// Sends two texts from the round's base. The result must be `wanted`, without a conflict.
+/// @param may_touch Whether that is required only if the plain texts merge.
+static void check_sent(const struct round *round, const struct markdown *first,
+                       const struct markdown *second, const struct markdown *wanted, bool may_touch)
+{
+    struct weft_doc *doc = edited(round->p, round->doc, round->first_agent, first);
+    struct weft_doc *sent = edited(round->p, round->doc, round->second_agent, second);
+    bool holds = !may_touch || texts_merge(round, sent, doc);
+    uint32_t conflicts = merge_sent(round, doc, sent);
+    CHECK(round->p, conflicts == 0 || may_touch, "%s", second->bytes);
+    if (holds && conflicts == 0)
+        check_content(round, doc, wanted);
+    else
+        weft_doc_destroy(doc);
+}
+
+// -------------------------------------------------------------------------------------------- laws
+
+static void beside(const struct round *round)
+{
+    check_sent(round, &round->other, &round->sent, &round->both, false);
+}
+
+Test(merge_rich, a_change_beside_another_edit_keeps_both)
+{
+    check_law("beside", beside);
+}
+
+static void twice(const struct round *round)
+{
+    check_sent(round, &round->sent, &round->sent, &round->sent, false);
+}
+
+Test(merge_rich, a_text_that_is_sent_twice_changes_nothing)
+{
+    check_law("twice", twice);
+}
+
+static void both(const struct round *round)
+{
+    check_sent(round, &round->both, &round->sent, &round->both, !round->is_apart);
+    check_sent(round, &round->sent, &round->both, &round->both, !round->is_apart);
+}
+
+Test(merge_rich, a_change_that_both_have_made_is_there_once_whoever_has_made_another)
+{
+    check_law("both", both);
+}
+
+/// Merges a change that a document has already, and checks that nothing changes. Destroys both.
+static void check_comments(const struct round *round, struct weft_doc *doc, struct weft_doc *sent)
+{
+    struct property *p = round->p;
+    struct weft_rich_value body = rich_json_value("body", "\"Why?\"");
+    uint64_t length = weft_doc_length(doc, WEFT_SCALARS);
+    for (uint64_t at = 0; at < length; at += random_between(&p->random, 1, 5))
+        CHECK_OK(p, weft_rich_add_comment(&(struct weft_id){0}, doc, WEFT_SCALARS, at, 1,
+                                          (struct weft_rich_values){&body, 1}));
+    struct weft_buffer before[] = {rich_document_json(p, doc), rich_document_comments(p, doc)};
+    merge_sent(round, doc, sent);
+    rich_check_same(p, rich_document_json(p, doc), &before[0], "content");
+    rich_check_same(p, rich_document_comments(p, doc), &before[1], "comments");
+    weft_buffer_finish(&before[0]);
+    weft_buffer_finish(&before[1]);
+    weft_doc_destroy(doc);
+}
+
+static void comments_stay(const struct round *round)
+{
+    struct property *p = round->p;
+    if (round->is_contested) // the newer copy stays then
+        return;
+    check_comments(round, edited(p, round->doc, round->first_agent, &round->sent),
+                   edited(p, round->doc, round->second_agent, &round->sent));
+    // Markdown keeps the letters that stay, and plain text replaces whole words.
+    struct markdown text = round->base;
+    for (char *at = strchr(text.bytes, ' '); at; at = strchr(at + 1, ' '))
+        if (at[-1] >= 'a' && at[-1] <= 'z' && random_permille(&p->random, 300))
+            at[-1] = 'Z';
+    check_comments(round, edited(p, round->doc, round->first_agent, &text),
+                   edited_as_text(p, round->doc, round->second_agent, &text));
+}
+
+Test(merge_rich, a_change_that_is_dropped_leaves_the_comments_where_they_were)
+{
+    check_law("comments stay", comments_stay);
+}
+
+static void streams_on(const struct round *round)
+{
+    struct property *p = round->p;
+    struct content content = round->before;
+    struct weft_doc *doc = copy_for(p, round->doc, 1000);
+    struct weft_doc *base = copy_for(p, round->doc, 1000);
+    struct markdown text;
+    for (unsigned step = 0; step < 3; step++) {
+        enum kind last = content.lines[content.count - 1].kind;
+        insert_lines(&p->random, &content, content.count,
+                     random_permille(&p->random, 700) ? last : random_below(&p->random, KINDS));
+        text = markdown_of(&content, round->stays);
+        struct weft_doc *sent = edited(p, base, round->second_agent, &text);
+        if (step == 0) { // the answer to the first try was lost
+            weft_doc_destroy(doc);
+            doc = edited(p, base, round->first_agent, &text);
+        }
+        CHECK(p, merge(p, doc, base, sent, CORRECTOR, round->is_contested) == 0, "%s", text.bytes);
+        weft_doc_destroy(base);
+        base = sent;
+    }
+    weft_doc_destroy(base);
+    check_content(round, doc, &text);
+}
+
+Test(merge_rich, a_stream_goes_on_from_a_text_that_was_sent_twice)
+{
+    check_law("streams on", streams_on);
+}
+
+static void crosswise(const struct round *round)
+{
+    struct property *p = round->p;
+    if (!round->is_contested)
+        return;
+    struct weft_doc *sent[] = {edited(p, round->doc, round->first_agent, &round->sent),
+                               edited(p, round->doc, round->second_agent, &round->both)};
+    struct weft_doc *nodes[] = {copy_for(p, sent[0], 1), copy_for(p, sent[1], 1)};
+    for (size_t i = 0; i < 2; i++)
+        merge(p, nodes[i], round->doc, sent[!i], CORRECTOR + i, true);
+    replica_pull(p, nodes[0], nodes[1]);
+
+    // The nodes may disagree about a space or a line break, but no letter is lost.
+    struct weft_buffer texts[] = {document_text(p, sent[1]), document_text(p, nodes[0])};
+    size_t found = 0;
+    for (size_t i = 0; i < texts[1].size && found < texts[0].size;)
+        found += texts[0].data[found] <= ' ' || texts[1].data[i++] == texts[0].data[found];
+    CHECK(p, found == texts[0].size, "%s%.*s", round->both.bytes, (int)texts[1].size,
+          (const char *)texts[1].data);
+    for (size_t i = 0; i < 2; i++) {
+        weft_buffer_finish(&texts[i]);
+        weft_doc_destroy(nodes[i]);
+        weft_doc_destroy(sent[i]);
+    }
+}
+
+Test(merge_rich, two_nodes_that_get_the_same_change_in_different_orders_lose_none_of_it)
+{
+    check_law("crosswise", crosswise);
+}
+
+// -------------------------------------------------------------------------------------- plain text
+
+static void words_as_text(const struct round *round)
+{
+    struct property *p = round->p;
+    struct content content = round->before;
+    for (struct line *line = content.lines; line < content.lines + content.count; line++)
+        for (size_t i = 0; i < line->count; i++)
+            if (random_permille(&p->random, 600))
+                line->words[i].number = content.next_word++;
+    struct markdown text = markdown_of(&content, round->stays);
+    struct weft_doc *doc = edited_as_text(p, round->doc, round->first_agent, &text);
+    check_content(round, copy_for(p, doc, 1), &text);
+    merge_sent(round, doc, edited_as_text(p, round->doc, round->second_agent, &text));
+    check_content(round, doc, &text);
+}
+
+Test(merge_rich, words_that_are_replaced_as_plain_text_keep_their_blocks_and_marks_also_twice)
+{
+    check_law("words as plain text", words_as_text);
+}
+
+static void any_text(const struct round *round)
+{
+    weft_doc_destroy(edited_as_text(round->p, round->doc, round->first_agent, &round->sent));
+}
+
+Test(merge_rich, any_plain_text_that_is_put_becomes_the_text)
+{
+    check_law("any plain text", any_text);
+}
+
+Test(merge_rich, plain_text_keeps_blocks_and_marks_where_it_also_adds_or_removes_lines)
+{
+    static const struct markdown examples[][2] = {
+        {{"Note\n\n| 10 | 20 |\n| - | - |\n"}, {"| 11 | 21 |\n| - | - |\n"}},
+        {{"Intro\n\n## Setpu\n\n- Frist\n"}, {"Intro\n\nNew\n\n## Setup\n\n- First\n"}},
+        {{"## Setpu\n\n[contrcat](https://a.b)\n"}, {"## Setup\n\n[contract](https://a.b)\n\nNew\n"}},
+        {{"**un**believalbe H*2*Oh\n"}, {"**un**believable H*2*O\n"}},
+        {{"请阅读[说明](https://a.b)和**周五**。\n"}, {"请阅读[说法](https://a.b)和**下五**。\n"}},
+        {{"Say **one** [two](https://a.b) now\n"}, {"Say three other words now\n"}},
+    };
+    struct property p = property_start("examples", 1);
+    for (size_t i = 0; i < sizeof(examples) / sizeof(examples[0]); i++) {
+        struct round round = {&p, .base = examples[i][0]};
+        CHECK_OK(&p, weft_doc_create(&round.doc, NULL));
+        CHECK_OK(&p, weft_doc_set_agent(round.doc, 100));
+        put_markdown(&p, round.doc, &round.base);
+        check_content(&round, edited_as_text(&p, round.doc, 1, &examples[i][1]), &examples[i][1]);
+        weft_doc_destroy(round.doc);
+    }
+}
