@@ -26,7 +26,7 @@
 /// Rooms have pending flags of their own.
 enum node_flag {
     NODE_FEEDS_RETIRED = 1,   // feeds left memory: renew the barriers that name them
-    NODE_FENCED = 2,          // the own feed ended: acks now wait for everything applied so far
+    NODE_FEED_ENDED = 2,      // the own feed ended: acks now wait for everything applied so far
     NODE_REPLICATED = 4,      // other disks hold more: acks may be due
     NODE_ACCESS_CHANGED = 8,  // rights may have changed
     NODE_EXPOSED = 16,        // a member has access control, and this node does not

@@ -101,7 +101,7 @@ static void ack_orphan(struct node *node, const struct waiting_orphan *orphan)
     client_send(node, orphan->client, &ack);
 }
 
-void ack_waiters_ack(struct node *node, uint64_t sequence, bool fenced)
+void ack_waiters_ack(struct node *node, uint64_t sequence, bool feed_ended)
 {
     struct ack_waiters *inflight = &node->clients.inflight;
     for (uint32_t i = 0; i < inflight->subscription_count; i++) {
@@ -109,7 +109,7 @@ void ack_waiters_ack(struct node *node, uint64_t sequence, bool fenced)
         if (subscription) {
             assert(subscription->inflight_index == i + 1);
             subscription->inflight_index = 0;
-            subscription->resent |= fenced;
+            subscription->needs_barrier |= feed_ended;
             acks_durable(node, subscription, subscription->inflight, sequence);
         }
     }

@@ -101,7 +101,7 @@ static void hello(struct node *node, struct client_id id, const struct wire_mess
     client_ready(node, id.slot);
     client->who = presence_number(node, message->secret);
     client->connection = message->connection;
-    client->level = (uint8_t)format_level_shared(message->format_level);
+    client->format_level = (uint8_t)format_level_shared(message->format_level);
     if (node->clients.moving && message->connection > 1) // was told before, but found no other node
         client->move_s = (uint32_t)((node->now_ms - node->started_ms) / 1000) + MOVE_AGAIN_S;
     client->replicas = message->replicas < 2                     ? 0

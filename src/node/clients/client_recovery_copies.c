@@ -125,7 +125,7 @@ static uint32_t take_orphans(struct node *node, struct client_id client,
         struct queue_item item = {.client = client,
                                   .room = room,
                                   .right = RIGHT_WRITE,
-                                  .level = client_find(node, client)->level,
+                                  .level = client_find(node, client)->format_level,
                                   .sender = sender_of(node, client_find(node, client)->principal)};
         return apply_orphan(node, &item, message->deltas[0]);
     }

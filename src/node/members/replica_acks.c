@@ -45,8 +45,8 @@ uint64_t replicas_barrier(struct node *node)
 void replicas_update_member(struct node *node, struct member *member, uint64_t adoptions)
 {
     if (member->lag == 0)
-        member->adoptions = adoptions;
-    if (member->adoptions != adoptions)
+        member->counted_adoptions = adoptions;
+    if (member->counted_adoptions != adoptions)
         return;
     member->own_synced = feeds_own(node)->peer_prefix;
     for (uint32_t i = 0; i < BARRIERS_MAX; i++) {
@@ -94,12 +94,12 @@ void replicas_refresh_barrier(struct node *node, uint64_t *barrier)
     }
 }
 
-void replicas_fence(struct node *node)
+void replicas_feed_ended(struct node *node)
 {
-    journal_fence(node);
+    journal_feed_ended(node);
     for (uint32_t i = 0; i < node->cluster.member_count; i++)
         node->cluster.members[i]->own_synced = 0;
-    node->pending_flags |= NODE_FENCED;
+    node->pending_flags |= NODE_FEED_ENDED;
 }
 
 void replicas_renew(struct node *node)

@@ -40,8 +40,8 @@ uint32_t replicas_count(const struct node *node, uint64_t sequence, uint64_t bar
 /// @param adoptions From the same message.
 void replicas_update_member(struct node *node, struct member *member, uint64_t adoptions);
 /// Resets what members have confirmed of this node's feed, because a new incarnation has begun.
-/// Calls journal_fence(), and sets NODE_FENCED, so that waiting acks switch to a barrier.
-void replicas_fence(struct node *node);
+/// Calls journal_feed_ended(), and sets NODE_FEED_ENDED, so that waiting acks switch to a barrier.
+void replicas_feed_ended(struct node *node);
 /// Discards all barriers, because they may point to feeds that have left memory. Sets
 /// NODE_REPLICATED, so that waiting acks get new ones.
 void replicas_renew(struct node *node);

@@ -137,12 +137,12 @@ void request_batch_closed(struct node *node)
     node->requests.pending = empty;
 }
 
-void request_batch_committed(struct node *node, uint64_t sequence, bool fenced)
+void request_batch_committed(struct node *node, uint64_t sequence, bool feed_ended)
 {
     struct request_batch *inflight = &node->requests.inflight;
     for (uint32_t i = 0; i < inflight->count; i++) {
         assert(inflight->items[i]->state == REQUEST_COMMITTING);
-        inflight->items[i]->repeated |= fenced;
+        inflight->items[i]->repeated |= feed_ended;
         committed(node, inflight->items[i], sequence);
     }
     inflight->count = 0;

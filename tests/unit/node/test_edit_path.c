@@ -91,8 +91,8 @@ TRACED_VOID("storage", journal_close, (struct node * node), (node))
 TRACED_VOID("storage", journal_on_disk, (struct node * node), (node))
 TRACED("rooms", bool, stage_on_disk, (struct room * room), (room))
 TRACED("clients", uint32_t, fanout_publish, (struct node * node, struct room *room), (node, room))
-TRACED_VOID("clients", ack_waiters_ack, (struct node * node, uint64_t sequence, bool fenced),
-            (node, sequence, fenced))
+TRACED_VOID("clients", ack_waiters_ack, (struct node * node, uint64_t sequence, bool feed_ended),
+            (node, sequence, feed_ended))
 TRACED_VOID("cluster", gossip_send_entries,
             (struct node * node, struct span entries, bool urgent, bool wants_synced),
             (node, entries, urgent, wants_synced))
