@@ -6,13 +6,13 @@
 // An edit is on a member's disk if the member has reported a synced prefix of this node's feed that
 // includes the edit's entry. An edit that was already known (a resend) has no new entry. Its ack
 // waits for a *barrier* instead: how far each feed was on this disk at that moment.
-// edit_stage_known() makes sure that the edit is in one of them.
+// edit_ensure_in_feeds() makes sure that the edit is in one of them.
 //
 // A member that compares documents adopts feeds, and so reports entries that it has never seen. It
 // has their edits, unless their epoch has ended there. Nothing is acked as replicated once its
 // epoch has ended here. So after each adoption, a member counts again only when this node has had
 // all feeds that the member has. They include the later epoch, because every node that skips edits
-// of an ended epoch calls edit_stage_known(), and its feeds are only ever adopted together. That
+// of an ended epoch calls edit_ensure_in_feeds(), and its feeds are only ever adopted together. That
 // fails once a member has handed the document over to another shard. So a WebSocket's ack counts no
 // member once the document has moved (clients/acks.c), and an HTTP request counts no member if this
 // node has adopted feeds since its edit.

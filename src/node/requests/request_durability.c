@@ -215,7 +215,7 @@ void request_await(struct node *node, struct request *request, struct room *room
     request->adoptions = feeds_count_adoptions(node);
     room_pin(node, room);
     if (request->repeated && request->params.wait_level > 1)
-        edit_stage_known(node, room);
+        edit_ensure_in_feeds(node, room);
     if (room_on_disk(room)) {
         committed(node, request, 0); // it changed nothing
         return;

@@ -30,7 +30,7 @@ void edit_stage_new(struct node *node, struct room *room, enum edit_source sourc
 {
     assert(room->doc && room->news);
     struct weft_buffer *delta = &node->message;
-    bool own = source == EDIT_MADE_HERE;
+    bool is_withheld = source == EDIT_MADE_HERE;
     for (;;) {
         delta->size = 0;
         if (weft_delta_reader_next(delta, room->news, ENTRY_DELTA_BYTES)) {
@@ -45,12 +45,12 @@ void edit_stage_new(struct node *node, struct room *room, enum edit_source sourc
             break;
         }
         room->unhashed_bytes += delta->size;
-        room_publish(node, room, span_of_buffer(delta), !own, by);
+        room_publish(node, room, span_of_buffer(delta), !is_withheld, by);
     }
     if (node->storage.pending->failed) {
         stage_room(node, room); // so that it is loaded from disk again
         room->unsaved |= BATCH_PENDING;
-        room->withheld_batches |= own ? BATCH_PENDING : 0U;
+        room->withheld_batches |= is_withheld ? BATCH_PENDING : 0U;
     }
     if (room->unhashed_bytes >= ROOM_UNHASHED_BYTES &&
         weft_doc_digest(&(struct weft_digest){0}, room->doc) == WEFT_OK)
@@ -75,7 +75,7 @@ static enum weft_status append_shortened(struct weft_buffer *out, struct span ve
     return status;
 }
 
-void edit_stage_known(struct node *node, struct room *room)
+void edit_ensure_in_feeds(struct node *node, struct room *room)
 {
     if (!room->doc || room->is_in_feeds)
         return;

@@ -23,7 +23,7 @@ void edit_stage_new(struct node *node, struct room *room, enum edit_source sourc
 /// document. If some of that may be in no feed, this stages the last operation of each agent, which
 /// a member cannot apply without the rest. Does nothing if the room has no document. If memory runs
 /// out, the pending batch fails.
-void edit_stage_known(struct node *node, struct room *room);
+void edit_ensure_in_feeds(struct node *node, struct room *room);
 /// Returns whether a document may grow by this many bytes; with 0, whether it may be edited at
 /// all, for example to make it smaller. If not, *code_out is WIRE_TOO_LARGE (its quota or history)
 /// or WIRE_TOO_MANY (the node's memory).

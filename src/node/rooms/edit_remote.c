@@ -106,7 +106,7 @@ static enum edit_admission admit_to_ended_epoch(struct node *node, struct room *
     }
     if (!stage_applied(node, room, feed, value))
         return EDIT_REFUSED;
-    edit_stage_known(node, room); // this node has skipped the entry; see members/replica_acks.h
+    edit_ensure_in_feeds(node, room); // this node has skipped the entry; see members/replica_acks.h
     // The feed needs the entry, even if its text was erased before it arrived.
     if (entry->kind == RECORD_DELTA && entry->epoch.counter < epoch_erased_before(room))
         journal_erase(node);

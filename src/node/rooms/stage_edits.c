@@ -159,12 +159,12 @@ void stage_closed(struct node *node)
 bool stage_on_disk(struct room *room)
 {
     assert(room->staged & BATCH_INFLIGHT);
-    bool own = room->withheld_batches & BATCH_INFLIGHT;
+    bool has_withheld = room->withheld_batches & BATCH_INFLIGHT;
     if (room->unsaved == BATCH_INFLIGHT)
         room_drop_points(room); // they say that it is not saved
     room->unsaved &= ~(uint32_t)BATCH_INFLIGHT;
     room->withheld_batches &= ~(uint32_t)BATCH_INFLIGHT;
-    return own;
+    return has_withheld;
 }
 
 void stage_rollback(struct node *node, struct room *room, uint64_t first_number)

@@ -368,7 +368,7 @@ static void find_implied_prefixes(struct node *node)
     }
 }
 
-static bool is_put(const struct feed *feed, bool synced, enum feeds_named named)
+static bool must_be_named(const struct feed *feed, bool synced, enum feeds_named named)
 {
     return feed->peer_prefix != (synced ? feed->synced : feed->prefix) ||
            !feed_origin_is_known(feed) || named == FEEDS_ALL ||
@@ -409,13 +409,13 @@ void feeds_put_list(struct node *node, struct pack_writer *writer, bool synced,
     find_implied_prefixes(node);
     for (uint32_t i = 0; i < node->storage.feed_count; i++) {
         const struct feed *feed = node->storage.feeds[i];
-        count += is_put(feed, synced, named);
+        count += must_be_named(feed, synced, named);
     }
     pack_array(writer, count);
     for (uint32_t i = 0; i < node->storage.feed_count; i++) {
         const struct feed *feed = node->storage.feeds[i];
         uint64_t prefix = synced ? feed->synced : feed->prefix;
-        if (is_put(feed, synced, named)) {
+        if (must_be_named(feed, synced, named)) {
             struct peer_feed item = {feed->incarnation, prefix, feed->continues,
                                      feed->continued_to};
             peer_put_feed(writer, &item);
@@ -426,7 +426,7 @@ void feeds_put_list(struct node *node, struct pack_writer *writer, bool synced,
 /// Follows the chain down from a listed feed: every feed in it that is not listed itself is applied
 /// up to where the next one continues it.
 /// @return 1 if this node does not know how the chain goes on, else 0.
-static uint64_t imply(struct node *node, uint64_t incarnation, uint64_t to)
+static uint64_t imply_peer_prefixes(struct node *node, uint64_t incarnation, uint64_t to)
 {
     for (uint32_t depth = 0; depth < FEEDS_MAX && incarnation; depth++) {
         struct feed *feed = feeds_find(node, incarnation);
@@ -476,7 +476,7 @@ void feeds_read_list(struct node *node, struct peer_list list, uint64_t *unknown
             item.continues = feed->continues;
             item.continued_to = feed->continued_to;
         }
-        unknown += imply(node, item.continues, item.continued_to);
+        unknown += imply_peer_prefixes(node, item.continues, item.continued_to);
         unknown += count_missing(node, item.continues, item.continued_to);
     }
     if (unknown_out)
@@ -488,7 +488,7 @@ void feeds_read_list(struct node *node, struct peer_list list, uint64_t *unknown
 bool feeds_crowded(const struct node *node)
 {
     return node->storage.feed_count > FEEDS_RETAINED &&
-           node->storage.feed_count >= node->storage.feeds_due;
+           node->storage.feed_count >= node->storage.retire_at_count;
 }
 
 static void find_successors(struct node *node)
@@ -509,7 +509,7 @@ static void find_successors(struct node *node)
 /// Returns whether the feed is complete: all that its only successor says is here and on disk. The
 /// own feed stays, because a copy of this directory may continue it. The one before it stays too:
 /// it tells other nodes which disk this is.
-static bool is_ended(struct node *node, const struct feed *feed)
+static bool is_complete(struct node *node, const struct feed *feed)
 {
     const struct feed *next = feed->successor;
     return next && feed != feeds_own(node) && next != feeds_own(node) && !feed->branched &&
@@ -518,8 +518,8 @@ static bool is_ended(struct node *node, const struct feed *feed)
 }
 
 /// Removes `feed` from its chain. Its successor then continues the rest of the chain.
-static void take_out(struct node *node, struct feed *feed, uint64_t continues,
-                     uint64_t continued_to)
+static void unlink_feed(struct node *node, struct feed *feed, uint64_t continues,
+                        uint64_t continued_to)
 {
     struct feed *next = feed->successor;
     struct feed *before = feeds_find(node, continues);
@@ -532,16 +532,16 @@ static void take_out(struct node *node, struct feed *feed, uint64_t continues,
     feed->retired = true;
 }
 
-static void take_out_empty(struct node *node)
+static void unlink_empty_feeds(struct node *node)
 {
     for (uint32_t i = 0; i < node->storage.feed_count; i++) {
         struct feed *feed = node->storage.feeds[i];
         struct record_key key = record_key_u64(feed->incarnation);
-        if (feed->prefix > 0 || !is_ended(node, feed))
+        if (feed->prefix > 0 || !is_complete(node, feed))
             continue;
         if (node->store->remove(node->store, STORE_FEEDS, record_key_span(&key)))
             node->storage.pending->failed = true;
-        take_out(node, feed, feed->continues, feed->continued_to);
+        unlink_feed(node, feed, feed->continues, feed->continued_to);
         if (feed->successor->own || feed->successor->prefix > 0)
             feeds_touch(node, feed->successor);
     }
@@ -551,11 +551,11 @@ static void retire_from(struct node *node, struct feed *oldest, uint32_t *left)
 {
     struct feed *feed = oldest;
     while (*left > FEEDS_RETAINED / 2 && !feed->retired && feed->continues == 0 &&
-           feed->prefix > 0 && is_ended(node, feed) && feed->first == 0) {
+           feed->prefix > 0 && is_complete(node, feed) && feed->first == 0) {
         struct feed *next = feed->successor;
         if (next->synced == 0 || next->first == 1)
             break; // could not stand for the feeds before it
-        take_out(node, feed, 0, 0);
+        unlink_feed(node, feed, 0, 0);
         if (feeds_stage_one(node, feed))
             node->storage.pending->failed = true;
         --*left;
@@ -583,7 +583,7 @@ void feeds_retire(struct node *node)
     if (node->storage.inflight)
         return; // the batch refers to feeds
     find_successors(node);
-    take_out_empty(node);
+    unlink_empty_feeds(node);
     uint32_t left = 0;
     for (uint32_t i = 0; i < node->storage.feed_count; i++)
         left += !node->storage.feeds[i]->retired;
@@ -591,7 +591,8 @@ void feeds_retire(struct node *node)
         retire_from(node, node->storage.feeds[i], &left);
     uint32_t before = node->storage.feed_count;
     node->storage.feed_count = free_retired(node);
-    node->storage.feeds_due = node->storage.feed_count + FEEDS_RETAINED / 8; // when to look again
+    node->storage.retire_at_count =
+        node->storage.feed_count + FEEDS_RETAINED / 8; // when to look again
     node->pending_flags |= NODE_FEEDS_RETIRED;
     node_log(node, NODE_LOG_INFO, "feeds_retired", "retired=%u kept=%u",
              before - node->storage.feed_count, node->storage.feed_count);

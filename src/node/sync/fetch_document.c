@@ -52,7 +52,7 @@ static void compare_chains(struct node *node, const struct fetch *fetch)
 }
 
 /// Removes a fetch that is done or was given up.
-static void end(struct node *node, struct fetch *fetch, bool done)
+static void end_fetch(struct node *node, struct fetch *fetch, bool done)
 {
     if (done && fetch->reason == FETCH_DIGEST)
         digests_fetched(node, fetch_name(fetch), &fetch->digest);
@@ -70,7 +70,7 @@ static void end(struct node *node, struct fetch *fetch, bool done)
 }
 
 /// Tries a fetch again later, or gives it up.
-static void fail(struct node *node, struct fetch *fetch)
+static void retry_or_give_up(struct node *node, struct fetch *fetch)
 {
     fetch->ticket = 0;
     fetch->failures++;
@@ -79,14 +79,14 @@ static void fail(struct node *node, struct fetch *fetch)
     if (fetch->reason == FETCH_DAMAGED)
         fetch->not_before_ms = node->now_ms + PULL_RETRY_MS * backoff;
     else if (fetch->failures >= FETCH_FAILURES_MAX)
-        end(node, fetch, false);
+        end_fetch(node, fetch, false);
 }
 
 // ---------------------------------------------------------------------------------------- requests
 
 /// Chooses the member to ask: the requested one, or any connected one, and another one after each
 /// failure.
-static struct member *choose(struct node *node, const struct fetch *fetch)
+static struct member *choose_member(struct node *node, const struct fetch *fetch)
 {
     if (fetch->incarnation)
         return members_find(node, fetch->incarnation);
@@ -169,9 +169,9 @@ static bool encode_request(struct node *node, struct fetch *fetch)
         status = pack_writer_end(&writer);
     }
     if (status == WEFT_NOT_FOUND)
-        end(node, fetch, true);
+        end_fetch(node, fetch, true);
     else if (status)
-        fail(node, fetch);
+        retry_or_give_up(node, fetch);
     return status == WEFT_OK;
 }
 
@@ -191,7 +191,7 @@ static void count_fetches(struct node *node)
 
 /// Returns whether another comparison is fetching the document. Afterwards there will be less to
 /// fetch, or nothing.
-static bool is_coming(const struct node *node, const struct fetch *fetch)
+static bool is_being_fetched(const struct node *node, const struct fetch *fetch)
 {
     if (fetch->reason != FETCH_COMPARE)
         return false;
@@ -205,7 +205,7 @@ static bool is_coming(const struct node *node, const struct fetch *fetch)
 }
 
 /// Returns whether the document has arrived in another way since it was compared.
-static bool has_come(struct node *node, const struct fetch *fetch)
+static bool has_arrived(struct node *node, const struct fetch *fetch)
 {
     struct peer_digest own;
     return fetch->reason == FETCH_COMPARE && digests_of(node, fetch_name(fetch), &own) == WEFT_OK &&
@@ -232,10 +232,10 @@ static bool is_due(const struct node *node, const struct fetch *fetch)
 static bool prepare(struct node *node, struct fetch *fetch)
 {
     assert(fetch->ticket == 0);
-    if (is_coming(node, fetch) || waits_for_disk(node, fetch))
+    if (is_being_fetched(node, fetch) || waits_for_disk(node, fetch))
         return false;
-    if (has_come(node, fetch)) {
-        end(node, fetch, true);
+    if (has_arrived(node, fetch)) {
+        end_fetch(node, fetch, true);
         return false;
     }
     return encode_request(node, fetch);
@@ -317,13 +317,13 @@ void fetch_run(struct node *node)
         next = fetch_of(fetch->link.next);
         if (!is_due(node, fetch))
             continue;
-        struct member *member = choose(node, fetch);
+        struct member *member = choose_member(node, fetch);
         if (member && is_for_copies(fetch) && !is_known(member))
             member = NULL; // it was removed, and is now known only from others: no batch reaches it
         if (member && !goes_in_batch(fetch, member))
             send_single(node, fetch, member);
         else if (!member && (fetch->incarnation || fetch->reason == FETCH_BEHIND))
-            end(node, fetch, false); // there is nobody to ask; a client tries again by itself
+            end_fetch(node, fetch, false); // there is nobody to ask; a client tries again by itself
         else if (!member)
             fetch->not_before_ms = node->now_ms + PULL_RETRY_MS;
     }
@@ -341,7 +341,7 @@ void fetch_failed(struct node *node, uint64_t ticket)
         next = fetch_of(fetch->link.next);
         if (fetch->ticket == ticket) {
             fetch->refused = false;
-            fail(node, fetch);
+            retry_or_give_up(node, fetch);
         }
     }
 }
@@ -350,19 +350,19 @@ void fetch_failed(struct node *node, uint64_t ticket)
 
 /// Handles a delta with missing dependencies. A peer sends everything that a version lacks, so
 /// nothing can be missing unless one agent id has two histories: an author's id was forked.
-static bool take_fork(struct node *node, struct fetch *fetch, struct room *room)
+static bool may_end_incomplete(struct node *node, struct fetch *fetch, struct room *room)
 {
     if (fetch->failures == 0)
         return false; // perhaps a failed commit has removed them
     // If so, everything that cannot be applied has been kept in a copy, this time.
-    bool known = room->health == ROOM_INCOMPLETE;
+    bool was_incomplete = room->health == ROOM_INCOMPLETE;
     edit_incomplete(node, room, "an author forked its own history");
-    return known;
+    return was_incomplete;
 }
 
 /// Returns whether a delta belongs to another branch that may begin before the atoms it repeats.
 /// A cut that is too late gives a part of a branch a second heir, which can double its text.
-static bool hides_fork(const struct room *room, struct span delta)
+static bool may_fork_earlier(const struct room *room, struct span delta)
 {
     struct weft_id at;
     return weft_doc_check_delta(&at, room->doc, NULL, 0, delta.data, delta.size) == WEFT_CONFLICT &&
@@ -373,8 +373,8 @@ static bool hides_fork(const struct room *room, struct span delta)
 /// Applies a reply to the room.
 /// @return Whether everything that can ever be applied was applied.
 /// @param more_out Whether there is more to ask for.
-static bool take_pieces(struct node *node, struct fetch *fetch, struct room *room,
-                        const struct peer_message *message, bool *more_out)
+static bool apply_response(struct node *node, struct fetch *fetch, struct room *room,
+                           const struct peer_message *message, bool *more_out)
 {
     struct peer_list pieces = message->entries;
     struct span delta;
@@ -382,7 +382,7 @@ static bool take_pieces(struct node *node, struct fetch *fetch, struct room *roo
     if (order < 0 && fetch->reason == FETCH_COMPARE) {
         if (!journal_writable(node, NULL) || node->storage.pending->failed)
             return false;
-        edit_stage_known(node, room); // this node skips edits; see members/replica_acks.h
+        edit_ensure_in_feeds(node, room); // this node skips edits; see members/replica_acks.h
     }
     if (order < 0)
         return true; // the peer is behind, and its epoch has ended
@@ -392,7 +392,7 @@ static bool take_pieces(struct node *node, struct fetch *fetch, struct room *roo
     fetch->missed_epoch |= order > 0;
     *more_out = message->more;
     while (peer_next_bytes(&delta, &pieces)) {
-        if (hides_fork(room, delta)) {
+        if (may_fork_earlier(room, delta)) {
             // The chains show where it begins. If the list is full, the next attempt adds this.
             (void)fetch_add(node, FETCH_CHAINS, fetch->incarnation, fetch_name(fetch), NULL);
             return false;
@@ -410,7 +410,7 @@ static bool take_pieces(struct node *node, struct fetch *fetch, struct room *roo
         stage_room(node, room);
         return false;
     }
-    return !stalled || take_fork(node, fetch, room);
+    return !stalled || may_end_incomplete(node, fetch, room);
 }
 
 static void receive_chains(struct node *node, struct fetch *fetch,
@@ -421,9 +421,9 @@ static void receive_chains(struct node *node, struct fetch *fetch,
     if (status == WEFT_OK)
         status = fork_search_handle_response(node, fetch, room, message);
     if (status == WEFT_NOT_FOUND)
-        end(node, fetch, true);
+        end_fetch(node, fetch, true);
     else if (status)
-        fail(node, fetch);
+        retry_or_give_up(node, fetch);
 }
 
 static void receive_copies(struct node *node, struct fetch *fetch,
@@ -431,9 +431,9 @@ static void receive_copies(struct node *node, struct fetch *fetch,
 {
     if (!recovery_sync_receive(node, message->entries) ||
         weft_buffer_reserve(&fetch->cursor, message->cursor.size)) {
-        fail(node, fetch);
+        retry_or_give_up(node, fetch);
     } else if (message->cursor.size == 0) {
-        end(node, fetch, true);
+        end_fetch(node, fetch, true);
     } else {
         memcpy(fetch->cursor.data, message->cursor.data, message->cursor.size);
         fetch->cursor.size = message->cursor.size;
@@ -448,27 +448,28 @@ static void receive_document(struct node *node, struct fetch *fetch, const struc
     enum weft_status status = room_open(node, fetch_name(fetch), &room);
     bool was_empty = status == WEFT_OK && weft_doc_stats(room->doc).atoms == 0;
     bool more = message->more;
-    bool good = status == WEFT_OK          ? take_pieces(node, fetch, room, message, &more)
-                : status == WEFT_MALFORMED ? repair_handle_response(node, fetch, message, &more)
-                                           : false;
-    if (good && more) {
+    bool is_applied = status == WEFT_OK ? apply_response(node, fetch, room, message, &more)
+                      : status == WEFT_MALFORMED
+                          ? repair_handle_response(node, fetch, message, &more)
+                          : false;
+    if (is_applied && more) {
         fetch->failures = 0;
         return;
     }
 
-    if (!good || (status == WEFT_MALFORMED && !repair_install(node, fetch, room, member))) {
+    if (!is_applied || (status == WEFT_MALFORMED && !repair_install(node, fetch, room, member))) {
         // A document in an unsupported format may stay unreadable for good, so it must
         // not keep a comparison of all documents from finishing.
         if (status == WEFT_MALFORMED && room->unsupported && fetch->reason == FETCH_COMPARE)
-            end(node, fetch, true);
+            end_fetch(node, fetch, true);
         else
-            fail(node, fetch);
+            retry_or_give_up(node, fetch);
         return;
     }
 
     // A node that is copying would announce every document that was ever deleted.
     if (fetch->missed_epoch && fetch->reason == FETCH_COMPARE && !catch_up_is_copying(node))
-        edit_stage_known(node, room); // it has skipped the last edits of the earlier epoch
+        edit_ensure_in_feeds(node, room); // it has skipped the last edits of the earlier epoch
     // Otherwise pruning the journal would have to load each of the copied documents again.
     if (was_empty && fetch->reason == FETCH_COMPARE && !node->storage.pending->failed)
         checkpoint_room(node, room, true);
@@ -477,7 +478,7 @@ static void receive_document(struct node *node, struct fetch *fetch, const struc
     // A node that is copying fetches all recovery copies at the end.
     if (fetch->missed_epoch && !catch_up_is_copying(node) && member && is_known(member))
         (void)fetch_add(node, FETCH_COPIES, member->incarnation, fetch_name(fetch), NULL);
-    end(node, fetch, true);
+    end_fetch(node, fetch, true);
 }
 
 /// Handles the response to the request of one fetch, which may end it.
@@ -490,7 +491,7 @@ static void receive(struct node *node, struct fetch *fetch, const struct member 
     fetch->ticket = 0;
     fetch->refused = message->type == expected && message->response == PEER_STATUS_LATER;
     if (message->type != expected || message->response != PEER_STATUS_OK)
-        fail(node, fetch);
+        retry_or_give_up(node, fetch);
     else if (expected == PEER_COPIES)
         receive_copies(node, fetch, message);
     else if (expected == PEER_CHAINS)
@@ -517,7 +518,7 @@ static void receive_batch(struct node *node, uint64_t ticket, struct member *mem
             fetch->ticket = 0;
             was_cut = true;
         } else if (count == 0 || peer_decode(&message, responses[fetch->position])) {
-            fail(node, fetch);
+            retry_or_give_up(node, fetch);
         } else {
             receive(node, fetch, member, &message);
         }
