@@ -49,7 +49,7 @@ struct sim_group {
 struct completion {
     uint64_t batch;
     enum weft_status status;
-    bool first; // failed by itself, not because of one before it
+    bool is_cause; // failed by itself, not because of one before it
 };
 
 struct sim_store {
@@ -70,9 +70,9 @@ struct sim_store {
     unsigned completion_count;
     uint64_t batch_last;
     uint64_t batch_reported;
-    enum weft_status failing; // a batch failed and the node was not told yet
-    uint64_t fail_through;    // batches up to this number fail after one that was told
-    enum weft_status fail_status;
+    enum weft_status unreported_error; // a batch failed and the node was not told yet
+    uint64_t inherits_through;         // batches up to this number fail after one that was told
+    enum weft_status reported_error;
 
     enum weft_status fail_next;
     bool full;
@@ -425,16 +425,16 @@ bool sim_store_sync(struct sim_store *store)
         return false;
     struct sim_group batch = store->batches[1];
     struct completion completion = {.batch = batch.number, .status = WEFT_OK};
-    if (store->failing != WEFT_OK) {
-        completion.status = store->failing;
-    } else if (batch.number <= store->fail_through) {
-        completion.status = store->fail_status;
+    if (store->unreported_error != WEFT_OK) {
+        completion.status = store->unreported_error;
+    } else if (batch.number <= store->inherits_through) {
+        completion.status = store->reported_error;
     } else {
         completion.status = group_sync(store, &batch);
-        completion.first = completion.status != WEFT_OK;
+        completion.is_cause = completion.status != WEFT_OK;
     }
-    if (completion.first)
-        store->failing = completion.status;
+    if (completion.is_cause)
+        store->unreported_error = completion.status;
     group_reset(store, &batch);
     store->pending--;
     memmove(&store->batches[1], &store->batches[2], (SIM_GROUP_SLOTS - 2) * sizeof(batch));
@@ -453,11 +453,11 @@ bool sim_store_next(struct sim_store *store, uint64_t *batch_out, enum weft_stat
     memmove(store->completions, store->completions + 1,
             store->completion_count * sizeof(store->completions[0]));
     store->batch_reported = completion.batch;
-    if (completion.first) {
+    if (completion.is_cause) {
         // What was committed or staged so far was meant to follow the batch that failed.
-        store->failing = WEFT_OK;
-        store->fail_through = store->batch_last;
-        store->fail_status = completion.status;
+        store->unreported_error = WEFT_OK;
+        store->inherits_through = store->batch_last;
+        store->reported_error = completion.status;
         struct sim_group *open = &store->batches[0];
         if (open->count > 0 && open->doomed == WEFT_OK)
             open->doomed = completion.status;
@@ -640,9 +640,9 @@ void sim_store_crash(struct sim_store *store)
     store->completion_count = 0;
     store->batch_last = 0;
     store->batch_reported = 0;
-    store->failing = WEFT_OK;
-    store->fail_through = 0;
-    store->fail_status = WEFT_OK;
+    store->unreported_error = WEFT_OK;
+    store->inherits_through = 0;
+    store->reported_error = WEFT_OK;
     store->fail_next = WEFT_OK;
     store->health = STORE_WRITABLE;
 }

@@ -34,7 +34,7 @@ enum {
 struct store_lmdb_completion {
     uint64_t batch;
     enum weft_status status;
-    bool first; // failed itself, not because of an earlier one
+    bool is_cause; // failed itself, not because of an earlier one
 };
 
 /// The subdirectory in which a backup's data.mdb is written.
@@ -143,9 +143,9 @@ struct store_lmdb {
     unsigned queue_count;
     struct store_lmdb_completion completions[STORE_BATCHES_MAX];
     unsigned completion_count;
-    enum weft_status failing; // a batch has failed, and the loop does not know it yet
-    uint64_t fail_through;    // batches up to this number fail, because an earlier one failed
-    enum weft_status fail_status;
+    enum weft_status unreported_error; // a batch has failed, and the loop does not know it yet
+    uint64_t inherits_through; // batches up to this number fail, because an earlier one failed
+    enum weft_status reported_error;
     unsigned views; // read transactions of the loop thread and of a backup
     bool reading;   // the reader has a view
     bool growing;
