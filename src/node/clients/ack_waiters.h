@@ -31,9 +31,9 @@ bool ack_waiters_is_empty(const struct node *node);
 void ack_waiters_batch_closed(struct node *node);
 /// Empties the list of clients that wait for the batch in flight, which is on disk now. Schedules
 /// their acks for acks_flush(), and answers at once for edits that went to recovery copies.
-/// @param sequence The batch's last entry in this node's feed.
-/// @param feed_ended Whether some entries belong to a feed that has ended, so that replicated acks need
-/// a barrier.
+/// @param sequence The batch's last entry in this node's feed; 0 with `feed_ended`.
+/// @param feed_ended Whether some entries may belong to a feed that has ended (pull_end_feed()).
+/// Replicated acks then need a barrier, because members are only tracked in the current feed.
 void ack_waiters_ack(struct node *node, uint64_t sequence, bool feed_ended);
 /// After a failed commit, sends an ERROR with the wire code `code` for each edit in either batch,
 /// and empties both lists. A client that has lost over 1,024 edits in a room is disconnected

@@ -44,6 +44,7 @@ uint64_t replicas_barrier(struct node *node)
 
 void replicas_update_member(struct node *node, struct member *member, uint64_t adoptions)
 {
+    // A member that has adopted feeds counts again once this node has everything that it has.
     if (member->lag == 0)
         member->counted_adoptions = adoptions;
     if (member->counted_adoptions != adoptions)

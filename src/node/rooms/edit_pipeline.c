@@ -96,6 +96,7 @@ void edit_ensure_in_feeds(struct node *node, struct room *room)
         status = stage_again(node, room, RECORD_DELTA, span_of_buffer(delta));
     }
     weft_delta_reader_destroy(reader);
+    // An empty document has no operation that would name its epoch, so stage the epoch itself.
     if (status == WEFT_OK && weft_doc_stats(room->doc).atoms == 0)
         status = stage_again(node, room, RECORD_EPOCH, (struct span){0});
     room->is_in_feeds = true;

@@ -22,7 +22,8 @@ void edit_stage_new(struct node *node, struct room *room, enum edit_source sourc
 /// Makes sure that a member which has applied all of this node's feeds has the room's epoch and
 /// document. If some of that may be in no feed, this stages the last operation of each agent, which
 /// a member cannot apply without the rest. Does nothing if the room has no document. If memory runs
-/// out, the pending batch fails.
+/// out, the pending batch fails. Replicated acks rely on it in two cases (members/replica_acks.h):
+/// an edit was resent, or this node has skipped a peer's edits of an ended epoch.
 void edit_ensure_in_feeds(struct node *node, struct room *room);
 /// Returns whether a document may grow by this many bytes; with 0, whether it may be edited at
 /// all, for example to make it smaller. If not, *code_out is WIRE_TOO_LARGE (its quota or history)

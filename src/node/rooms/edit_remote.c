@@ -106,7 +106,7 @@ static enum edit_admission admit_to_ended_epoch(struct node *node, struct room *
     }
     if (!stage_applied(node, room, feed, value))
         return EDIT_REFUSED;
-    edit_ensure_in_feeds(node, room); // this node has skipped the entry; see members/replica_acks.h
+    edit_ensure_in_feeds(node, room); // this node skipped the entry; see members/replica_acks.h
     // The feed needs the entry, even if its text was erased before it arrived.
     if (entry->kind == RECORD_DELTA && entry->epoch.counter < epoch_erased_before(room))
         journal_erase(node);
@@ -193,7 +193,7 @@ enum edit_admission edit_admit(struct node *node, const struct peer_feed *declar
     if (entry.sequence != feed->prefix + 1)
         return EDIT_GAP;
     if (feed == feeds_own(node))
-        return EDIT_REFUSED; // members.c finds that another node is ahead of us, and fences
+        return EDIT_REFUSED; // another process writes this feed too; see pull_fence()
     struct room *room;
     status = room_open(node, entry.document, &room);
     if (status && status != WEFT_MALFORMED)
