@@ -8,6 +8,14 @@
 // transactions, the store thread waits for a backup and the reader, sets `growing`, which blocks
 // new views, and waits for the open ones. The loop waits for it only as long as an munmap and an
 // mmap take. A compaction replaces the environment in the same way.
+//
+// When a batch fails, those that the loop built on it are not written, and inherit its error:
+//
+//   a batch fails --> UNREPORTED --store_lmdb_next()--> REPORTED --newer batches--> are written
+//                     every batch inherits              those submitted by now (`inherits_through`)
+//                     `unreported_error`                inherit `reported_error`
+//
+// If the open batch has edits when the failure is reported, it gets the error as its own.
 #ifndef WEFT_IO_STORE_IMPL_H
 #define WEFT_IO_STORE_IMPL_H
 

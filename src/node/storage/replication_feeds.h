@@ -6,8 +6,17 @@
 //   own feed I3  --continues-->  I2 up to 87  --continues-->  I1 up to 40
 //
 // Lists of feeds are sent on the bus and in pulls. They omit a feed if a listed one continues it
-// and it is applied exactly up to that point, so they do not grow with every restart. A *retired*
-// feed has ended and left memory; only its record on disk remains.
+// and it is applied exactly up to that point, so they do not grow with every restart.
+//
+// A feed ends when its node starts a new one, which continues it. A *retired* feed has left memory,
+// and only its record on disk remains. feeds_retire() deletes an ended feed that has no entries.
+//
+//   GROWING --restart, or pull_end_feed()--> ENDED --out of the journal, feeds_retire()--> RETIRED
+//                                              ^                                              |
+//                                              +-------- a peer has more entries of it -------+
+//
+// An entry is applied (`prefix`), reaches the disk (`synced`), and is later pruned (`first`). So
+// synced <= prefix, and first <= prefix. A failed commit resets `prefix` to `synced`.
 //
 // Private to node/. May include: node/state.h.
 #ifndef WEFT_NODE_REPLICATION_FEEDS_H

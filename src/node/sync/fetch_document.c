@@ -51,7 +51,7 @@ static void compare_chains(struct node *node, const struct fetch *fetch)
     }
 }
 
-/// Removes a fetch that is done or was given up.
+/// Reports the result of a fetch that is done or was given up, and frees it.
 static void end_fetch(struct node *node, struct fetch *fetch, bool done)
 {
     if (done && fetch->reason == FETCH_DIGEST)
@@ -69,7 +69,7 @@ static void end_fetch(struct node *node, struct fetch *fetch, bool done)
     fetch_remove(node, fetch);
 }
 
-/// Tries a fetch again later, or gives it up.
+/// Schedules a retry, or gives the fetch up and frees it.
 static void retry_or_give_up(struct node *node, struct fetch *fetch)
 {
     fetch->ticket = 0;
@@ -120,6 +120,7 @@ static enum weft_status read_version(struct node *node, struct fetch *fetch,
     enum weft_status status = room_open(node, fetch_name(fetch), &room);
     node->version.size = 0; // loading has used it
     if (status == WEFT_MALFORMED) {
+        // This node's copy is quarantined, so only what the repair has fetched so far counts.
         *epoch_out = fetch->doc ? weft_doc_epoch(fetch->doc) : (struct weft_epoch){0};
         return fetch->doc ? weft_doc_version(&node->version, fetch->doc) : WEFT_OK;
     }
@@ -350,18 +351,22 @@ void fetch_failed(struct node *node, uint64_t ticket)
 
 /// Handles a delta with missing dependencies. A peer sends everything that a version lacks, so
 /// nothing can be missing unless one agent id has two histories: an author's id was forked.
+/// A first attempt is only retried. A later one marks the room as incomplete, and is retried too,
+/// because a comparison saves the rest to a recovery copy only if the room was marked beforehand.
+/// @return Whether the fetch may end, because the room was already marked.
 static bool may_end_incomplete(struct node *node, struct fetch *fetch, struct room *room)
 {
     if (fetch->failures == 0)
         return false; // perhaps a failed commit has removed them
-    // If so, everything that cannot be applied has been kept in a copy, this time.
     bool was_incomplete = room->health == ROOM_INCOMPLETE;
     edit_incomplete(node, room, "an author forked its own history");
     return was_incomplete;
 }
 
 /// Returns whether a delta belongs to another branch that may begin before the atoms it repeats.
-/// A cut that is too late gives a part of a branch a second heir, which can double its text.
+/// A peer repeats this node's last WEFT_OVERLAP_ATOMS of an agent. If even the first of them
+/// differs, earlier ones may differ too. A cut that is too late gives a part of a branch a second
+/// heir, which can double its text.
 static bool may_fork_earlier(const struct room *room, struct span delta)
 {
     struct weft_id at;
@@ -454,7 +459,7 @@ static void receive_document(struct node *node, struct fetch *fetch, const struc
                           : false;
     if (is_applied && more) {
         fetch->failures = 0;
-        return;
+        return; // fetch_run() asks for the rest
     }
 
     if (!is_applied || (status == WEFT_MALFORMED && !repair_install(node, fetch, room, member))) {
@@ -481,7 +486,7 @@ static void receive_document(struct node *node, struct fetch *fetch, const struc
     end_fetch(node, fetch, true);
 }
 
-/// Handles the response to the request of one fetch, which may end it.
+/// Handles the response for one fetch. Unless that ends it, the fetch is waiting again afterwards.
 static void receive(struct node *node, struct fetch *fetch, const struct member *member,
                     const struct peer_message *message)
 {

@@ -10,7 +10,15 @@
 //   CHAINS    fetching did not remove the difference: compare each agent's history (fork_search.h)
 //   COPIES, LOCAL_COPIES   its recovery copies (recovery_copy_sync.h); without a name, all copies
 //
-// Comparisons and copies fetch many documents with one pull.
+// Comparisons and copies fetch many documents with one pull. A fetch is in flight exactly while it
+// has the `ticket` of a pull in progress. Otherwise it waits, at least until `not_before_ms`.
+//
+//   fetch_add() --> WAITING --fetch_run()--> IN FLIGHT --nothing more to ask for--> DONE
+//                     ^  ^                     |   |
+//                     |  +--- there is more ---+   |
+//                     +------- retry later ---- failure --too many, unless DAMAGED--> GIVEN UP
+//
+// fetch_run() also ends a waiting fetch that is no longer needed, or has nobody to ask.
 #ifndef WEFT_NODE_FETCH_DOCUMENT_H
 #define WEFT_NODE_FETCH_DOCUMENT_H
 
