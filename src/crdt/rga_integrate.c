@@ -5,6 +5,11 @@
 //   right key = key of the nearest ancestor-or-self that is a right child
 //   left key  = key of the nearest ancestor-or-self that is a left child
 //
+// The children next to their parent are *inner*, the others *outer*. In the order of the text:
+//
+//   outer left   inner left    parent   inner right   outer right
+//                OP_BEHIND                            OP_BEHIND
+//
 // The key of a child is its id. The key of an outer child lies between its parent's id and those of
 // all inner children (op.h). Then this rule skips exactly the greater siblings with everything
 // attached to them:
@@ -107,8 +112,8 @@ struct op_keys rga_keys(struct op_key id, uint32_t side, const struct op *parent
     return (struct op_keys){.right = id, .left = parent ? op_left_key(parent) : OP_KEY_MIN};
 }
 
-// Returns where an element is attached, without its place in the sequence. @param op Row of the
-// parent; NULL for the root.
+// Returns where an element is attached, without its place in the sequence.
+// @param op Row of the parent; NULL for the root.
 static struct rga_place hang(const struct op *op, uint32_t seq, uint32_t side, struct op_key id)
 {
     return (struct rga_place){
@@ -244,7 +249,9 @@ static bool seek_line_start(const struct rga *rga, struct btree_at *at)
 }
 
 // Returns a place at the end of the text that depends on as little of it as possible: as an outer
-// child of the topmost ancestor of the last element that has none yet.
+// child of the topmost ancestor of the last element that has none yet. This climbs from the last
+// element. Wherever it comes from an inner child, the parent has no outer one, or that would be
+// last. Within a run, each element is an inner child of the one before.
 static struct rga_place place_last(struct rga *rga, struct btree_at end)
 {
     uint32_t offset;
@@ -330,6 +337,11 @@ static struct btree_at find_first_element(struct rga *rga, struct btree_at end, 
 // not interleave with other people's. But it leads here only if its subtree ends with the line.
 // And it must have no outer child yet. Those are sorted by agents' ids, which change when a fork is
 // healed, so their order must not stand for anything that a person chose.
+//
+//   \n O n e \n T w o | \n     The new "\n" at | takes the first of these places that fits:
+//            S  F       N      1. outer right child of S; with `continues`, preferably of F
+//                              2. inner left child of N, the element that follows
+//                              3. the end of the text, if there is no N: see place_last()
 struct rga_place rga_place_line(struct rga *rga, struct btree_at at, bool continues)
 {
     struct btree_at start = at;
