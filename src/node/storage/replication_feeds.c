@@ -240,13 +240,13 @@ void feeds_replay(struct node *node, uint64_t incarnation, uint64_t sequence, ui
     }
     // After a comparison the feed may be ahead of the journal. Its entries in the journal then
     // start here.
-    bool follows = feed->first != 0 && sequence == feed->peer_prefix + 1;
+    bool follows = feed->first != 0 && sequence == feed->replayed + 1;
     if (!follows) {
         feed->first = sequence;
         feed->index_first = 0;
         feed->index_count = 0;
     }
-    feed->peer_prefix = sequence;
+    feed->replayed = sequence;
     add_to_index(node, feed, sequence, number);
 }
 
@@ -353,24 +353,24 @@ void feeds_failed(struct node *node, const struct batch *batch)
 
 // ------------------------------------------------------------------------------------------- lists
 
-/// Sets `peer_prefix` of each feed to where its successors start; UINT64_MAX if it has none.
+/// Sets `implied_prefix` of each feed to where its successors start; UINT64_MAX if it has none.
 static void find_implied_prefixes(struct node *node)
 {
     for (uint32_t i = 0; i < node->storage.feed_count; i++)
-        node->storage.feeds[i]->peer_prefix = UINT64_MAX;
+        node->storage.feeds[i]->implied_prefix = UINT64_MAX;
     for (uint32_t i = 0; i < node->storage.feed_count; i++) {
         struct feed *before = node->storage.feeds[i]->continues
                                   ? feeds_find(node, node->storage.feeds[i]->continues)
                                   : NULL;
         uint64_t to = node->storage.feeds[i]->continued_to;
-        if (before && (before->peer_prefix == UINT64_MAX || before->peer_prefix < to))
-            before->peer_prefix = to;
+        if (before && (before->implied_prefix == UINT64_MAX || before->implied_prefix < to))
+            before->implied_prefix = to;
     }
 }
 
 static bool must_be_named(const struct feed *feed, bool synced, enum feeds_named named)
 {
-    return feed->peer_prefix != (synced ? feed->synced : feed->prefix) ||
+    return feed->implied_prefix != (synced ? feed->synced : feed->prefix) ||
            !feed_origin_is_known(feed) || named == FEEDS_ALL ||
            (named == FEEDS_REQUESTED && feed->listed);
 }
@@ -459,6 +459,7 @@ void feeds_read_list(struct node *node, struct peer_list list, uint64_t *unknown
     for (uint32_t i = 0; i < node->storage.feed_count; i++) {
         node->storage.feeds[i]->peer_prefix = 0;
         node->storage.feeds[i]->listed = false;
+        node->storage.feeds[i]->served = 0;
     }
     while (peer_next_feed(&item, &list)) {
         struct feed *feed = feeds_find(node, item.incarnation);

@@ -94,7 +94,6 @@ void feeds_shift(struct node *node, uint64_t number);
 uint64_t feeds_locate(const struct feed *feed, uint64_t sequence);
 /// Indexes journal entry `number` as entry `sequence` of its feed at start, and raises the feed's
 /// `prefix` and `synced` to it, with feeds_touch() if they were lower. Ignores unknown feeds.
-/// Overwrites the feed's `peer_prefix`.
 void feeds_replay(struct node *node, uint64_t incarnation, uint64_t sequence, uint64_t number);
 
 /// Which feeds a list names. A feed that is not named is applied exactly as far as the feed that
@@ -106,11 +105,11 @@ enum feeds_named {
     FEEDS_ALL, // all, for a receiver that may know none
 };
 /// Appends the list of feeds (array head and elements): how far each was applied, or with `synced`,
-/// how far it is on disk. Overwrites each feed's `peer_prefix`.
+/// how far it is on disk.
 void feeds_put_list(struct node *node, struct pack_writer *writer, bool synced,
                     enum feeds_named named);
 /// Sets each feed's `peer_prefix` to how much a peer has of it by its list, even if the list only
-/// implies that, and `listed` to whether the list names it.
+/// implies that, and `listed` to whether the list names it. Resets `served`.
 /// @param unknown_out Estimates what else is missing here: the entries of named or implied feeds
 /// that are unknown, or retired with fewer entries, plus 1 for each implied feed whose predecessor
 /// is unknown. May be NULL.
