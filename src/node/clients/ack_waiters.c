@@ -97,7 +97,7 @@ static void ack_orphan(struct node *node, const struct waiting_orphan *orphan)
         return;
     }
     struct wire_message ack = {
-        .type = WIRE_ACK, .room = WIRE_NONE, .level = 1, .number = orphan->ref};
+        .type = WIRE_ACK, .room = WIRE_NONE, .level = WIRE_ACK_DURABLE, .number = orphan->ref};
     client_send(node, orphan->client, &ack);
 }
 

@@ -42,6 +42,22 @@ uint64_t replicas_barrier(struct node *node)
     return id;
 }
 
+static bool is_covered_by(const struct barrier *barrier, const struct member *member)
+{
+    for (uint32_t i = 0; i < barrier->covered; i++)
+        if (barrier->covered_by[i] == member->incarnation)
+            return true;
+    return false;
+}
+
+static bool peer_has_all_of(const struct barrier *barrier)
+{
+    for (uint32_t i = 0; i < barrier->feed_count; i++)
+        if (barrier->feeds[i].feed->peer_prefix < barrier->feeds[i].prefix)
+            return false;
+    return true;
+}
+
 void replicas_update_member(struct node *node, struct member *member, uint64_t adoptions)
 {
     // A member that has adopted feeds counts again once this node has everything that it has.
@@ -52,12 +68,8 @@ void replicas_update_member(struct node *node, struct member *member, uint64_t a
     member->own_synced = feeds_own(node)->peer_prefix;
     for (uint32_t i = 0; i < BARRIERS_MAX; i++) {
         struct barrier *barrier = &node->cluster.barriers[i];
-        bool covers = barrier->id != 0 && barrier->covered < CLIENT_REPLICAS_MAX;
-        for (uint32_t k = 0; k < barrier->covered && covers; k++)
-            covers = barrier->covered_by[k] != member->incarnation;
-        for (uint32_t k = 0; k < barrier->feed_count && covers; k++)
-            covers = barrier->feeds[k].feed->peer_prefix >= barrier->feeds[k].prefix;
-        if (covers)
+        bool needs_members = barrier->id != 0 && barrier->covered < CLIENT_REPLICAS_MAX;
+        if (needs_members && !is_covered_by(barrier, member) && peer_has_all_of(barrier))
             barrier->covered_by[barrier->covered++] = member->incarnation;
     }
 }
@@ -65,9 +77,7 @@ void replicas_update_member(struct node *node, struct member *member, uint64_t a
 static bool holds(const struct member *member, uint64_t sequence, uint64_t barrier_id,
                   const struct barrier *barrier)
 {
-    bool covers = barrier_id == 0;
-    for (uint32_t k = 0; barrier && k < barrier->covered && !covers; k++)
-        covers = barrier->covered_by[k] == member->incarnation;
+    bool covers = barrier_id == 0 || (barrier && is_covered_by(barrier, member));
     return covers && member->state == MEMBER_CURRENT && member->own_synced >= sequence &&
            member->last_seen_ms > 0;
 }

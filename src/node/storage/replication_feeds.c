@@ -548,14 +548,21 @@ static void unlink_empty_feeds(struct node *node)
     }
 }
 
+/// Returns whether a feed's first entry is on disk, but not in the journal. A peer that lacks it
+/// then gets GONE and compares documents, which also brings the edits of retired feeds before it.
+static bool forces_comparison(const struct feed *feed)
+{
+    return feed->synced > 0 && feed->first != 1;
+}
+
 static void retire_from(struct node *node, struct feed *oldest, uint32_t *left)
 {
     struct feed *feed = oldest;
     while (*left > FEEDS_RETAINED / 2 && !feed->retired && feed->continues == 0 &&
            feed->prefix > 0 && is_complete(node, feed) && feed->first == 0) {
         struct feed *next = feed->successor;
-        if (next->synced == 0 || next->first == 1)
-            break; // could not stand for the feeds before it
+        if (!forces_comparison(next))
+            break;
         unlink_feed(node, feed, 0, 0);
         if (feeds_stage_one(node, feed))
             node->storage.pending->failed = true;

@@ -451,21 +451,21 @@ static void receive_document(struct node *node, struct fetch *fetch, const struc
 {
     struct room *room;
     enum weft_status status = room_open(node, fetch_name(fetch), &room);
+    bool is_quarantined = status == WEFT_MALFORMED; // this node's copy is damaged, or too new
     bool was_empty = status == WEFT_OK && weft_doc_stats(room->doc).atoms == 0;
     bool more = message->more;
     bool is_applied = status == WEFT_OK ? apply_response(node, fetch, room, message, &more)
-                      : status == WEFT_MALFORMED
-                          ? repair_handle_response(node, fetch, message, &more)
-                          : false;
+                      : is_quarantined  ? repair_handle_response(node, fetch, message, &more)
+                                        : false;
     if (is_applied && more) {
         fetch->failures = 0;
         return; // fetch_run() asks for the rest
     }
 
-    if (!is_applied || (status == WEFT_MALFORMED && !repair_install(node, fetch, room, member))) {
+    if (!is_applied || (is_quarantined && !repair_install(node, fetch, room, member))) {
         // A document in an unsupported format may stay unreadable for good, so it must
         // not keep a comparison of all documents from finishing.
-        if (status == WEFT_MALFORMED && room->unsupported && fetch->reason == FETCH_COMPARE)
+        if (is_quarantined && room->unsupported && fetch->reason == FETCH_COMPARE)
             end_fetch(node, fetch, true);
         else
             retry_or_give_up(node, fetch);
