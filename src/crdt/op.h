@@ -11,6 +11,7 @@
 enum {
     OP_KIND_MASK = 0xf,
     OP_FLAG = 0x10, // insert: the first element is a left child; delete: the targets' seqs decrease
+    OP_LEFT = OP_FLAG,    // the name of that bit in an insert
     OP_MULTI_LEAF = 0x20, // insert: the elements are in more than one leaf
     OP_BEHIND = 0x40,     // insert: the first element comes after all siblings without this flag
     OP_LENGTH_SHIFT = 7,

@@ -36,7 +36,7 @@ static bool parents_are_equal(const struct rga *rga, const struct pair *pair)
     struct weft_id here =
         pair->op_first > 0 ? before : id_of(rga, op->target_agent, op->target_seq);
     struct weft_id there = pair->run_first > 0 ? before : run->target;
-    uint32_t side_here = pair->op_first == 0 ? op->bits & (OP_FLAG | OP_BEHIND) : 0;
+    uint32_t side_here = pair->op_first == 0 ? op->bits & (OP_LEFT | OP_BEHIND) : 0;
     uint32_t side_there = pair->run_first == 0 ? rga_side(run) : 0;
     return id_equal(here, there) && side_here == side_there;
 }

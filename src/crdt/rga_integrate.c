@@ -7,8 +7,8 @@
 //
 // The children next to their parent are *inner*, the others *outer*. In the order of the text:
 //
-//   outer left   inner left    parent   inner right   outer right
-//                OP_BEHIND                            OP_BEHIND
+//   outer left   inner left            parent   inner right   outer right
+//   OP_LEFT      OP_LEFT | OP_BEHIND            (no flag)     OP_BEHIND
 //
 // The key of a child is its id. The key of an outer child lies between its parent's id and those of
 // all inner children (op.h). Then this rule skips exactly the greater siblings with everything
@@ -102,7 +102,7 @@ static struct btree_at place_left(const struct rga *rga, struct btree_at parent,
 
 struct op_keys rga_keys(struct op_key id, uint32_t side, const struct op *parent, uint32_t offset)
 {
-    bool left = (side & OP_FLAG) != 0;
+    bool left = (side & OP_LEFT) != 0;
     assert(parent || !left); // the root has no left children
     bool outer = left != ((side & OP_BEHIND) != 0);
     if (outer)
@@ -137,7 +137,7 @@ struct rga_place rga_place_child(struct rga *rga, uint32_t row, uint32_t seq, ui
             place.at = skip_right(rga, rga->tree.first, 0, place.keys.right);
     } else {
         struct btree_at parent = rga_locate(rga, row, seq);
-        place.at = (side & OP_FLAG) != 0 ? place_left(rga, parent, place.keys.left)
+        place.at = (side & OP_LEFT) != 0 ? place_left(rga, parent, place.keys.left)
                                          : place_right(rga, parent, place.keys.right);
     }
     return place;
@@ -191,7 +191,7 @@ struct rga_place rga_place_after(struct rga *rga, struct btree_at at, bool behin
             // element.
             parent = op;
             offset = next_offset;
-            side |= OP_FLAG;
+            side |= OP_LEFT;
         }
         if (at.leaf == BTREE_NONE)
             at = next;
@@ -263,13 +263,17 @@ static struct rga_place place_last(struct rga *rga, struct btree_at end)
     uint32_t top_seq = seq;
     while (row != OP_NONE) {
         op = oplog_at(&rga->log, row);
-        if (seq > op->seq)
-            top_row = row, top_seq = op->seq;
+        if (seq > op->seq) {
+            top_row = row;
+            top_seq = op->seq;
+        }
         seq = op->target_seq;
         row =
             op->target_agent == AGENT_NONE ? OP_NONE : oplog_find(&rga->log, op->target_agent, seq);
-        if (!op_behind(op))
-            top_row = row, top_seq = seq;
+        if (!op_behind(op)) {
+            top_row = row;
+            top_seq = seq;
+        }
     }
     return rga_place_child(rga, top_row, top_seq, OP_BEHIND, op_key(rga->lamport + 1, rga->local));
 }
@@ -285,7 +289,7 @@ static bool is_in_inner_subtree(struct rga *rga, struct btree_at end, struct btr
         row_at(rga, (struct btree_at){end.leaf, end.slot, end.offset - 1}, &offset);
     bool outer = false;
     while (op != top_op) {
-        if (op_flag(op) || op->lamport <= top_op->lamport + top_offset ||
+        if ((op->bits & OP_LEFT) || op->lamport <= top_op->lamport + top_offset ||
             op->target_agent == AGENT_NONE)
             return false;
         uint32_t seq = op->target_seq;
@@ -354,6 +358,6 @@ struct rga_place rga_place_line(struct rga *rga, struct btree_at at, bool contin
         !(has_next && is_in_subtree(rga, next, start)))
         return place_below(rga, continues ? find_first_element(rga, at, start) : start, OP_BEHIND);
     if (has_next)
-        return place_below(rga, next, OP_FLAG | OP_BEHIND);
+        return place_below(rga, next, OP_LEFT | OP_BEHIND);
     return at.leaf == BTREE_NONE ? rga_place_after(rga, at, true) : place_last(rga, at);
 }
