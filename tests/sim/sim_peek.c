@@ -3,6 +3,7 @@
 #include "sim_peek.h"
 
 #include "node/requests/request.h"
+#include "node/sync/fetch_document.h"
 
 bool sim_peek_creation(struct weft_epoch *epoch_out, struct node *node, struct request_id id)
 {
@@ -11,4 +12,43 @@ bool sim_peek_creation(struct weft_epoch *epoch_out, struct node *node, struct r
         return false;
     *epoch_out = request->epoch;
     return true;
+}
+
+static bool are_counters_in_order(const struct subscription *subscription)
+{
+    return subscription->replicated <= subscription->durable &&
+           subscription->durable <= subscription->applied &&
+           subscription->applied <= subscription->accepted &&
+           subscription->accepted <= subscription->numbered;
+}
+
+static bool is_in_progress(const struct node *node, uint64_t ticket)
+{
+    for (uint32_t i = 0; i < PULLS_MAX; i++)
+        if (node->cluster.pulls[i].ticket == ticket && node->cluster.pulls[i].kind == PULL_FETCH)
+            return true;
+    return false;
+}
+
+const char *sim_peek_broken_invariant(const struct node *node)
+{
+    for (uint32_t slot = node->clients.ready.first; slot != NO_SLOT;
+         slot = node->clients.table[slot].next) {
+        const struct subscription *subscription = node->clients.table[slot].subscriptions;
+        for (; subscription; subscription = subscription->client_next)
+            if (!are_counters_in_order(subscription))
+                return "replicated <= durable <= applied <= accepted <= numbered";
+    }
+
+    for (uint32_t i = 0; i < node->storage.feed_count; i++) {
+        const struct feed *feed = node->storage.feeds[i];
+        if (feed->synced > feed->prefix || feed->first > feed->prefix)
+            return "a feed has synced <= prefix, and first <= prefix";
+    }
+
+    for (const struct fetch *fetch = fetch_of(node->cluster.fetches.first); fetch;
+         fetch = fetch_of(fetch->link.next))
+        if (fetch->ticket != 0 && !is_in_progress(node, fetch->ticket))
+            return "the ticket of a fetch belongs to a pull in progress";
+    return NULL;
 }
