@@ -207,13 +207,14 @@ static struct markdown markdown_of(const struct content *content, const char *ot
 
 // ---------------------------------------------------------------------------------- what nodes do
 
-static void put_markdown(const struct property *p, struct weft_doc *doc, const struct markdown *text)
+static void put_markdown(const struct property *p, struct weft_doc *doc,
+                         const struct markdown *text)
 {
     struct format_content content;
     CHECK_OK(p, format_read(&content, doc, DOC_FORMAT_MARKDOWN, span_of_text(text->bytes),
                             &doc->memory->parent));
-    CHECK_OK(p, weft_rich_replace(doc, content.tree,
-                                  &(struct weft_rich_replace_options){content.base}));
+    CHECK_OK(
+        p, weft_rich_replace(doc, content.tree, &(struct weft_rich_replace_options){content.base}));
     format_content_finish(&content);
 }
 
@@ -273,8 +274,8 @@ static uint32_t merge(const struct property *p, struct weft_doc *doc, const stru
 struct round {
     struct property *p;
     struct content before, after;
-    bool is_apart;       // unchanged paragraphs are around the other edit
-    const char *stays;   // the line of the other edit, without it
+    bool is_apart;     // unchanged paragraphs are around the other edit
+    const char *stays; // the line of the other edit, without it
     struct markdown base, sent, other, both;
     struct weft_doc *doc; // with `base`
     uint64_t first_agent, second_agent;
@@ -540,7 +541,8 @@ Test(merge_rich, plain_text_keeps_blocks_and_marks_where_it_also_adds_or_removes
     static const struct markdown examples[][2] = {
         {{"Note\n\n| 10 | 20 |\n| - | - |\n"}, {"| 11 | 21 |\n| - | - |\n"}},
         {{"Intro\n\n## Setpu\n\n- Frist\n"}, {"Intro\n\nNew\n\n## Setup\n\n- First\n"}},
-        {{"## Setpu\n\n[contrcat](https://a.b)\n"}, {"## Setup\n\n[contract](https://a.b)\n\nNew\n"}},
+        {{"## Setpu\n\n[contrcat](https://a.b)\n"},
+         {"## Setup\n\n[contract](https://a.b)\n\nNew\n"}},
         {{"**un**believalbe H*2*Oh\n"}, {"**un**believable H*2*O\n"}},
         {{"请阅读[说明](https://a.b)和**周五**。\n"}, {"请阅读[说法](https://a.b)和**下五**。\n"}},
         {{"Say **one** [two](https://a.b) now\n"}, {"Say three other words now\n"}},

@@ -12,7 +12,7 @@ struct block {
     const struct weft_rich_tree *tree;
     uint32_t first, end; // its nodes; they are equal after the last block
     struct span text;
-    uint64_t hash;
+    uint64_t hash;   // of the text in its upper half, and of all else in the lower
     uint64_t header; // the hash of the last block that began a table
 };
 
@@ -45,30 +45,26 @@ static bool next_block(struct block *block)
     uint32_t format = SPAN_HASH_START;
     for (uint32_t i = block->first; i < block->end; i++)
         format = hash_node(format, rich_tree_at(tree, i));
-    block->hash = (uint64_t)format << 32 | span_hash(SPAN_HASH_START, block->text);
+    block->hash = (uint64_t)span_hash(SPAN_HASH_START, block->text) << 32 | format;
     if (rich_tree_at(tree, inner - 1)->shape == WEFT_SHAPE_TABLE)
         block->header = block->hash;
     return true;
 }
 
 /// Moves on to the next block that the other side has not removed.
-/// @param hashes Of the blocks of each version.
-static void next_kept(struct block *block, const struct ordmap *hashes, enum merge_side other)
+static void next_kept(struct block *block, const struct ordmap *known, enum merge_side side)
 {
-    while (next_block(block) && ordmap_find(&hashes[BASE], block->hash) != ORDMAP_NONE &&
-           ordmap_find(&hashes[other], block->hash) == ORDMAP_NONE)
+    while (next_block(block) && ordmap_find(known, block->hash) == (1U << BASE | 1U << side))
         continue;
 }
 
+/// Appends a block, which must end up in the same kinds of boxes, and under the same columns.
 /// @param header That of the last block in `tree`; updated.
 static enum weft_status copy_block(struct weft_rich_tree *tree, uint64_t *header,
                                    const struct block *block)
 {
-    if (rich_tree_at(block->tree, block->first)->shape == WEFT_SHAPE_ROW &&
-        block->header != *header)
-        return WEFT_CONFLICT; // its cells could end up in other columns
-    *header = block->header;
     enum weft_status status = WEFT_OK;
+    uint32_t copy = rich_tree_count(tree);
     for (uint32_t i = block->first; i < block->end && status == WEFT_OK; i++) {
         const struct rich_tree_node *node = rich_tree_at(block->tree, i);
         status = rich_tree_add_shaped(
@@ -76,7 +72,18 @@ static enum weft_status copy_block(struct weft_rich_tree *tree, uint64_t *header
                                            block->tree->text.data + node->start, node->size,
                                            .shape = node->shape});
     }
-    return status == WEFT_INVALID ? WEFT_CONFLICT : status; // the box that it was in is gone
+    if (rich_tree_at(block->tree, block->first)->shape == WEFT_SHAPE_ROW &&
+        block->header != *header)
+        status = WEFT_INVALID;
+    *header = block->header;
+    for (uint32_t i = block->first;
+         status == WEFT_OK && (i = rich_tree_at(block->tree, i)->parent) > 0;) {
+        copy = rich_tree_at(tree, copy)->parent;
+        if (!span_equal(rich_values_get(rich_tree_at(tree, copy)->values, NOTES_TYPE),
+                        rich_values_get(rich_tree_at(block->tree, i)->values, NOTES_TYPE)))
+            status = WEFT_INVALID;
+    }
+    return status == WEFT_INVALID ? WEFT_CONFLICT : status;
 }
 
 static bool comes_next(const struct block *block, struct span text)
@@ -87,13 +94,13 @@ static bool comes_next(const struct block *block, struct span text)
 
 /// Adds the blocks of both sides to a tree, so that it gets the merged text.
 static enum weft_status build(struct weft_rich_tree *tree, struct weft_rich_tree *const *trees,
-                              const struct ordmap *hashes, struct span text)
+                              const struct ordmap *known, struct span text)
 {
     struct block local = {trees[MERGE_LOCAL], .end = 1};
     struct block remote = {trees[MERGE_REMOTE], .end = 1};
     uint64_t header = 0;
-    next_kept(&local, hashes, MERGE_REMOTE);
-    next_kept(&remote, hashes, MERGE_LOCAL);
+    next_kept(&local, known, MERGE_LOCAL);
+    next_kept(&remote, known, MERGE_REMOTE);
     enum weft_status status =
         weft_rich_tree_add(tree, &(struct weft_rich_node){.kind = WEFT_NODE_ROOT});
     while (status == WEFT_OK && (local.first < local.end || remote.first < remote.end)) {
@@ -103,42 +110,38 @@ static enum weft_status build(struct weft_rich_tree *tree, struct weft_rich_tree
         status = copy_block(tree, &header, &next);
         text = (struct span){text.data + next.text.size, text.size - next.text.size};
         if (local.hash == next.hash)
-            next_kept(&local, hashes, MERGE_REMOTE);
+            next_kept(&local, known, MERGE_LOCAL);
         if (remote.hash == next.hash)
-            next_kept(&remote, hashes, MERGE_LOCAL);
+            next_kept(&remote, known, MERGE_REMOTE);
     }
     return status == WEFT_OK && text.size > 0 ? WEFT_CONFLICT : status;
 }
 
-static enum weft_status merge_trees(struct weft_rich_tree *tree,
+static enum weft_status merge_trees(struct weft_rich_tree *tree, struct ordmap *known,
                                     struct weft_rich_tree *const *trees, struct merge_input texts)
 {
-    texts.base = span_of_buffer(&trees[BASE]->text);
-    for (size_t i = 0; i < MERGE_SIDES; i++)
-        texts.texts[i] = span_of_buffer(&trees[i]->text);
-    struct ordmap hashes[VERSIONS];
+    for (uint32_t i = 0; i < VERSIONS; i++) {
+        *(i == BASE ? &texts.base : &texts.texts[i]) = span_of_buffer(&trees[i]->text);
+        for (struct block block = {trees[i], .end = 1}; next_block(&block);) {
+            uint32_t versions = ordmap_find(known, block.hash);
+            if (!ordmap_reserve(known, 1))
+                return WEFT_NO_MEMORY;
+            ordmap_put(known, block.hash, (versions == ORDMAP_NONE ? 0 : versions) | 1U << i);
+        }
+    }
     struct merge merge;
     merge_init(&merge, &tree->text.allocator);
     enum weft_status status = merge_texts(&merge, &texts);
-    for (size_t i = 0; i < VERSIONS; i++) {
-        ordmap_init(&hashes[i], &tree->text.allocator);
-        for (struct block block = {trees[i], .end = 1}; !status && next_block(&block);)
-            if (ordmap_reserve(&hashes[i], 1))
-                ordmap_put(&hashes[i], block.hash, 0);
-            else
-                status = WEFT_NO_MEMORY;
-    }
     if (status == WEFT_OK)
         status = merge.conflicts > 0 ? WEFT_CONFLICT
-                                     : build(tree, trees, hashes, span_of_buffer(&merge.text));
-    for (size_t i = 0; i < VERSIONS; i++)
-        ordmap_finish(&hashes[i]);
+                                     : build(tree, trees, known, span_of_buffer(&merge.text));
     merge_finish(&merge);
     return status;
 }
 
-enum weft_status merge_blocks(struct weft_rich_tree **tree_out, const struct weft_doc *doc,
-                              const struct merge_doc_versions *versions, const struct merge_input *order)
+enum weft_status merge_blocks(struct weft_rich_tree **tree_out, struct ordmap *known,
+                              const struct weft_doc *doc, const struct merge_doc_versions *versions,
+                              const struct merge_input *order)
 {
     struct weft_rich_tree *trees[VERSIONS] = {0};
     struct weft_rich_tree *tree = NULL;
@@ -159,7 +162,7 @@ enum weft_status merge_blocks(struct weft_rich_tree **tree_out, const struct wef
         rich_tree_at(tree, 0)->values.count = 0;
     } else if (status == WEFT_OK) {
         status = weft_rich_tree_create(&tree, &doc->memory->parent);
-        status = status ? status : merge_trees(tree, trees, *order);
+        status = status ? status : merge_trees(tree, known, trees, *order);
     }
     for (size_t i = 0; i < VERSIONS; i++)
         weft_rich_tree_destroy(trees[i]);
@@ -167,5 +170,20 @@ enum weft_status merge_blocks(struct weft_rich_tree **tree_out, const struct wef
         weft_rich_tree_destroy(tree);
     else
         *tree_out = tree;
+    return status;
+}
+
+enum weft_status merge_blocks_check(const struct weft_doc *doc, const struct ordmap *known)
+{
+    struct weft_rich_tree *tree = NULL;
+    enum weft_status status = rich_tree_read(&tree, doc, &doc->memory->parent);
+    for (struct block block = {tree, .end = 1}; status == WEFT_OK && next_block(&block);) {
+        struct ordmap_at same_text = ordmap_seek_from(known, block.hash >> 32 << 32);
+        if (same_text.node != ORDMAP_NONE &&
+            ordmap_key(known, same_text) >> 32 == block.hash >> 32 &&
+            ordmap_find(known, block.hash) == ORDMAP_NONE)
+            status = WEFT_CONFLICT;
+    }
+    weft_rich_tree_destroy(tree);
     return status;
 }
