@@ -160,6 +160,35 @@ async function aSlowOrFailingLinkHidesNoOtherRow() {
   await leave(page);
 }
 
+async function furtherLinksTakeNothingAwayFromTheFirst() {
+  for (const name of ["team/budget", "team/old", "other"]) {
+    await put(name);
+    await request(`docs/${encodeURIComponent(name)}/data`, "PATCH", JSON.stringify({ title: name.slice(-6) }));
+  }
+  await request("docs/other/data", "PATCH", JSON.stringify({ title: "budget" }));
+  const page = await enter(keyOf("team/* view")), now = Date.now();
+  await page.clock.setFixedTime(now);
+  await load(page, [await linkTo("other"), await linkTo("team/old")]);
+  await lists(page, ["other", "team/budget", "team/old"]);
+  await request("docs/team%2Fold/data", "PATCH", JSON.stringify({ trashed: true }));
+  await poll(page, now + 1000);
+  await lists(page, ["other", "team/budget"]);
+
+  await page.goto(`${node.origin}/?title=budget`);
+  await page.waitForURL(/doc=team/);
+  await page.route(/docs\?(?!prefix)/, (route) => route.fulfill({ status: 503 }));
+  await page.goto(node.origin);
+  await page.waitForSelector("#list_note >> text=some documents may be missing");
+  await page.waitForSelector("[data-name='team/budget']");
+  await page.unrouteAll();
+
+  await page.route(/docs\?prefix=other/, () => {}); // it never answers
+  await page.fill("#wanted", "pear budget");
+  await page.press("#wanted", "Enter");
+  await page.waitForURL(/doc=team/);
+  await leave(page);
+}
+
 async function theListSaysWhenOlderLinksAreLeftOut() {
   const names = Array.from({ length: 51 }, (_, index) => `part-${100 + index}`);
   await Promise.all(names.map(put));
@@ -179,7 +208,7 @@ try {
   if (there()) await start();
   await run([everybodyFindsTheDocumentsOfAllLinksAndAsksForNoMore,
     searchStarsTrashAndLinkingWorkAfterTheFirstLinkHasEnded, aSlowOrFailingLinkHidesNoOtherRow,
-    theListSaysWhenOlderLinksAreLeftOut], { skip: there() ? null : "no chromium" });
+    furtherLinksTakeNothingAwayFromTheFirst, theListSaysWhenOlderLinksAreLeftOut], { skip: there() ? null : "no chromium" });
 } finally {
   await browser?.close();
   await cluster?.stop();

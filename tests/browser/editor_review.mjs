@@ -161,6 +161,9 @@ async function onAPhoneTheNoticeOfAResolvedCommentCoversNothing() {
     await request("roof", "/comments", { method: "POST", body: JSON.stringify({ from, to, body }) });
   await phone.tap(".commented >> text=roof");
   await press(phone, "Resolve", OPEN);
+  const [row, others] = await Promise.all([".notice:has-text('Comment resolved.')", "#notices"]
+    .map((selector) => phone.$eval(selector, (each) => each.getBoundingClientRect().toJSON())));
+  expect(others.bottom <= row.top + 1, "other notices would cover Undo");
   await phone.tap(".commented >> text=three");
   await phone.waitForSelector(`${OPEN} >> text=Why so long?`);
   const [text, notice, card] = await Promise.all(["#paper", ".notice:has-text('Comment resolved.')", "#cards"]

@@ -42,11 +42,12 @@ const bestFirst = (a, b) =>
 
 // The first answer that has a document supplies its row.
 function merge(/** @type {Answer[]} */ answers, others = []) {
-  const rows = [...answers.flatMap(({ documents = [] }) => documents), ...others].reverse();
+  const [own, ...links] = answers.map(({ documents = [] }) => documents);
+  const rows = [...own, ...[...links.flat(), ...others].map((row) => ({ ...row, isFromLink: true }))].reverse();
   const documents = [...new Map(rows.map((row) => [row.name, row])).values()].sort(bestFirst);
   const { incomplete = answers.every(isAnswered) ? null : "links", missing } =
     answers.find((each) => each.incomplete) ?? {};
-  return { documents, more: answers.some(({ more }) => more), incomplete, missing };
+  return { documents, more: answers.some(({ more }) => more), incomplete, missing, hasOwn: isAnswered(answers[0]) };
 }
 
 /**
@@ -57,7 +58,7 @@ function merge(/** @type {Answer[]} */ answers, others = []) {
  * @param {boolean} options.isPoll the links' last answers will do, if they are recent
  * @param {() => { name: string }[]} options.standIns rows to show for a link until it answers
  * @param {(list: ReturnType<typeof merge>) => void} options.onPart gets what there is so far, if links are slow
- * @returns {Promise<ReturnType<typeof merge> & { hasOlderLinks?: boolean }>}
+ * @returns {Promise<List | (ReturnType<typeof merge> & { hasOlderLinks: boolean })>}
  */
 export async function withFurtherLinks(asked, query, { isPoll, standIns, onPart }) {
   const round = ++rounds;
@@ -74,7 +75,7 @@ export async function withFurtherLinks(asked, query, { isPoll, standIns, onPart 
 
   const all = furtherPasses(Boolean(own.documents));
   const links = all.slice(0, LINKS_MAX);
-  const keyOf = () => JSON.stringify([query, links, isAnswered(own), own.incomplete]);
+  const keyOf = () => JSON.stringify([query, links, isAnswered(own), Boolean(own.documents), own.incomplete]);
   const hasSent = last.unsent.some((name) => !unsentNames().includes(name)); // the last answers lack those edits
   const isRecent = isPoll && !hasSent && last.key === keyOf() && Math.abs(Date.now() - last.at) < POLL_MS;
   const now = isRecent ? last : { at: Date.now(), unsent: unsentNames(), answers: links.map(() => ({})) };
@@ -97,9 +98,15 @@ export async function withFurtherLinks(asked, query, { isPoll, standIns, onPart 
   };
   await Promise.all([settled.then(() => void showPart()), ...Array.from({ length: PARALLEL }, work)]);
   isDone = true;
-  if (round === rounds) last = { ...now, key: keyOf() };
+  // Each poll brings the first credential's rows again. A copy here would outlast their deletion.
+  const names = new Set(own.documents?.map(({ name }) => name));
+  const withoutOwn = (answer) => ({ ...answer, documents: answer.documents?.filter(({ name }) => !names.has(name)) });
+  if (round === rounds) last = { ...now, answers: now.answers.map(withoutOwn), key: keyOf() };
 
   const hasList = answers().some(({ documents }) => documents);
   if (!hasList && (!isAnswered(own) || answers().every(isAnswered))) return asked; // offline, or all links have ended
-  return { ...merge(answers()), hasOlderLinks: all.length > links.length };
+  return {
+    ...merge(answers(), isAnswered(own) ? [] : standIns().filter(isAwaited)),
+    hasOlderLinks: all.length > links.length,
+  };
 }
