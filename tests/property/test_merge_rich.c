@@ -205,6 +205,15 @@ static struct markdown markdown_of(const struct content *content, const char *ot
     return text;
 }
 
+/// Changes the last letter of most words.
+static struct markdown misspelled(struct random *random, struct markdown text)
+{
+    for (char *at = text.bytes; *at != '\0'; at++)
+        if (*at >= 'a' && *at <= 'z' && strchr(" *]\n", at[1]) && random_permille(random, 600))
+            *at = 'Z';
+    return text;
+}
+
 // ---------------------------------------------------------------------------------- what nodes do
 
 static void put_markdown(const struct property *p, struct weft_doc *doc,
@@ -430,10 +439,7 @@ static void comments_stay(const struct round *round)
     check_comments(round, edited(p, round->doc, round->first_agent, &round->sent),
                    edited(p, round->doc, round->second_agent, &round->sent));
     // Markdown keeps the letters that stay, and plain text replaces whole words.
-    struct markdown text = round->base;
-    for (char *at = strchr(text.bytes, ' '); at; at = strchr(at + 1, ' '))
-        if (at[-1] >= 'a' && at[-1] <= 'z' && random_permille(&p->random, 300))
-            at[-1] = 'Z';
+    struct markdown text = misspelled(&p->random, round->base);
     check_comments(round, edited(p, round->doc, round->first_agent, &text),
                    edited_as_text(p, round->doc, round->second_agent, &text));
 }
@@ -504,24 +510,41 @@ Test(merge_rich, two_nodes_that_get_the_same_change_in_different_orders_lose_non
     check_law("crosswise", crosswise);
 }
 
+Test(merge_rich, different_changes_of_neighbours_keep_each_block_in_its_box_and_place)
+{
+    static const struct markdown examples[][4] = {
+        // the base, two changes, and the result
+        {{"> a\n\nx\n"}, {"- a\n\nx y\n"}, {"> a\n>\n> b\n\nx y\n"}, {"- a\n\n> b\n\nx y\n"}},
+        {{"> a\n"}, {"- a\n"}, {"> a\n>\n> b\n"}, {"- a\n\n> b\n"}},
+        {{"- toad\n- green\n"}, {"- green\n- toad\n"}, {"- toad\n"}, {"- toad\n"}},
+    };
+    struct property p = property_start("examples", 1);
+    for (size_t i = 0; i < 2 * sizeof(examples) / sizeof(examples[0]); i++) {
+        const struct markdown *texts = examples[i / 2];
+        struct round round = {&p, .base = texts[0]};
+        CHECK_OK(&p, weft_doc_create(&round.doc, NULL));
+        CHECK_OK(&p, weft_doc_set_agent(round.doc, 100));
+        put_markdown(&p, round.doc, &round.base);
+        struct weft_doc *doc = edited(&p, round.doc, 2, &texts[1]);
+        merge_sent(&round, doc, edited(&p, round.doc, i % 2 ? 1 : 3, &texts[2]));
+        check_content(&round, doc, &texts[3]);
+        weft_doc_destroy(round.doc);
+    }
+}
+
 // -------------------------------------------------------------------------------------- plain text
 
 static void words_as_text(const struct round *round)
 {
     struct property *p = round->p;
-    struct content content = round->before;
-    for (struct line *line = content.lines; line < content.lines + content.count; line++)
-        for (size_t i = 0; i < line->count; i++)
-            if (random_permille(&p->random, 600))
-                line->words[i].number = content.next_word++;
-    struct markdown text = markdown_of(&content, round->stays);
+    struct markdown text = misspelled(&p->random, round->base);
     struct weft_doc *doc = edited_as_text(p, round->doc, round->first_agent, &text);
     check_content(round, copy_for(p, doc, 1), &text);
     merge_sent(round, doc, edited_as_text(p, round->doc, round->second_agent, &text));
     check_content(round, doc, &text);
 }
 
-Test(merge_rich, words_that_are_replaced_as_plain_text_keep_their_blocks_and_marks_also_twice)
+Test(merge_rich, words_that_are_corrected_as_plain_text_keep_their_blocks_and_marks_also_twice)
 {
     check_law("words as plain text", words_as_text);
 }
@@ -546,6 +569,9 @@ Test(merge_rich, plain_text_keeps_blocks_and_marks_where_it_also_adds_or_removes
         {{"**un**believalbe H*2*Oh\n"}, {"**un**believable H*2*O\n"}},
         {{"请阅读[说明](https://a.b)和**周五**。\n"}, {"请阅读[说法](https://a.b)和**下五**。\n"}},
         {{"Say **one** [two](https://a.b) now\n"}, {"Say three other words now\n"}},
+        {{"See [Ada](https://a.b) today.\n"}, {"Nothing to do.\n"}},
+        {{"By **Friday** or [here](https://a.b)\n"},
+         {"By **Monday noon** or [there](https://a.b)\n"}},
     };
     struct property p = property_start("examples", 1);
     for (size_t i = 0; i < sizeof(examples) / sizeof(examples[0]); i++) {

@@ -118,7 +118,8 @@ static enum weft_status build(struct weft_rich_tree *tree, struct weft_rich_tree
 }
 
 static enum weft_status merge_trees(struct weft_rich_tree *tree, struct ordmap *known,
-                                    struct weft_rich_tree *const *trees, struct merge_input texts)
+                                    struct weft_rich_tree *const *trees, struct merge_input texts,
+                                    bool has_duplicate)
 {
     for (uint32_t i = 0; i < VERSIONS; i++) {
         *(i == BASE ? &texts.base : &texts.texts[i]) = span_of_buffer(&trees[i]->text);
@@ -129,6 +130,12 @@ static enum weft_status merge_trees(struct weft_rich_tree *tree, struct ordmap *
             ordmap_put(known, block.hash, (versions == ORDMAP_NONE ? 0 : versions) | 1U << i);
         }
     }
+    for (struct ordmap_at at = ordmap_first(known); at.node != ORDMAP_NONE;
+         at = ordmap_next(known, at))
+        has_duplicate |= ordmap_value(known, at) == (1U << MERGE_LOCAL | 1U << MERGE_REMOTE);
+    if (!has_duplicate) // the operations know better than the content where each block belongs
+        return WEFT_CONFLICT;
+
     struct merge merge;
     merge_init(&merge, &tree->text.allocator);
     enum weft_status status = merge_texts(&merge, &texts);
@@ -141,7 +148,7 @@ static enum weft_status merge_trees(struct weft_rich_tree *tree, struct ordmap *
 
 enum weft_status merge_blocks(struct weft_rich_tree **tree_out, struct ordmap *known,
                               const struct weft_doc *doc, const struct merge_doc_versions *versions,
-                              const struct merge_input *order)
+                              const struct merge_input *order, bool has_duplicate)
 {
     struct weft_rich_tree *trees[VERSIONS] = {0};
     struct weft_rich_tree *tree = NULL;
@@ -156,13 +163,14 @@ enum weft_status merge_blocks(struct weft_rich_tree **tree_out, struct ordmap *k
         weft_doc_destroy(past);
     }
 
-    if (status == WEFT_OK && rich_tree_equal(trees[BASE], trees[MERGE_REMOTE])) {
+    if (status == WEFT_OK && (rich_tree_equal(trees[MERGE_REMOTE], trees[MERGE_LOCAL]) ||
+                              rich_tree_equal(trees[MERGE_REMOTE], trees[BASE]))) {
         tree = trees[MERGE_LOCAL]; // this also covers moved blocks, which build() refuses
         trees[MERGE_LOCAL] = NULL;
         rich_tree_at(tree, 0)->values.count = 0;
     } else if (status == WEFT_OK) {
         status = weft_rich_tree_create(&tree, &doc->memory->parent);
-        status = status ? status : merge_trees(tree, known, trees, *order);
+        status = status ? status : merge_trees(tree, known, trees, *order, has_duplicate);
     }
     for (size_t i = 0; i < VERSIONS; i++)
         weft_rich_tree_destroy(trees[i]);
