@@ -208,7 +208,8 @@ try {
   if (there()) await start();
   await run([everybodyFindsTheDocumentsOfAllLinksAndAsksForNoMore,
     searchStarsTrashAndLinkingWorkAfterTheFirstLinkHasEnded, aSlowOrFailingLinkHidesNoOtherRow,
-    furtherLinksTakeNothingAwayFromTheFirst, theListSaysWhenOlderLinksAreLeftOut], { skip: there() ? null : "no chromium" });
+    furtherLinksTakeNothingAwayFromTheFirst,
+    theListSaysWhenOlderLinksAreLeftOut], { skip: there() ? null : "no chromium" });
 } finally {
   await browser?.close();
   await cluster?.stop();
