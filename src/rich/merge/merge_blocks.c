@@ -2,6 +2,7 @@
 // Implements rich/merge/merge_blocks.h.
 #include "rich/merge/merge_blocks.h"
 
+#include "base/endian.h"
 #include "doc/doc_impl.h"
 #include "rich/rich_tree.h"
 #include "rich/rich_values.h"
@@ -18,8 +19,9 @@ struct block {
 
 static uint32_t hash_node(uint32_t hash, const struct rich_tree_node *node)
 {
-    uint32_t head[] = {node->kind, node->shape, node->depth, node->size};
-    hash = span_hash(hash, (struct span){(const uint8_t *)head, sizeof(head)});
+    uint8_t head[7] = {(uint8_t)node->kind, (uint8_t)node->shape, (uint8_t)node->depth};
+    endian_put_u32(head + 3, node->size);
+    hash = span_hash(hash, (struct span){head, sizeof(head)});
     for (size_t i = 0, count = node->values.count; i < count + node->marks.count; i++) {
         const struct weft_rich_value *value =
             i < count ? &node->values.all[i] : &node->marks.all[i - count];
