@@ -108,11 +108,19 @@ static void invert(struct rga *rga, const struct op *row, uint32_t first, uint32
 static bool reserve_undo(bool *notes_out, struct rga *rga, uint32_t agent, uint32_t first,
                          uint32_t end)
 {
-    struct rga_need need = {.stretches = 1, .undeleted = end - first};
+    struct rga_need need = {.stretches = 1};
     uint64_t rows = 0;
+    uint64_t hidden = 0; // at most
     for (uint32_t seq = first; seq < end; rows++) {
         const struct op *op = oplog_at(&rga->log, oplog_find(&rga->log, agent, seq));
-        need.undeletes += op_kind(op) == WEFT_RUN_DELETE;
+        uint32_t stop = op_seq_end(op) < end ? op_seq_end(op) : end;
+        if (op_kind(op) == WEFT_RUN_DELETE) {
+            struct atom_range revived = revived_atoms(op, seq, stop, first);
+            need.undeletes++;
+            need.undeleted += revived.end - revived.first;
+        } else {
+            hidden += stop - seq;
+        }
         *notes_out |= op_kind(op) == WEFT_RUN_NOTES;
         seq = op_seq_end(op);
     }
@@ -121,7 +129,8 @@ static bool reserve_undo(bool *notes_out, struct rga *rga, uint32_t agent, uint3
     uint64_t nodes =
         rga->delete_counts.deletes.nodes.count + rga->delete_counts.cancelled.nodes.count;
     uint64_t pieces = rga->tree.slots + nodes * ORDMAP_FANOUT + 4 * rows;
-    need.runs = rows + (pieces < end - first ? pieces : end - first);
+    uint64_t atoms = hidden + need.undeleted;
+    need.runs = rows + pieces < atoms ? rows + pieces : atoms; // each run has an atom
     rga_need_cancels(&need, *notes_out);
     return rga_reserve(rga, &need);
 }
