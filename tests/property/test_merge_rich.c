@@ -570,6 +570,7 @@ Test(merge_rich, plain_text_keeps_blocks_and_marks_where_it_also_adds_or_removes
         {{"请阅读[说明](https://a.b)和**周五**。\n"}, {"请阅读[说法](https://a.b)和**下五**。\n"}},
         {{"Say **one** [two](https://a.b) now\n"}, {"Say three other words now\n"}},
         {{"See [Ada](https://a.b) today.\n"}, {"Nothing to do.\n"}},
+        {{"See $x$ and [[Pgae]]\n"}, {"See a\\*b\\*c and [[Page]]\n"}},
         {{"By **Friday** or [here](https://a.b)\n"},
          {"By **Monday noon** or [there](https://a.b)\n"}},
     };
