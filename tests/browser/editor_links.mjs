@@ -176,6 +176,15 @@ async function furtherLinksTakeNothingAwayFromTheFirst() {
 
   await page.goto(`${node.origin}/?title=budget`);
   await page.waitForURL(/doc=team/);
+  let release; // a click while the list loads does not stop a wiki link
+  const clicked = new Promise((done) => (release = done));
+  await page.route(/v1\/docs\?/, (route) => clicked.then(() => route.continue()));
+  await page.goto(`${node.origin}/?title=budget`);
+  await page.click("#wanted");
+  await page.waitForURL(/search=budget/);
+  release();
+  await page.waitForURL(/doc=team/);
+  await page.unrouteAll();
   await page.route(/docs\?(?!prefix)/, (route) => route.fulfill({ status: 503 }));
   await page.goto(node.origin);
   await page.waitForSelector("#list_note >> text=some documents may be missing");
