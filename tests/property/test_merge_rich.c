@@ -571,6 +571,9 @@ Test(merge_rich, plain_text_keeps_blocks_and_marks_where_it_also_adds_or_removes
         {{"Say **one** [two](https://a.b) now\n"}, {"Say three other words now\n"}},
         {{"See [Ada](https://a.b) today.\n"}, {"Nothing to do.\n"}},
         {{"See $x$ and [[Pgae]]\n"}, {"See a\\*b\\*c and [[Page]]\n"}},
+        {{"See **bold**$x$ now\n"}, {"See bolt\\*y now\n"}},
+        {{"See [Ada](https://a.b)<kbd> now\n"}, {"See Adam\\*now\n"}},
+        {{"By **Fridya** see $x$\n"}, {"By **Friday** see $y$\n"}},
         {{"By **Friday** or [here](https://a.b)\n"},
          {"By **Monday noon** or [there](https://a.b)\n"}},
     };
