@@ -378,3 +378,36 @@ enum weft_status tokens_diff_words(struct weft_buffer *out, const struct tokens_
         return weft_buffer_append(out, &lines, sizeof(lines));
     return *texts->work > 0 ? compare(out, texts, true, lines) : add_edit(out, texts, lines);
 }
+
+enum weft_status tokens_diff(struct weft_buffer *out, const struct tokens_texts *texts)
+{
+    struct weft_buffer lines;
+    weft_buffer_init(&lines, &out->allocator);
+    enum weft_status status = tokens_diff_lines(&lines, texts);
+    for (size_t i = 0; i < tokens_count(&lines) && status == WEFT_OK; i++)
+        status = tokens_diff_words(out, texts, *tokens_box(&lines, i));
+    weft_buffer_finish(&lines);
+    return status;
+}
+
+struct diff_box tokens_trim(struct diff_box edit, struct span old_text, struct span new_text,
+                            int32_t bytes_min)
+{
+    struct span a = tokens_part(old_text, edit.old_start, edit.old_end);
+    struct span b = tokens_part(new_text, edit.new_start, edit.new_end);
+    size_t shorter = a.size < b.size ? a.size : b.size;
+    size_t head = 0;
+    size_t tail = 0;
+    while (head < shorter && a.data[head] == b.data[head])
+        head++;
+    while (head < shorter && (a.data[head] & 0xc0) == 0x80)
+        head--;
+    head = head > (size_t)bytes_min ? head : 0;
+    while (tail < shorter - head && a.data[a.size - tail - 1] == b.data[b.size - tail - 1])
+        tail++;
+    while (tail > 0 && (a.data[a.size - tail] & 0xc0) == 0x80)
+        tail--;
+    tail = tail > (size_t)bytes_min ? tail : 0;
+    return (struct diff_box){edit.old_start + (int32_t)head, edit.old_end - (int32_t)tail,
+                             edit.new_start + (int32_t)head, edit.new_end - (int32_t)tail};
+}

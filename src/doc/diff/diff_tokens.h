@@ -34,6 +34,14 @@ WEFT_MUST_USE enum weft_status tokens_diff_lines(struct weft_buffer *out,
 WEFT_MUST_USE enum weft_status
 tokens_diff_words(struct weft_buffer *out, const struct tokens_texts *texts, struct diff_box lines);
 
+/// Like tokens_diff_words(), for all lines that differ.
+WEFT_MUST_USE enum weft_status tokens_diff(struct weft_buffer *out,
+                                           const struct tokens_texts *texts);
+
+/// Returns an edit without the equal characters at each end, if they have more than `bytes_min`.
+struct diff_box tokens_trim(struct diff_box edit, struct span old_text, struct span new_text,
+                            int32_t bytes_min);
+
 static inline size_t tokens_count(const struct weft_buffer *boxes)
 {
     return boxes->size / sizeof(struct diff_box);

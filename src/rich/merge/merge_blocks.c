@@ -121,7 +121,7 @@ static enum weft_status build(struct weft_rich_tree *tree, struct weft_rich_tree
 
 static enum weft_status merge_trees(struct weft_rich_tree *tree, struct ordmap *known,
                                     struct weft_rich_tree *const *trees, struct merge_input texts,
-                                    bool has_duplicate)
+                                    bool shares_change)
 {
     for (uint32_t i = 0; i < VERSIONS; i++) {
         *(i == BASE ? &texts.base : &texts.texts[i]) = span_of_buffer(&trees[i]->text);
@@ -134,8 +134,10 @@ static enum weft_status merge_trees(struct weft_rich_tree *tree, struct ordmap *
     }
     for (struct ordmap_at at = ordmap_first(known); at.node != ORDMAP_NONE;
          at = ordmap_next(known, at))
-        has_duplicate |= ordmap_value(known, at) == (1U << MERGE_LOCAL | 1U << MERGE_REMOTE);
-    if (!has_duplicate) // the operations know better than the content where each block belongs
+        shares_change |= ordmap_value(known, at) == (1U << MERGE_LOCAL | 1U << MERGE_REMOTE);
+    // Without a copy to drop, the document is better as it is: its operations say which list or
+    // quote each block is in, while these trees only show the order.
+    if (!shares_change)
         return WEFT_CONFLICT;
 
     struct merge merge;
@@ -150,7 +152,7 @@ static enum weft_status merge_trees(struct weft_rich_tree *tree, struct ordmap *
 
 enum weft_status merge_blocks(struct weft_rich_tree **tree_out, struct ordmap *known,
                               const struct weft_doc *doc, const struct merge_doc_versions *versions,
-                              const struct merge_input *order, bool has_duplicate)
+                              const struct merge_input *order, bool shares_change)
 {
     struct weft_rich_tree *trees[VERSIONS] = {0};
     struct weft_rich_tree *tree = NULL;
@@ -169,10 +171,10 @@ enum weft_status merge_blocks(struct weft_rich_tree **tree_out, struct ordmap *k
                               rich_tree_equal(trees[MERGE_REMOTE], trees[BASE]))) {
         tree = trees[MERGE_LOCAL]; // this also covers moved blocks, which build() refuses
         trees[MERGE_LOCAL] = NULL;
-        rich_tree_at(tree, 0)->values.count = 0;
+        rich_tree_at(tree, 0)->values.count = 0; // or they would overwrite a newer title
     } else if (status == WEFT_OK) {
         status = weft_rich_tree_create(&tree, &doc->memory->parent);
-        status = status ? status : merge_trees(tree, known, trees, *order, has_duplicate);
+        status = status ? status : merge_trees(tree, known, trees, *order, shares_change);
     }
     for (size_t i = 0; i < VERSIONS; i++)
         weft_rich_tree_destroy(trees[i]);

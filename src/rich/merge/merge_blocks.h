@@ -23,14 +23,14 @@
 /// @param known Empty. Gets the hashes of blocks, each with a bit for the versions that have it.
 /// @param doc, versions As for merge_doc_correct().
 /// @param order How to merge the texts, which are taken from the trees.
-/// @param has_duplicate Whether the sides are known to have made the same change before.
+/// @param shares_change Whether the sides are known to have made the same change before.
 /// @return WEFT_OK, WEFT_CONFLICT (the sides share no change, or whole blocks cannot give that
 /// text), WEFT_LIMIT (as weft_rich_visit()) or WEFT_NO_MEMORY.
 /// Cost: twice weft_doc_checkout(), three times weft_rich_visit(), and merge_texts().
 WEFT_MUST_USE enum weft_status merge_blocks(struct weft_rich_tree **tree_out, struct ordmap *known,
                                             const struct weft_doc *doc,
                                             const struct merge_doc_versions *versions,
-                                            const struct merge_input *order, bool has_duplicate);
+                                            const struct merge_input *order, bool shares_change);
 
 /// After WEFT_CONFLICT and another kind of merge, checks that no block has the text of a known one,
 /// but marks or structure that nobody gave it.

@@ -23,6 +23,13 @@ WEFT_MUST_USE enum weft_status merge_doc_replace_text(struct weft_doc *doc, stru
 /// @return As merge_doc_replace_text().
 WEFT_MUST_USE enum weft_status merge_doc_correct_rich(struct weft_doc *doc, struct span text);
 
+/// Makes edits of the document's text without regard to notes, all or none.
+/// @param edits struct diff_box each, from `old_text` to `new_text`, in the order of the text.
+/// @return As weft_doc_insert().
+WEFT_MUST_USE enum weft_status merge_doc_apply(struct weft_doc *doc, struct span old_text,
+                                               struct span new_text,
+                                               const struct weft_buffer *edits);
+
 /// Version vectors, borrowed. The document consists of the operations of `local` and `remote`.
 struct merge_doc_versions {
     struct span base;
@@ -36,8 +43,9 @@ struct merge_doc_versions {
 };
 
 /// Step 2. Plain text becomes exactly the result of merge_texts(). Rich text becomes that of
-/// merge_blocks(), if that is needed and possible. Otherwise each part between two lines that both
-/// sides have kept is merged by itself, unless that would harm its structure.
+/// merge_blocks(), if that is needed and possible. If the sender has only written the same text
+/// again, the remote version is restored. Otherwise each part between two lines that both sides have
+/// kept is merged by itself, unless that would harm its structure. See `enum outcome`.
 /// @param conflicts_out As in struct merge.
 /// @param agent Makes the corrections. Not the sender's.
 /// @return As weft_doc_insert(); after an error, some corrections may have been made.

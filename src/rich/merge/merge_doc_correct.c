@@ -1,0 +1,745 @@
+// SPDX-License-Identifier: MIT
+// Implements step 2 of rich/merge/merge_doc.h. It first finds facts, without changing the document.
+// choose_outcome() then picks one of four outcomes from them, and apply_outcome() makes the edits.
+//
+// A part is the text between two line breaks that all versions have. A plain document is one part.
+// The local side is the sender's. All positions are in bytes.
+#include "rich/merge/merge_doc.h"
+
+#include <assert.h>
+
+#include <weft/history.h>
+
+#include "base/spans.h"
+#include "doc/diff/diff_tokens.h"
+#include "doc/doc_impl.h"
+#include "rich/merge/merge_blocks.h"
+#include "rich/merge/merge_rich_check.h"
+#include "rich/rich_tree.h"
+#include "rich/rich_values.h"
+
+enum { BASE = MERGE_SIDES, VERSIONS };
+
+// ---------------------------------------------------------------------------------------- versions
+
+/// Elements that are in another text and in the document's current one.
+struct match {
+    int32_t from; // in the other text
+    int32_t at;   // in the current one
+    int32_t size;
+};
+
+struct version {
+    struct weft_buffer text;
+    struct weft_buffer matches; // struct match each, in order
+    int32_t start, end;         // of the part that is being merged
+    bool failed;                // memory ran out
+};
+
+struct correction {
+    struct weft_doc *doc;
+    const struct merge_doc_versions *input;
+    bool is_rich;
+    struct version versions[VERSIONS];
+    struct weft_buffer text;              // the current one
+    int32_t start, end;                   // of the part that is being merged
+    struct merge merge;                   // of that part
+    struct weft_buffer kept[MERGE_SIDES]; // struct match each: the result's text that is there
+    struct weft_buffer edits;             // struct diff_box each, from `text` to `inserted`
+    struct weft_buffer inserted;
+    struct weft_buffer alignment; // if contested: the edits from the local part to the result
+    struct weft_buffer rows;      // for merge_rich_delete_rows()
+    struct ordmap blocks;         // from merge_blocks()
+};
+
+/// What find_facts() has found out about a rich document.
+struct facts {
+    uint32_t shared_parts;   // where both sides have edited the same part, or neighbours
+    bool has_rewritten_base; // others have replaced text with the same text, as a correction does
+    bool has_twins;          // a part that needs correcting has text that both have added
+    bool has_unsafe_part;    // a part stays uncorrected, because its structure would suffer
+    bool needs_blocks;       // the text alone may not give the right marks and structure
+    struct weft_rich_tree *tree; // owned; the result of merge_blocks(), if needed and possible
+};
+
+static size_t count_matches(const struct weft_buffer *matches)
+{
+    return matches->size / sizeof(struct match);
+}
+
+static struct match *match_at(const struct weft_buffer *matches, size_t index)
+{
+    return (struct match *)(void *)matches->data + index;
+}
+
+/// Returns the index of the first match that ends after a position.
+/// @param is_current Whether that is one in the current text.
+static size_t search(const struct weft_buffer *matches, int32_t position, bool is_current)
+{
+    size_t low = 0;
+    for (size_t high = count_matches(matches); low < high;) {
+        size_t middle = low + (high - low) / 2;
+        const struct match *match = match_at(matches, middle);
+        if ((is_current ? match->at : match->from) + match->size <= position)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+/// Converts a position from the current text to a version's, or the other way round.
+/// @param out If the element is not in both, this is where the next one is that is.
+/// @return Whether it is in both.
+static bool convert(int32_t *out, const struct version *version, int32_t position, bool is_current)
+{
+    size_t index = search(&version->matches, position, is_current);
+    *out = INT32_MAX;
+    if (index == count_matches(&version->matches))
+        return false;
+    const struct match *match = match_at(&version->matches, index);
+    int32_t offset = position - (is_current ? match->at : match->from);
+    *out = (is_current ? match->from : match->at) + (offset > 0 ? offset : 0);
+    return offset >= 0;
+}
+
+/// Finds the text from a position of a version's current part on, as far as it is in one piece.
+/// @param size Lowered to the size of that piece.
+/// @return Its position in the current text; INT32_MAX if it has been deleted.
+static int32_t find_piece(const struct version *version, int32_t position, int32_t *size)
+{
+    position += version->start;
+    size_t index = search(&version->matches, position, false);
+    if (index == count_matches(&version->matches))
+        return INT32_MAX;
+    const struct match *match = match_at(&version->matches, index);
+    int32_t offset = position - match->from;
+    int32_t left = offset < 0 ? -offset : match->size - offset;
+    assert(left > 0); // so a walk from piece to piece ends
+    *size = left < *size ? left : *size;
+    return offset < 0 ? INT32_MAX : match->at + offset;
+}
+
+static bool read_span(void *context, const struct weft_diff_span *span)
+{
+    struct version *version = context;
+    struct match match = {(int32_t)span->index_before, (int32_t)span->index_after,
+                          (int32_t)span->units};
+    if (span->kind != WEFT_DIFF_INSERTED)
+        version->failed = version->text.size > MERGE_TEXT_BYTES_MAX ||
+                          weft_buffer_append(&version->text, span->text, span->text_size);
+    if (span->kind == WEFT_DIFF_KEPT && !version->failed)
+        version->failed = weft_buffer_append(&version->matches, &match, sizeof(match)) != WEFT_OK;
+    return !version->failed;
+}
+
+static enum weft_status read_versions(struct correction *correction)
+{
+    const struct span vectors[VERSIONS] = {[MERGE_LOCAL] = correction->input->local,
+                                           [MERGE_REMOTE] = correction->input->remote,
+                                           [BASE] = correction->input->base};
+    struct weft_buffer current;
+    if (weft_doc_length(correction->doc, WEFT_UTF8) > MERGE_TEXT_BYTES_MAX)
+        return WEFT_LIMIT;
+    if (weft_rich_is_rich(&correction->is_rich, correction->doc) ||
+        weft_doc_text(&correction->text, correction->doc))
+        return WEFT_NO_MEMORY;
+    weft_buffer_init(&current, &correction->text.allocator);
+    enum weft_status status = weft_doc_version(&current, correction->doc);
+    for (size_t i = 0; i < VERSIONS && status == WEFT_OK; i++) {
+        status =
+            weft_doc_visit_diff(correction->doc, WEFT_UTF8, vectors[i].data, vectors[i].size,
+                                current.data, current.size, read_span, &correction->versions[i]);
+        if (correction->versions[i].failed)
+            status = WEFT_NO_MEMORY;
+    }
+    weft_buffer_finish(&current);
+    return status;
+}
+
+// ---------------------------------------------------------------------------------------- one part
+
+static int32_t locate(void *context, int32_t local_at)
+{
+    const struct version *versions = ((const struct correction *)context)->versions;
+    int32_t at;
+    convert(&at, &versions[MERGE_LOCAL], versions[MERGE_LOCAL].start + local_at, false);
+    convert(&at, &versions[MERGE_REMOTE], at, true);
+    return at - versions[MERGE_REMOTE].start;
+}
+
+/// Returns a version's text of the current part.
+static struct span part_of(const struct correction *correction, size_t index)
+{
+    const struct version *version = &correction->versions[index];
+    return tokens_part(span_of_buffer(&version->text), version->start, version->end);
+}
+
+/// Makes the whole text the current part.
+static void select_all(struct correction *correction)
+{
+    correction->start = 0;
+    correction->end = (int32_t)correction->text.size;
+    for (size_t i = 0; i < VERSIONS; i++) {
+        correction->versions[i].start = 0;
+        correction->versions[i].end = (int32_t)correction->versions[i].text.size;
+    }
+}
+
+static enum weft_status merge_part(struct correction *correction)
+{
+    struct merge_input input = {
+        part_of(correction, BASE),
+        {part_of(correction, MERGE_LOCAL), part_of(correction, MERGE_REMOTE)},
+        .is_rich = correction->is_rich,
+        .locate = locate,
+        .context = correction};
+    return merge_texts(&correction->merge, &input);
+}
+
+/// Returns whether the current part is the result of merge_part() already.
+static bool is_merged(const struct correction *correction)
+{
+    return span_equal(
+        span_of_buffer(&correction->merge.text),
+        tokens_part(span_of_buffer(&correction->text), correction->start, correction->end));
+}
+
+/// Returns the Lamport time and the agent of the element at a position of the text.
+static struct op_key key_at(const struct weft_doc *doc, int32_t at)
+{
+    struct rga *rga = doc_rga(doc);
+    struct weft_id id;
+    if (weft_doc_id_at(&id, doc, WEFT_UTF8, (uint64_t)at) != WEFT_OK)
+        return op_key(0, 0);
+    uint32_t agent = agents_find(&rga->agents, id.agent);
+    const struct op *op = oplog_at(&rga->log, oplog_find(&rga->log, agent, (uint32_t)id.seq));
+    return op_key(op->lamport + ((uint32_t)id.seq - op->seq), agent);
+}
+
+/// Compares two results of find_piece().
+static bool is_newer(const struct weft_doc *doc, int32_t a, int32_t b)
+{
+    return a < INT32_MAX && (b == INT32_MAX ||
+                             op_key_greater(&doc_rga(doc)->agents, key_at(doc, a), key_at(doc, b)));
+}
+
+/// Returns where the other side's part has its own copy of a byte of the result, or -1. The merge
+/// knows the copies that both have added. Those of base text that both have written again are found
+/// with `alignment`.
+/// @param offset Of that byte, in the piece.
+/// @param size Lowered to the number of bytes for which the answer continues.
+/// @param passed How many edits of `alignment` end before that byte; kept from call to call.
+static int32_t find_twin(const struct correction *correction, const struct merge_piece *piece,
+                         int32_t offset, int32_t *size, size_t *passed)
+{
+    const struct weft_buffer *edits = &correction->alignment;
+    int32_t at = piece->at + offset;
+    if (piece->twin >= 0 || piece->side == MERGE_LOCAL)
+        return piece->twin < 0 ? -1 : piece->twin + offset;
+    while (*passed < tokens_count(edits) && tokens_box(edits, *passed)->new_end <= at)
+        ++*passed;
+    if (*passed < tokens_count(edits)) {
+        const struct diff_box *next = tokens_box(edits, *passed);
+        int32_t left = (at < next->new_start ? next->new_start : next->new_end) - at;
+        *size = left < *size ? left : *size;
+        if (at >= next->new_start)
+            return -1;
+    }
+    const struct diff_box *last = *passed > 0 ? tokens_box(edits, *passed - 1) : NULL;
+    return last ? at - last->new_end + last->old_end : at;
+}
+
+/// Lists where the current text has the pieces of the result.
+static enum weft_status find_pieces(struct correction *correction)
+{
+    const struct merge_piece *pieces = (const void *)correction->merge.pieces.data;
+    struct tokens_texts texts = {part_of(correction, MERGE_LOCAL),
+                                 span_of_buffer(&correction->merge.text), correction->is_rich,
+                                 &correction->merge.work};
+    bool is_contested = correction->input->is_contested;
+    size_t passed = 0;
+    correction->kept[MERGE_LOCAL].size = correction->kept[MERGE_REMOTE].size = 0;
+    correction->alignment.size = 0;
+    if (is_contested && tokens_diff(&correction->alignment, &texts))
+        return WEFT_NO_MEMORY;
+    for (size_t i = 0; i < correction->merge.pieces.size / sizeof(*pieces); i++) {
+        const struct merge_piece *piece = &pieces[i];
+        for (int32_t done = 0, size; (size = piece->size - done) > 0; done += size) {
+            enum merge_side side = piece->side;
+            int32_t at = find_piece(&correction->versions[side], piece->from + done, &size);
+            int32_t twin = is_contested ? find_twin(correction, piece, done, &size, &passed) : -1;
+            twin = twin < 0 ? INT32_MAX : find_piece(&correction->versions[!side], twin, &size);
+            if (is_newer(correction->doc, twin, at))
+                side = !side, at = twin;
+            struct match kept = {piece->at + done, at, size};
+            if (at < INT32_MAX && weft_buffer_append(&correction->kept[side], &kept, sizeof(kept)))
+                return WEFT_NO_MEMORY;
+        }
+    }
+    return WEFT_OK;
+}
+
+/// Adds the edit between the last elements that stay and the next ones, and moves past those.
+/// @param done How far the current text and the result have been handled, in its ends.
+static enum weft_status keep(struct correction *correction, struct diff_box *done,
+                             struct match next)
+{
+    struct span result = span_of_buffer(&correction->merge.text);
+    struct diff_box edit = {done->old_end, next.at, done->new_end, next.from};
+    done->old_end = next.at + next.size;
+    done->new_end = next.from + next.size;
+    if (!correction->input
+             ->is_contested) // otherwise this could keep a copy that is dropped elsewhere
+        edit = tokens_trim(edit, span_of_buffer(&correction->text), result, 0);
+    struct span inserted = tokens_part(result, edit.new_start, edit.new_end);
+    if (edit.old_start == edit.old_end && inserted.size == 0)
+        return WEFT_OK;
+    edit.new_start = (int32_t)correction->inserted.size;
+    edit.new_end = edit.new_start + (int32_t)inserted.size;
+    return weft_buffer_append(&correction->inserted, inserted.data, inserted.size)
+               ? WEFT_NO_MEMORY
+               : weft_buffer_append(&correction->edits, &edit, sizeof(edit));
+}
+
+/// Adds the edits that lead to the result. What it has from the remote text always stays in place,
+/// and what it has from the local text does if it is in the right order with that.
+static enum weft_status add_edits(struct correction *correction)
+{
+    const struct weft_buffer *local = &correction->kept[MERGE_LOCAL];
+    const struct weft_buffer *remote = &correction->kept[MERGE_REMOTE];
+    struct match end = {(int32_t)correction->merge.text.size, correction->end, 0};
+    struct diff_box done = {.old_end = correction->start};
+    enum weft_status status = find_pieces(correction);
+    for (size_t i = 0, j = 0; i <= count_matches(remote) && status == WEFT_OK; i++) {
+        struct match next = i < count_matches(remote) ? *match_at(remote, i) : end;
+        for (; j < count_matches(local) && match_at(local, j)->from < next.from; j++) {
+            struct match own = *match_at(local, j);
+            if (status == WEFT_OK && own.at >= done.old_end && own.at + own.size <= next.at)
+                status = keep(correction, &done, own);
+        }
+        if (status == WEFT_OK)
+            status = keep(correction, &done, next);
+    }
+    return status;
+}
+
+// ------------------------------------------------------------------------- one part of rich text
+
+static int32_t count_typed(struct span text)
+{
+    int32_t count = 0;
+    for (size_t i = 0; i < text.size; i++)
+        count += rich_tree_can_have_type(text.data + i);
+    return count;
+}
+
+/// Counts the lines and embeds that the current text has twice.
+/// @return WEFT_OK, WEFT_CONFLICT (two of them only have the same character) or WEFT_NO_MEMORY.
+static enum weft_status count_copies(int32_t *count_out, const struct correction *correction)
+{
+    const struct merge_piece *pieces = (const void *)correction->merge.pieces.data;
+    *count_out = 0;
+    for (size_t i = 0; i < correction->merge.pieces.size / sizeof(*pieces); i++) {
+        const struct version *own = &correction->versions[pieces[i].side];
+        const struct version *other = &correction->versions[!pieces[i].side];
+        for (int32_t j = 0, a, b; pieces[i].twin >= 0 && j < pieces[i].size; j++) {
+            bool is_alike;
+            if (!rich_tree_can_have_type(correction->merge.text.data + pieces[i].at + j) ||
+                !convert(&a, own, own->start + pieces[i].from + j, false) ||
+                !convert(&b, other, other->start + pieces[i].twin + j, false) || a == b)
+                continue;
+            if (merge_rich_compare(&is_alike, correction->doc, a, b))
+                return WEFT_NO_MEMORY;
+            if (!is_alike)
+                return WEFT_CONFLICT;
+            ++*count_out;
+        }
+    }
+    return WEFT_OK;
+}
+
+/// Checks that the edits from `first` on change no line and no embed, except to drop a copy.
+/// @return WEFT_OK, WEFT_CONFLICT or WEFT_NO_MEMORY.
+static enum weft_status check_structure(struct correction *correction, size_t first)
+{
+    size_t count = tokens_count(&correction->edits) - first;
+    const struct diff_box *edits = tokens_box(&correction->edits, first);
+    int32_t deleted = 0;
+    int32_t copies;
+    for (const struct diff_box *edit = edits; edit < edits + count; edit++) {
+        struct span inserted = span_of_buffer(&correction->inserted);
+        if (count_typed(tokens_part(inserted, edit->new_start, edit->new_end)) > 0)
+            return WEFT_CONFLICT;
+        deleted += count_typed(
+            tokens_part(span_of_buffer(&correction->text), edit->old_start, edit->old_end));
+    }
+    if (deleted == 0)
+        return WEFT_OK;
+    enum weft_status status = count_copies(&copies, correction);
+    if (status || copies != deleted)
+        return status ? status : WEFT_CONFLICT;
+    return merge_rich_find_rows(&correction->rows, correction->doc, edits, count);
+}
+
+struct suggestion_search {
+    const struct version *base;
+    bool found;
+};
+
+static bool find_suggestion(void *context, const struct weft_rich_stretch *stretch)
+{
+    struct suggestion_search *search = context;
+    int32_t at;
+    search->found =
+        rich_values_find_mark(stretch->marks, "insertion") &&
+        !convert(&at, search->base, (int32_t)(stretch->index + stretch->length - 1), true);
+    return !search->found;
+}
+
+/// Checks that nobody has suggested text in this part since the base. It may still be rejected, so
+/// it cannot stand in for the sender's.
+/// @return WEFT_OK, WEFT_CONFLICT or WEFT_NO_MEMORY.
+static enum weft_status check_suggestions(const struct correction *correction)
+{
+    struct suggestion_search search = {&correction->versions[BASE], false};
+    enum weft_status status =
+        weft_rich_marks(correction->doc, WEFT_UTF8, (uint64_t)correction->start,
+                        (uint64_t)(correction->end - correction->start), find_suggestion, &search);
+    return search.found ? WEFT_CONFLICT : status;
+}
+
+static bool find_gone(void *context, const struct weft_rich_line *line)
+{
+    *(bool *)context |= line->gone;
+    return true;
+}
+
+/// Checks that no text in this part is in a block that somebody has removed. The plain text has no
+/// line break there, so a correction could move it into another block.
+/// @return WEFT_OK, WEFT_CONFLICT or WEFT_NO_MEMORY.
+static enum weft_status check_gone(const struct correction *correction)
+{
+    bool found = false;
+    enum weft_status status =
+        weft_rich_lines(correction->doc, WEFT_UTF8, (uint64_t)correction->start,
+                        (uint64_t)(correction->end - correction->start), find_gone, &found);
+    return found ? WEFT_CONFLICT : status;
+}
+
+/// Checks that a correction writes no words in a part where the sender has moved a line. The texts
+/// do not show which of two lines has moved, so the words could end up in the other one.
+/// @param inserted What it writes in this part.
+/// @return WEFT_OK, WEFT_CONFLICT or WEFT_NO_MEMORY.
+static enum weft_status check_moves(const struct correction *correction, struct span inserted)
+{
+    bool found = false;
+    size_t spaces = 0;
+    while (spaces < inserted.size && inserted.data[spaces] == ' ')
+        spaces++;
+    if (spaces == inserted.size)
+        return WEFT_OK;
+    enum weft_status status = merge_rich_find_move(
+        &found, correction->doc, correction->input->remote, correction->start, correction->end);
+    return found ? WEFT_CONFLICT : status;
+}
+
+/// Finds out whether all that the edits from `first` on do is drop an empty line that both sides
+/// have added. If the sender has no empty line, both have split a line instead.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
+static enum weft_status drops_empty_line(bool *drops_out, const struct correction *correction,
+                                         size_t first)
+{
+    if (tokens_count(&correction->edits) != first + 1)
+        return WEFT_OK;
+    const struct diff_box *edit = tokens_box(&correction->edits, first);
+    struct span text = span_of_buffer(&correction->text);
+    struct span sent = part_of(correction, MERGE_LOCAL);
+    bool has_empty_line = span_ends(sent, span_of_text("\n"));
+    while (sent.size > 0 && !has_empty_line)
+        has_empty_line = span_split(&sent, '\n').size == 0;
+    if (!has_empty_line || !span_is(tokens_part(text, edit->old_start, edit->old_end), "\n"))
+        return WEFT_OK;
+    return merge_rich_find_empty(drops_out, correction->doc, correction->start, correction->end);
+}
+
+/// Adds the edits that make a part of rich text its merged text, unless they would do harm.
+static enum weft_status plan_rich_part(struct correction *correction, struct facts *facts)
+{
+    uint32_t conflicts = correction->merge.conflicts;
+    size_t first = tokens_count(&correction->edits);
+    int32_t inserted = (int32_t)correction->inserted.size;
+    enum weft_status status = merge_part(correction);
+    if (status || is_merged(correction))
+        return status;
+
+    const struct merge_piece *pieces = (const void *)correction->merge.pieces.data;
+    for (size_t i = 0; i < correction->merge.pieces.size / sizeof(*pieces); i++)
+        facts->has_twins |= pieces[i].twin >= 0;
+
+    bool drops_line = false;
+    status = check_suggestions(correction);
+    if (status == WEFT_OK)
+        status = check_gone(correction);
+    if (status == WEFT_OK)
+        status = add_edits(correction);
+    if (status == WEFT_OK)
+        status = drops_empty_line(&drops_line, correction, first);
+    if (drops_line) { // it is no shared change, because each side may be about to fill its own
+        correction->edits.size -= sizeof(struct diff_box);
+        facts->shared_parts--;
+    }
+    if (status == WEFT_OK)
+        status = check_moves(correction, tokens_part(span_of_buffer(&correction->inserted),
+                                                     inserted, (int32_t)correction->inserted.size));
+    if (status == WEFT_OK)
+        status = check_structure(correction, first);
+    if (status != WEFT_CONFLICT)
+        return status;
+    correction->edits.size = first * sizeof(struct diff_box);
+    correction->merge.conflicts += correction->merge.conflicts == conflicts; // at least one
+    facts->has_unsafe_part = true;
+    return WEFT_OK;
+}
+
+// --------------------------------------------------------------------------------------- all parts
+
+/// Returns whether the current part has exactly the sender's elements.
+static bool is_as_sent(const struct correction *correction)
+{
+    const struct version *local = &correction->versions[MERGE_LOCAL];
+    int32_t total = local->end - local->start;
+    for (int32_t done = 0, size; (size = total - done) > 0; done += size)
+        if (find_piece(local, done, &size) == INT32_MAX)
+            return false;
+    return total == correction->end - correction->start;
+}
+
+/// Sets the end of the current part of rich text: the next "\n" that all versions have.
+static void find_end(struct correction *correction)
+{
+    struct version *versions = correction->versions;
+    int32_t size = (int32_t)correction->text.size;
+    for (int32_t at = correction->start; at < size; at++) {
+        size_t count = 0;
+        while (correction->text.data[at] == '\n' && count < VERSIONS &&
+               convert(&versions[count].end, &versions[count], at, true))
+            count++;
+        correction->end = at;
+        if (count == VERSIONS)
+            return;
+    }
+    correction->end = size;
+    for (size_t i = 0; i < VERSIONS; i++)
+        versions[i].end = (int32_t)versions[i].text.size;
+}
+
+/// Lists the corrections of rich text, part by part.
+static enum weft_status plan_parts(struct correction *correction, struct facts *facts)
+{
+    enum weft_status status = WEFT_OK;
+    bool sender_before = false; // who has edited the previous part
+    bool others_before = false;
+    for (correction->start = 0; !status && (size_t)correction->start <= correction->text.size;
+         correction->start = correction->end + 1) {
+        for (struct version *each = correction->versions; each < correction->versions + VERSIONS;
+             each++)
+            each->start = correction->start > 0 ? each->end + 1 : 0;
+        find_end(correction);
+        struct span base = part_of(correction, BASE);
+        bool sender = !span_equal(base, part_of(correction, MERGE_LOCAL));
+        bool others = !is_as_sent(correction);
+        // A line that both have added may be before a "\n" on one side, and after it on the other.
+        facts->shared_parts += (sender && (others || others_before)) || (others && sender_before);
+        facts->has_rewritten_base |= others && span_equal(base, part_of(correction, MERGE_REMOTE));
+        sender_before = sender;
+        others_before = others;
+        if (sender)
+            status = plan_rich_part(correction, facts);
+    }
+    return status;
+}
+
+/// Lists the corrections of the whole text as one part, instead of any earlier ones.
+static enum weft_status plan_whole(struct correction *correction)
+{
+    correction->edits.size = correction->inserted.size = correction->rows.size = 0;
+    select_all(correction);
+    enum weft_status status = merge_part(correction);
+    return status || is_merged(correction) ? status : add_edits(correction);
+}
+
+// ---------------------------------------------------------------------------------------- outcomes
+
+static bool have_same_text(const struct correction *correction, size_t a, size_t b)
+{
+    return span_equal(span_of_buffer(&correction->versions[a].text),
+                      span_of_buffer(&correction->versions[b].text));
+}
+
+/// Returns whether both sides may have set the same marks or structure. The sender has set some,
+/// and either their texts show a shared change, or a side's text is unchanged and so shows nothing.
+static bool may_share_formatting(const struct correction *correction, const struct facts *facts)
+{
+    if (!merge_rich_sender_formats(correction->doc, correction->input->remote))
+        return false;
+    bool is_text_unchanged = have_same_text(correction, MERGE_LOCAL, BASE) ||
+                             have_same_text(correction, MERGE_REMOTE, BASE);
+    return facts->shared_parts > 0 || facts->has_rewritten_base ||
+           (is_text_unchanged &&
+            merge_rich_others_format(correction->doc, correction->input->sent));
+}
+
+/// Lists the corrections part by part, and merges whole blocks too if those may not be enough.
+static enum weft_status find_facts(struct facts *facts, struct correction *correction)
+{
+    if (!correction->is_rich)
+        return plan_whole(correction);
+    enum weft_status status = plan_parts(correction, facts);
+    facts->needs_blocks =
+        status == WEFT_OK && (may_share_formatting(correction, facts) || facts->has_unsafe_part);
+    if (!facts->needs_blocks)
+        return status;
+
+    struct merge_input order = {.is_rich = true, .locate = locate, .context = correction};
+    select_all(correction);
+    status = merge_blocks(&facts->tree, &correction->blocks, correction->doc, correction->input,
+                          &order, facts->has_rewritten_base);
+    return status == WEFT_NO_MEMORY ? status : WEFT_OK; // other errors leave it without a tree
+}
+
+/// Returns whether the sender's version has the text that the document had already, and the
+/// sender's operations have deleted some of that.
+static bool rewrites_same_text(const struct correction *correction)
+{
+    const struct version *remote = &correction->versions[MERGE_REMOTE];
+    size_t kept = 0;
+    for (size_t i = 0; i < count_matches(&remote->matches); i++)
+        kept += (size_t)match_at(&remote->matches, i)->size;
+    return kept < remote->text.size && have_same_text(correction, MERGE_LOCAL, MERGE_REMOTE);
+}
+
+/// The outcomes of step 2. The first one that fits is chosen.
+///
+///   outcome    when                                    example
+///   BY_BLOCKS  the text alone may not be enough, and   Both have added the same list. It is there
+///              whole blocks give a result              once, as one list.
+///   RESTORE    the sender has only replaced text of    Others changed "Fridya" to "Friday" by
+///              the document with the same text, and    letters, and the sender as a whole word.
+///              the merge is not contested              Theirs stays, with its comments.
+///   BY_PARTS   the text of a part is not its merged    Both have added "red" to "boots". The
+///              text, and it is safe to correct it      sender's copy is deleted.
+///   LEAVE      there is nothing that can be corrected  They have edited different lines.
+enum outcome { OUTCOME_BY_BLOCKS, OUTCOME_RESTORE, OUTCOME_BY_PARTS, OUTCOME_LEAVE };
+
+static enum outcome choose_outcome(const struct correction *correction, const struct facts *facts)
+{
+    if (facts->tree)
+        return OUTCOME_BY_BLOCKS;
+    if (facts->shared_parts > 0 && !facts->needs_blocks && !correction->input->is_contested &&
+        rewrites_same_text(correction))
+        return OUTCOME_RESTORE;
+    return correction->edits.size > 0 ? OUTCOME_BY_PARTS : OUTCOME_LEAVE;
+}
+
+/// Cancels the marks of the copies that the listed edits drop.
+static enum weft_status cancel_marks(const struct correction *correction)
+{
+    const struct merge_doc_versions *input = correction->input;
+    if (!correction->is_rich || correction->edits.size == 0)
+        return WEFT_OK;
+    enum weft_status status = merge_rich_cancel_marks(correction->doc, input->local, input->remote);
+    if (status == WEFT_OK && input->is_contested)
+        status = merge_rich_cancel_marks(correction->doc, input->remote, input->local);
+    return status;
+}
+
+static enum weft_status apply_edits(const struct correction *correction)
+{
+    enum weft_status status =
+        merge_doc_apply(correction->doc, span_of_buffer(&correction->text),
+                        span_of_buffer(&correction->inserted), &correction->edits);
+    if (status == WEFT_OK)
+        status = merge_rich_delete_rows(correction->doc, &correction->rows);
+    return status ? status : cancel_marks(correction);
+}
+
+/// Corrects the text as in a plain document, and then sets the marks and boxes of a tree.
+static enum weft_status apply_blocks(struct correction *correction,
+                                     const struct weft_rich_tree *tree)
+{
+    uint32_t conflicts = correction->merge.conflicts; // those of the parts
+    for (size_t side = 0; side < MERGE_SIDES; side++)
+        if (span_equal(span_of_buffer(&tree->text),
+                       span_of_buffer(&correction->versions[side].text)))
+            conflicts = 0; // this side already had the other's changes
+    enum weft_status status =
+        have_same_text(correction, MERGE_LOCAL, BASE) ? WEFT_OK : plan_whole(correction);
+    correction->merge.conflicts = conflicts;
+    if (status == WEFT_OK)
+        status = apply_edits(correction);
+    return status ? status : weft_rich_replace(correction->doc, tree, NULL);
+}
+
+static enum weft_status apply_outcome(struct correction *correction, const struct facts *facts,
+                                      uint64_t agent)
+{
+    enum outcome outcome = choose_outcome(correction, facts);
+    if (outcome == OUTCOME_LEAVE)
+        return WEFT_OK;
+    enum weft_status status = weft_doc_set_agent(correction->doc, agent);
+    if (status)
+        return status;
+    if (outcome == OUTCOME_BY_BLOCKS)
+        return apply_blocks(correction, facts->tree);
+    if (outcome == OUTCOME_BY_PARTS)
+        return apply_edits(correction);
+    struct span remote = correction->input->remote;
+    status = weft_doc_restore(correction->doc, remote.data, remote.size);
+    return status ? status : cancel_marks(correction);
+}
+
+/// If blocks were needed but gave no result, a dropped copy may have left its formatting behind.
+/// That counts as a conflict.
+static enum weft_status check_formatting(struct correction *correction, const struct facts *facts)
+{
+    if (!facts->needs_blocks || facts->tree || !facts->has_twins || correction->merge.conflicts > 0)
+        return WEFT_OK;
+    enum weft_status status = merge_blocks_check(correction->doc, &correction->blocks);
+    correction->merge.conflicts = status == WEFT_CONFLICT;
+    return status == WEFT_NO_MEMORY ? status : WEFT_OK;
+}
+
+enum weft_status merge_doc_correct(uint32_t *conflicts_out, struct weft_doc *doc, uint64_t agent,
+                                   const struct merge_doc_versions *versions)
+{
+    const struct weft_allocator *allocator = &doc->memory->parent;
+    struct correction correction = {.doc = doc, .input = versions};
+    struct facts facts = {0};
+    struct version *all = correction.versions;
+    struct weft_buffer *buffers[] = {
+        &all[0].text,          &all[0].matches,   &all[1].text,        &all[1].matches,
+        &all[2].text,          &all[2].matches,   &correction.kept[0], &correction.kept[1],
+        &correction.text,      &correction.edits, &correction.rows,    &correction.inserted,
+        &correction.alignment,
+    };
+    for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
+        weft_buffer_init(buffers[i], allocator);
+    merge_init(&correction.merge, allocator);
+    ordmap_init(&correction.blocks, allocator);
+    enum weft_status status = read_versions(&correction);
+    if (status == WEFT_OK)
+        status = find_facts(&facts, &correction);
+    if (status == WEFT_OK)
+        status = apply_outcome(&correction, &facts, agent);
+    if (status == WEFT_OK)
+        status = check_formatting(&correction, &facts);
+    if (status == WEFT_OK)
+        *conflicts_out = correction.merge.conflicts;
+    weft_rich_tree_destroy(facts.tree);
+    ordmap_finish(&correction.blocks);
+    merge_finish(&correction.merge);
+    for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
+        weft_buffer_finish(buffers[i]);
+    return status;
+}

@@ -1,0 +1,303 @@
+// SPDX-License-Identifier: MIT
+// Implements step 1 of rich/merge/merge_doc.h for plain text. All positions are in bytes.
+#include "rich/merge/merge_doc.h"
+
+#include "base/spans.h"
+#include "base/utf8.h"
+#include "doc/diff/diff_tokens.h"
+#include "doc/diff/word_boundaries.h"
+#include "doc/doc_impl.h"
+#include "rich/merge/merge.h"
+#include "rich/rich_tree.h"
+#include "rich/rich_values.h"
+
+enum {
+    /// More equal bytes than this at one end of a word stay. It is data, and may be very long.
+    WORD_BYTES_MAX = 64,
+    /// Replaced text whose marks change this often loses them.
+    RUNS_MAX = 32,
+};
+
+enum weft_status merge_doc_apply(struct weft_doc *doc, struct span old_text, struct span new_text,
+                                 const struct weft_buffer *edits)
+{
+    static const uint8_t nothing[1];
+    const uint8_t *old = old_text.data ? old_text.data : nothing;
+    const uint8_t *new = new_text.data ? new_text.data : nothing;
+    struct weft_buffer list;
+    enum weft_status status = WEFT_OK;
+    weft_buffer_init(&list, &edits->allocator);
+    for (size_t i = tokens_count(edits); i-- > 0 && status == WEFT_OK;) {
+        const struct diff_box *box = tokens_box(edits, i);
+        struct diff_words_edit edit = {old + box->old_start, old + box->old_end,
+                                       new + box->new_start, new + box->new_end};
+        status = weft_buffer_append(&list, &edit, sizeof(edit));
+    }
+    if (status == WEFT_OK && list.size > 0)
+        status = doc_edit_text(doc, old, &list, NULL);
+    weft_buffer_finish(&list);
+    return status;
+}
+
+/// Makes one edit of rich text.
+static enum weft_status edit_rich(struct weft_doc *doc, uint64_t index, uint64_t size,
+                                  struct span text)
+{
+    if (text.size == 0)
+        return size > 0 ? weft_rich_delete(doc, WEFT_UTF8, index, size) : WEFT_OK;
+    enum weft_status status = weft_doc_delete(doc, WEFT_UTF8, index, size);
+    return status ? status : weft_rich_insert(doc, WEFT_UTF8, index, text.data, text.size);
+}
+
+/// Text with equal marks, up to the next run.
+struct mark_run {
+    const uint8_t *start;
+    bool is_verbatim; // it is exported as raw Markdown, such as a formula; new text must not be
+};
+
+/// A rich document that is being edited.
+struct marked_text {
+    struct weft_doc *doc;
+    const uint8_t *text;     // as it was
+    struct weft_buffer runs; // struct mark_run each: those of that text, in order
+    enum weft_status status; // of listing them
+};
+
+static bool add_run(void *context, const struct weft_rich_stretch *stretch)
+{
+    struct marked_text *edit = context;
+    struct mark_run run = {edit->text + stretch->index,
+                           rich_values_find_mark(stretch->marks, "verbatim") != NULL};
+    edit->status = weft_buffer_append(&edit->runs, &run, sizeof(run));
+    return edit->status == WEFT_OK;
+}
+
+/// Returns the place in a new text that corresponds to `at` in the old, or SIZE_MAX. There is one if
+/// the texts are equal before it or after it, or if they differ only in spelling, word by word.
+static size_t find_counterpart(struct span old, struct span new, size_t at)
+{
+    if (span_begins(new, (struct span){old.data, at}))
+        return at;
+    if (span_ends(new, (struct span){old.data + at, old.size - at}))
+        return new.size - (old.size - at);
+    size_t found = SIZE_MAX;
+    size_t i = 0;
+    size_t j = 0;
+    for (size_t i_end, j_end; i < old.size && j < new.size; i = i_end, j = j_end) {
+        i_end = words_next(old, i);
+        j_end = words_next(new, j);
+        bool is_respelled =
+            old.data[i] == new.data[j] || old.data[i_end - 1] == new.data[j_end - 1];
+        if (!is_respelled)
+            return SIZE_MAX;
+        if (i <= at && at < i_end &&
+            span_begins((struct span){new.data + j, j_end - j},
+                        (struct span){old.data + i, at - i}))
+            found = j + at - i;
+    }
+    return i == old.size && j == new.size ? found : SIZE_MAX;
+}
+
+/// Replaces text within a line so that it keeps its marks. A mark begins at its first character, so
+/// the new text goes behind that one, which is deleted last.
+/// @param old A part of `edit->text`, which the document has at `index` by now.
+static enum weft_status replace_marked(const struct marked_text *edit, uint64_t index,
+                                       struct span old, struct span new)
+{
+    const struct mark_run *runs = (const void *)edit->runs.data;
+    size_t first = 0;
+    size_t total = edit->runs.size / sizeof(*runs);
+    for (size_t end = total; first < end;)
+        if (runs[first + (end - first) / 2].start < old.data)
+            first += (end - first) / 2 + 1;
+        else
+            end = first + (end - first) / 2;
+
+    size_t places[RUNS_MAX];
+    size_t count = 0;
+    for (; first + count < total && runs[first + count].start < old.data + old.size; count++) {
+        const struct mark_run *run = &runs[first + count];
+        size_t place = find_counterpart(old, new, (size_t)(run->start - old.data));
+        if (new.size == 0 || count == RUNS_MAX || run->is_verbatim || place == SIZE_MAX ||
+            (count > 0 && place < places[count - 1]))
+            return edit_rich(edit->doc, index, old.size, new); // no marks rather than wrong ones
+        places[count] = place;
+    }
+
+    enum weft_status status = WEFT_OK;
+    while (count-- > 0 && status == WEFT_OK) {
+        size_t at = (size_t)(runs[first + count].start - old.data);
+        size_t size = utf8_lead_size(old.data[at]);
+        status = edit_rich(edit->doc, index + at + size, old.size - at - size,
+                           (struct span){new.data + places[count], new.size - places[count]});
+        if (status == WEFT_OK)
+            status = weft_doc_delete(edit->doc, WEFT_UTF8, index + at, size);
+        old.size = at;
+        new.size = places[count];
+    }
+    return status ? status : edit_rich(edit->doc, index, old.size, new);
+}
+
+/// Returns the position of the first "\n" or embed from `at` on, or the size of the text.
+static size_t find_typed(struct span text, size_t at)
+{
+    while (at < text.size && !rich_tree_can_have_type(text.data + at))
+        at++;
+    return at;
+}
+
+/// Replaces rich text line by line. Each "\n" or embed that has a counterpart stays, with its type.
+static enum weft_status replace_lines(const struct marked_text *edit, uint64_t index,
+                                      struct span old, struct span new)
+{
+    enum weft_status status = WEFT_OK;
+    while (status == WEFT_OK && old.size > 0 && new.size > 0) {
+        size_t i = find_typed(old, 0);
+        size_t j = find_typed(new, 0);
+        // An embed pairs only with one in the same line.
+        while (i < old.size && old.data[i] != '\n' && (j == new.size || new.data[j] == '\n'))
+            i = find_typed(old, i + 1);
+        while (j < new.size &&new.data[j] != '\n' && (i == old.size || old.data[i] == '\n'))
+            j = find_typed(new, j + 1);
+        if (!span_equal((struct span){old.data, i}, (struct span){new.data, j}))
+            status =
+                replace_marked(edit, index, (struct span){old.data, i}, (struct span){new.data, j});
+        size_t kept = i < old.size && j < new.size ? utf8_lead_size(old.data[i]) : 0;
+        index += j + kept;
+        old = (struct span){old.data + i + kept, old.size - i - kept};
+        new = (struct span){new.data + j + kept, new.size - j - kept};
+    }
+    return status ? status : edit_rich(edit->doc, index, old.size, new);
+}
+
+/// Removes the first line of two texts, and returns how many bytes those share at their ends.
+static int32_t take_similarity(struct span texts[2])
+{
+    struct span a = span_split(&texts[0], '\n');
+    struct span b = span_split(&texts[1], '\n');
+    struct diff_box whole = {0, (int32_t)a.size, 0, (int32_t)b.size};
+    struct diff_box rest = tokens_trim(whole, a, b, 0);
+    return (int32_t)a.size - (rest.old_end - rest.old_start);
+}
+
+/// Finds the lines that an edit adds or removes, as opposed to those that it rewrites. They begin
+/// where skipping them first gives a better pair: from "Setpu" to "New\nSetup", that is at "New".
+/// @return An empty box if skipping never helps. The last lines are then the extra ones.
+static struct diff_box find_extra_lines(struct span old_text, struct span new_text,
+                                        struct diff_box edit)
+{
+    struct span direct[] = {tokens_part(old_text, edit.old_start, edit.old_end),
+                            tokens_part(new_text, edit.new_start, edit.new_end)};
+    struct span skipped[] = {direct[0], direct[1]};
+    int32_t gained = 0;
+    for (size_t side = 0; side < 2; side++)
+        for (size_t i = 0; i < direct[side].size; i++)
+            gained += direct[side].data[i] != '\n' ? 0 : side == 0 ? -1 : 1;
+    for (int32_t left = gained < 0 ? -gained : gained; left > 0; left--)
+        span_split(&skipped[gained > 0], '\n');
+
+    while (gained != 0 && direct[0].size > 0 && direct[1].size > 0) {
+        struct diff_box lines = {
+            edit.old_end - (int32_t)direct[0].size, edit.old_end - (int32_t)skipped[0].size,
+            edit.new_end - (int32_t)direct[1].size, edit.new_end - (int32_t)skipped[1].size};
+        if (take_similarity(direct) < take_similarity(skipped))
+            return lines;
+    }
+    return (struct diff_box){edit.old_start, edit.old_start, edit.new_start, edit.new_start};
+}
+
+/// Turns an insertion of "\n[New\n]Old" into "[\nNew]\nOld", so that the old line keeps its type.
+static struct diff_box lead_with_break(struct span old_text, struct span new_text,
+                                       struct diff_box lines)
+{
+    if (lines.new_start == lines.new_end || lines.old_start == 0 || lines.new_start == 0 ||
+        old_text.data[lines.old_start - 1] != '\n' || new_text.data[lines.new_start - 1] != '\n')
+        return lines;
+    return (struct diff_box){lines.old_start - 1, lines.old_end - 1, lines.new_start - 1,
+                             lines.new_end - 1};
+}
+
+/// Like merge_doc_apply(), for rich text. The edits before a failure are not taken back.
+static enum weft_status apply_rich(struct weft_doc *doc, struct span old_text, struct span new_text,
+                                   const struct weft_buffer *edits)
+{
+    if (edits->size == 0)
+        return WEFT_OK;
+    struct marked_text rich = {.doc = doc, .text = old_text.data};
+    int32_t start = tokens_box(edits, 0)->old_start;
+    int32_t end = tokens_box(edits, tokens_count(edits) - 1)->old_end;
+    while (start > 0 && old_text.data[--start] != '\n') // the marks may have begun before the edit
+        continue;
+    weft_buffer_init(&rich.runs, &edits->allocator);
+    enum weft_status status =
+        weft_rich_marks(doc, WEFT_UTF8, (uint64_t)start, (uint64_t)(end - start), add_run, &rich);
+    status = status ? status : rich.status;
+
+    for (size_t i = tokens_count(edits); i-- > 0 && status == WEFT_OK;) {
+        struct diff_box edit = *tokens_box(edits, i);
+        struct diff_box extra = find_extra_lines(old_text, new_text, edit);
+        const struct diff_box steps[] = {
+            {extra.old_end, edit.old_end, extra.new_end, edit.new_end},
+            lead_with_break(old_text, new_text, extra),
+            {edit.old_start, extra.old_start, edit.new_start, extra.new_start}};
+        for (const struct diff_box *step = steps; step < steps + 3 && status == WEFT_OK; step++)
+            status = replace_lines(&rich, (uint64_t)step->old_start,
+                                   tokens_part(old_text, step->old_start, step->old_end),
+                                   tokens_part(new_text, step->new_start, step->new_end));
+    }
+    weft_buffer_finish(&rich.runs);
+    return status;
+}
+
+enum weft_status merge_doc_correct_rich(struct weft_doc *doc, struct span text)
+{
+    struct weft_buffer old;
+    struct weft_buffer list;
+    if (!utf8_is_valid(text))
+        return WEFT_MALFORMED;
+    weft_buffer_init(&old, &doc_rga(doc)->allocator);
+    weft_buffer_init(&list, &old.allocator);
+    enum weft_status status = weft_doc_text(&old, doc);
+    if (status == WEFT_OK)
+        status = diff_words_rich(&list, span_of_buffer(&old), text);
+    const struct diff_words_edit *edits = (const void *)list.data;
+    for (size_t i = 0; i < list.size / sizeof(*edits) && status == WEFT_OK; i++) {
+        const struct diff_words_edit *edit = &edits[i];
+        status =
+            edit_rich(doc, (uint64_t)(edit->old_start - old.data),
+                      (uint64_t)(edit->old_end - edit->old_start),
+                      (struct span){edit->new_start, (size_t)(edit->new_end - edit->new_start)});
+    }
+    weft_buffer_finish(&old);
+    weft_buffer_finish(&list);
+    return status;
+}
+
+enum weft_status merge_doc_replace_text(struct weft_doc *doc, struct span text)
+{
+    struct weft_buffer old;
+    struct weft_buffer edits;
+    int64_t work = TOKENS_WORK_MAX;
+    struct tokens_texts texts = {.new_text = text, .work = &work};
+    if (!utf8_is_valid(text))
+        return WEFT_MALFORMED;
+    if (text.size > MERGE_TEXT_BYTES_MAX || weft_doc_length(doc, WEFT_UTF8) > MERGE_TEXT_BYTES_MAX)
+        return WEFT_LIMIT;
+    weft_buffer_init(&old, &doc_rga(doc)->allocator);
+    weft_buffer_init(&edits, &old.allocator);
+    enum weft_status status = weft_rich_is_rich(&texts.breaks_lead, doc);
+    if (status == WEFT_OK)
+        status = weft_doc_text(&old, doc);
+    texts.old_text = span_of_buffer(&old);
+    if (status == WEFT_OK)
+        status = tokens_diff(&edits, &texts);
+    for (size_t i = 0; i < tokens_count(&edits); i++)
+        *tokens_box(&edits, i) =
+            tokens_trim(*tokens_box(&edits, i), texts.old_text, text, WORD_BYTES_MAX);
+    if (status == WEFT_OK)
+        status = texts.breaks_lead ? apply_rich(doc, texts.old_text, text, &edits)
+                                   : merge_doc_apply(doc, texts.old_text, text, &edits);
+    weft_buffer_finish(&old);
+    weft_buffer_finish(&edits);
+    return status;
+}
