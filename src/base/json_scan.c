@@ -454,3 +454,13 @@ enum weft_status json_scan_put_scaled(struct weft_buffer *out, uint64_t value, u
     }
     return weft_buffer_append(out, text + at, sizeof(text) - at);
 }
+
+struct span json_scan_member(struct span json, const char *key)
+{
+    if (json.size == 0 || json.data[0] != '{')
+        return (struct span){0};
+    for (struct span name, value; json_scan_next(&json, &name, &value);)
+        if (span_equal(name, span_of_text(key)))
+            return value;
+    return (struct span){0};
+}

@@ -27,6 +27,9 @@ struct span json_scan_trim(struct span json);
 /// @return false after the last one.
 bool json_scan_next(struct span *rest, struct span *key_out, struct span *value_out);
 
+/// Returns the member of a trimmed object whose key is this JSON. `data` is NULL if there is none.
+struct span json_scan_member(struct span json, const char *key);
+
 /// Appends the text of a trimmed string as UTF-8. A lone surrogate becomes U+FFFD.
 /// @return WEFT_OK or WEFT_NO_MEMORY.
 enum weft_status json_scan_unquote(struct weft_buffer *out, struct span string);

@@ -9,9 +9,10 @@
 /// Makes the text of a document equal to that of `wanted`. Gives `writer` the notes that say which
 /// lines were removed, joined and moved; the caller commits them.
 /// @param writer Has no notes yet.
+/// @param current The tree of the document if it is rich and can be read, otherwise NULL.
 /// @return As weft_rich_replace().
 enum weft_status rich_edit_text(struct weft_doc *doc, struct weft_rich_writer *writer,
-                                struct rich_align_side wanted);
+                                const struct weft_rich_tree *current, struct rich_side wanted);
 
 /// Call this when the lines have their values. Text can have ended up right behind a line that was
 /// removed earlier, which would be shown again. This joins such text to the line before.

@@ -10,7 +10,7 @@
 // texts are merged as in diff3; values and marks key by key. New text gets the lost marks of the
 // text that it replaces or continues.
 #include "base/utf8.h"
-#include "rich/rich_tree.h"
+#include "rich/rich_targets.h"
 #include "rich/rich_values.h"
 
 #define NONE RICH_TREE_NONE
@@ -37,6 +37,7 @@ struct pairing {
 
 struct merge {
     const struct weft_rich_tree *trees[TREES];
+    struct rich_side sides[TREES]; // of those trees
     struct weft_rich_tree *result;
     struct pairing losses;     // with `current`
     struct pairing edits;      // with `wanted`
@@ -160,16 +161,22 @@ static struct diff_words_edit shrink(struct diff_words_edit edit)
 }
 
 // Finds the edits from the text of `base` to that of another tree.
-static enum weft_status compare(struct weft_buffer *edits, const struct weft_rich_tree *base,
-                                const struct weft_rich_tree *other, uint8_t empty)
+static enum weft_status compare(struct weft_buffer *edits, const struct merge *merge, int tree,
+                                uint8_t empty)
 {
+    const struct weft_rich_tree *base = merge->trees[BASE];
+    const struct weft_rich_tree *other = merge->trees[tree];
     struct weft_buffer texts[2];
     weft_buffer_init(&texts[0], &edits->allocator);
     weft_buffer_init(&texts[1], &edits->allocator);
     enum weft_status status = WEFT_NO_MEMORY;
     if (copy_typed_text(&texts[0], base, empty) == WEFT_OK &&
-        copy_typed_text(&texts[1], other, empty) == WEFT_OK)
-        status = rich_tree_diff(edits, span_of_buffer(&texts[0]), span_of_buffer(&texts[1]));
+        copy_typed_text(&texts[1], other, empty) == WEFT_OK) {
+        struct rich_side sides[] = {merge->sides[BASE], merge->sides[tree]};
+        sides[0].text = span_of_buffer(&texts[0]);
+        sides[1].text = span_of_buffer(&texts[1]);
+        status = rich_targets_diff(edits, sides, sides[0].text, sides[1].text);
+    }
     struct diff_words_edit *all = (void *)edits->data;
     for (size_t i = 0; status == WEFT_OK && i < edits->size / sizeof(*all); i++) {
         all[i] = shrink(all[i]);
@@ -183,10 +190,12 @@ static enum weft_status compare(struct weft_buffer *edits, const struct weft_ric
     return status;
 }
 
-static enum weft_status pair(struct pairing *pairing, const struct weft_rich_tree *base,
-                             const struct weft_rich_tree *other, uint8_t empty)
+static enum weft_status pair(struct pairing *pairing, const struct merge *merge, int tree,
+                             uint8_t empty)
 {
-    enum weft_status status = compare(&pairing->edits, base, other, empty);
+    const struct weft_rich_tree *base = merge->trees[BASE];
+    const struct weft_rich_tree *other = merge->trees[tree];
+    enum weft_status status = compare(&pairing->edits, merge, tree, empty);
     if (status != WEFT_OK)
         return status;
     rich_tree_pair_lines(pairing->base_of, other, base, &pairing->edits);
@@ -457,10 +466,31 @@ static enum weft_status open_line(struct merge *merge)
 
 // -------------------------------------------------------------------------------------------- text
 
+// Returns the versions of an embed by its address if it has moved, so that it keeps its width.
+static struct versions follow_embed(const struct merge *merge, struct versions versions)
+{
+    const struct rich_tree_node *wanted = node_of(merge, WANTED, versions.of[WANTED]);
+    uint32_t address = rich_node_address(wanted);
+    if (versions.of[BASE] != NONE &&
+        rich_node_address(node_of(merge, BASE, versions.of[BASE])) == address)
+        return versions;
+    struct versions found = versions;
+    for (int tree = CURRENT; tree <= BASE; tree++) {
+        found.of[tree] = ordmap_find(&merge->sides[tree].nodes, address);
+        if (found.of[tree] == ORDMAP_NONE ||
+            node_of(merge, tree, found.of[tree])->kind != WEFT_NODE_EMBED)
+            return versions;
+    }
+    return found;
+}
+
 // Adds what one node of each tree has in common. `marked` can have more trees than `versions`.
 static enum weft_status add_piece(struct merge *merge, struct versions versions,
                                   struct versions marked, struct span text)
 {
+    if (versions.of[WANTED] != NONE &&
+        node_of(merge, WANTED, versions.of[WANTED])->kind == WEFT_NODE_EMBED)
+        versions = follow_embed(merge, versions);
     if (versions.of[CURRENT] != NONE && versions.of[WANTED] != NONE) {
         enum weft_rich_node_kind base = node_of(merge, BASE, versions.of[BASE])->kind;
         if (node_of(merge, WANTED, versions.of[WANTED])->kind != base)
@@ -777,8 +807,8 @@ static enum weft_status run(struct merge *merge)
     merge->edits.base_of = merge->edits.other_of + counts[BASE];
     merge->wraps = merge->edits.base_of + counts[WANTED];
     // An edit can fill an empty paragraph, but a loss cannot.
-    if (pair(&merge->losses, merge->trees[BASE], merge->trees[CURRENT], '\b') != WEFT_OK ||
-        pair(&merge->edits, merge->trees[BASE], merge->trees[WANTED], '\n') != WEFT_OK)
+    if (pair(&merge->losses, merge, CURRENT, '\b') != WEFT_OK ||
+        pair(&merge->edits, merge, WANTED, '\n') != WEFT_OK)
         return WEFT_NO_MEMORY;
     for (uint32_t node = 0; node < counts[WANTED]; node++)
         if (node_of(merge, WANTED, node)->kind <= WEFT_NODE_BOX)
@@ -805,7 +835,11 @@ enum weft_status rich_merge(struct weft_rich_tree **tree_out, const struct weft_
         return status;
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_init(buffers[i], allocator);
-    status = run(&merge);
+    for (int tree = 0; tree < TREES; tree++)
+        merge.sides[tree] =
+            (struct rich_side){merge.trees[tree], .text = span_of_buffer(&merge.trees[tree]->text)};
+    status = rich_targets_find(merge.sides, TREES) ? WEFT_NO_MEMORY : run(&merge);
+    rich_targets_finish(merge.sides, TREES);
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_finish(buffers[i]);
     if (status != WEFT_OK) {

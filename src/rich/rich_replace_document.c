@@ -237,12 +237,15 @@ static enum weft_status keep_order(struct replace *replace, const struct weft_ri
     const struct weft_rich_tree *tree = replace->tree;
     if (!current || is_in_order(current))
         return WEFT_OK;
-    struct rich_align_side sides[] = {{current, span_of_buffer(&current->text), NULL},
-                                      {tree, span_of_buffer(&tree->text), NULL}};
+    struct rich_side sides[] = {{current, .text = span_of_buffer(&current->text)},
+                                {tree, .text = span_of_buffer(&tree->text)}};
     replace->changes.size = 0;
-    if (reset_numbers(&replace->scratch, rich_tree_count(tree)) != WEFT_OK ||
-        rich_tree_diff(&replace->changes, sides[0].text, sides[1].text) != WEFT_OK ||
-        (tree->text.size > 0 && rich_align(&replace->changes, sides) != WEFT_OK))
+    bool failed = rich_targets_find(sides, 2) ||
+                  reset_numbers(&replace->scratch, rich_tree_count(tree)) ||
+                  rich_targets_diff(&replace->changes, sides, sides[0].text, sides[1].text) ||
+                  (tree->text.size > 0 && rich_align(&replace->changes, sides));
+    rich_targets_finish(sides, 2);
+    if (failed)
         return WEFT_NO_MEMORY;
     rich_tree_pair_lines(number_at(&replace->scratch, 0), tree, current, &replace->changes);
     for (uint32_t node = 0; node < rich_tree_count(tree); node++) {
@@ -269,7 +272,7 @@ static enum weft_status join_text(struct replace *replace)
     return WEFT_OK;
 }
 
-static enum weft_status edit_text(struct replace *replace)
+static enum weft_status edit_text(struct replace *replace, const struct weft_rich_tree *current)
 {
     struct rga *rga = doc_rga(replace->doc);
     const struct agent *agent = agents_at(&rga->agents, rga->local);
@@ -278,9 +281,9 @@ static enum weft_status edit_text(struct replace *replace)
         return WEFT_NO_MEMORY;
     for (uint32_t node = 0; node < rich_tree_count(replace->tree); node++)
         *number_at(&replace->scratch, node) = plan_at(replace, node)->position;
-    struct rich_align_side wanted = {replace->tree, span_of_buffer(&replace->text),
-                                     number_at(&replace->scratch, 0)};
-    enum weft_status status = rich_edit_text(replace->doc, replace->writer, wanted);
+    struct rich_side wanted = {replace->tree, span_of_buffer(&replace->text),
+                               .positions = number_at(&replace->scratch, 0)};
+    enum weft_status status = rich_edit_text(replace->doc, replace->writer, current, wanted);
     return status == WEFT_OK ? weft_rich_commit(replace->writer) : status;
 }
 
@@ -780,7 +783,7 @@ static enum weft_status write_all(struct replace *replace, const struct weft_ric
     if (decides && rich_decisions_find(&replace->suggested, replace->doc) != WEFT_OK)
         return WEFT_NO_MEMORY;
     status = initial ? weft_doc_insert_initial(replace->doc, replace->text.data, replace->text.size)
-                     : edit_text(replace);
+                     : edit_text(replace, current);
     if (status == WEFT_OK)
         status = write_notes(replace);
     if (status == WEFT_OK && decides)

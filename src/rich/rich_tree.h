@@ -23,7 +23,7 @@ struct rich_tree_node {
     uint32_t end;                   // the node after its last descendant
     uint32_t start;                 // in the tree's text
     uint32_t size;                  // of its own text: 0 for the root and boxes, 1 for a line
-    uint64_t index;                 // where weft_rich_visit() found a line, in bytes
+    uint64_t index;                 // where weft_rich_visit() found its text, in bytes
     struct weft_rich_values values; // without those that follow from the tree, and without $shape
     struct weft_rich_values marks;
 };

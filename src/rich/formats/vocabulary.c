@@ -132,13 +132,7 @@ bool vocabulary_flag(const struct weft_rich_node *node, const char *key)
 
 struct span vocabulary_mark_attribute(const struct weft_rich_value *mark, const char *key)
 {
-    struct span rest = json_of(mark);
-    if (!span_begins(rest, span_of_text("{")))
-        return (struct span){0};
-    for (struct span name, value; json_scan_next(&rest, &name, &value);)
-        if (span_is(name, key))
-            return value;
-    return (struct span){0};
+    return json_scan_member(json_of(mark), key);
 }
 
 uint32_t vocabulary_number(const struct weft_rich_node *node, const char *key, uint32_t fallback,

@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: MIT
+// Implements rich_targets.h. If the difference of two texts takes one target for another, they are
+// compared again, with a tag on each side of a target that is made from its address.
+#include "rich/rich_targets.h"
+
+#include "base/endian.h"
+#include "base/json_scan.h"
+#include "rich/rich_values.h"
+
+// A tag consists of unassigned characters from U+80000 on. Two tags outweigh a link's label.
+enum { TAG_LEAD = 0xf2, TAG_CHARACTER_BYTES = 4, TAG_CHARACTERS_MIN = 4, TAG_CHARACTERS_MAX = 24 };
+#define REPEATED (UINT64_C(1) << 32) // added to an address, this is a key for its second node
+
+uint32_t rich_side_position(const struct rich_side *side, uint32_t at)
+{
+    const struct rich_tree_node *node = rich_tree_at(side->tree, at);
+    if (side->positions)
+        return side->positions[at];
+    bool is_own = side->text.data == side->tree->text.data;
+    return is_own ? node->start : (uint32_t)node->index - (node->kind == WEFT_NODE_LINE);
+}
+
+uint32_t rich_node_address(const struct rich_tree_node *node)
+{
+    const struct weft_rich_value *link =
+        node->marks.count > 0 ? rich_values_find_mark(node->marks, "link") : NULL;
+    uint32_t hash =
+        link ? span_hash(SPAN_HASH_START, json_scan_member(rich_values_json(link), "\"href\"")) : 0;
+    if (node->kind != WEFT_NODE_EMBED && node->shape != WEFT_SHAPE_LEAF)
+        return hash;
+    const struct weft_rich_value *value = weft_rich_values_find(node->values, "src");
+    value = value ? value : weft_rich_values_find(node->values, "id");
+    return value ? span_hash(hash, rich_values_json(value)) : hash;
+}
+
+static bool has(const struct rich_side *side, uint64_t key)
+{
+    return ordmap_find(&side->nodes, key) != ORDMAP_NONE;
+}
+
+static bool is_single_embed(const struct rich_side *side, uint32_t address)
+{
+    return !has(side, address | REPEATED) &&
+           rich_tree_at(side->tree, ordmap_find(&side->nodes, address))->kind == WEFT_NODE_EMBED;
+}
+
+static bool find_targets(struct rich_side *side)
+{
+    size_t size = side->text.size * sizeof(uint32_t);
+    for (uint32_t i = 0; side->tree && i < rich_tree_count(side->tree); i++) {
+        const struct rich_tree_node *node = rich_tree_at(side->tree, i);
+        uint32_t address = rich_node_address(node);
+        if (address == 0)
+            continue;
+        if (!ordmap_reserve(&side->nodes, 1) ||
+            weft_buffer_reserve(&side->addresses, size - side->addresses.size))
+            return false;
+        memset(side->addresses.data, 0, size - side->addresses.size); // the first time
+        side->addresses.size = size;
+        ordmap_put(&side->nodes, has(side, address) ? address | REPEATED : address, i);
+        uint64_t start = rich_side_position(side, i);
+        for (uint64_t at = start; at < start + node->size && at < side->text.size; at++)
+            ((uint32_t *)(void *)side->addresses.data)[at] = address;
+    }
+    return true;
+}
+
+enum weft_status rich_targets_find(struct rich_side *sides, int count)
+{
+    bool ok = true;
+    for (int i = 0; i < count; i++) {
+        weft_buffer_init(&sides[i].addresses, &sides[count - 1].tree->nodes.allocator);
+        ordmap_init(&sides[i].nodes, &sides[count - 1].tree->nodes.allocator);
+        ok = ok && find_targets(&sides[i]);
+    }
+    return ok ? WEFT_OK : WEFT_NO_MEMORY;
+}
+
+void rich_targets_finish(struct rich_side *sides, int count)
+{
+    for (int i = 0; i < count; i++) {
+        weft_buffer_finish(&sides[i].addresses);
+        ordmap_finish(&sides[i].nodes);
+    }
+}
+
+static const uint32_t *addresses_of(const struct rich_side *side, const uint8_t *text)
+{
+    return (const uint32_t *)(const void *)side->addresses.data + (text - side->text.data);
+}
+
+uint32_t rich_targets_hash(const struct rich_side *side, struct span part)
+{
+    uint32_t hash = 0;
+    for (size_t i = 0; side->addresses.size > 0 && i < part.size; i++)
+        hash = hash * 31 + addresses_of(side, part.data)[i];
+    return hash;
+}
+
+// Copies a part of a text, with tags around the targets whose addresses the other side has too.
+static enum weft_status add_tags(struct weft_buffer *out, const struct rich_side *side,
+                                 const struct rich_side *other, struct span part)
+{
+    const uint32_t *addresses = addresses_of(side, part.data);
+    for (size_t start = 0, end = 0; start < part.size; start = end) {
+        uint32_t address = addresses[start];
+        while (end < part.size && addresses[end] == address)
+            end++;
+        uint8_t tag[TAG_CHARACTERS_MAX * TAG_CHARACTER_BYTES];
+        size_t size = (TAG_CHARACTERS_MIN + (end - start) / 2) * TAG_CHARACTER_BYTES;
+        size = !has(other, address) ? 0 : size < sizeof(tag) ? size : sizeof(tag);
+        for (uint32_t i = 0, bits = address; i < size;
+             i += TAG_CHARACTER_BYTES, bits = bits * 69069 + 1)
+            endian_put_u32(tag + i, (bits & 0x3f3f3f00) | 0x80808000 | TAG_LEAD);
+
+        // An embed that each side has once may move, but no other takes its place. It becomes a
+        // surrogate, which no text has.
+        struct span text = {part.data + start, end - start};
+        uint8_t own[] = {0xed, 0xa0 | (address & 0x1f), 0x80 | (address >> 5 & 0x3f)};
+        if (size > 0 && is_single_embed(side, address) && is_single_embed(other, address))
+            text = (struct span){own, sizeof(own)};
+        bool is_block = *text.data == '\n'; // a tag before it would be in the previous line
+        if (weft_buffer_append(out, tag, is_block ? 0 : size) ||
+            weft_buffer_append(out, text.data, text.size) || weft_buffer_append(out, tag, size))
+            return WEFT_NO_MEMORY;
+    }
+    return WEFT_OK;
+}
+
+// Returns the size of a part of a tagged text without its tags.
+static size_t count_untagged(const uint8_t *start, const uint8_t *end)
+{
+    size_t size = (size_t)(end - start);
+    for (; (start = memchr(start, TAG_LEAD, (size_t)(end - start))); start++)
+        size -= TAG_CHARACTER_BYTES;
+    return size;
+}
+
+// Turns edits of tagged texts into those of the texts themselves, and drops those that then
+// change nothing. One that replaces an embed, from U+FFC0 on, always stays.
+// @param tagged_end, old_end, new_end The ends of the old tagged text and of the two texts.
+static void remove_tags(struct weft_buffer *edits, const uint8_t *tagged_end,
+                        const uint8_t *old_end, const uint8_t *new_end)
+{
+    struct diff_words_edit *all = (void *)edits->data;
+    size_t kept = 0;
+    for (size_t i = 0; i < edits->size / sizeof(*all); i++) {
+        size_t equal = count_untagged(all[i].old_end, tagged_end);
+        size_t deleted = count_untagged(all[i].old_start, all[i].old_end);
+        size_t inserted = count_untagged(all[i].new_start, all[i].new_end);
+        tagged_end = all[i].old_start;
+        old_end -= equal + deleted;
+        new_end -= equal + inserted;
+        if (deleted != inserted || memcmp(old_end, new_end, deleted) != 0 ||
+            memmem(old_end, deleted, "\xef\xbf", 2))
+            all[kept++] =
+                (struct diff_words_edit){old_end, old_end + deleted, new_end, new_end + inserted};
+    }
+    edits->size = kept * sizeof(*all);
+}
+
+// Returns whether edits take one target for another, although either has a match by its address.
+static bool mistakes_target(const struct weft_buffer *edits, const struct rich_side sides[2],
+                            struct span old, struct span new)
+{
+    const struct diff_words_edit *all = (const void *)edits->data;
+    const uint32_t *a = addresses_of(&sides[0], old.data);
+    const uint32_t *b = addresses_of(&sides[1], new.data);
+    for (size_t left = edits->size / sizeof(*all);; left--) {
+        const uint32_t *end =
+            addresses_of(&sides[0], left > 0 ? all[left - 1].old_start : old.data + old.size);
+        if (memcmp(a, b, (size_t)(end - a) * sizeof(*a)) != 0)
+            for (; a < end; a++, b++)
+                if (*a != *b && *a != 0 && *b != 0 && (has(&sides[1], *a) || has(&sides[0], *b)))
+                    return true;
+        if (left == 0)
+            return false;
+        a = addresses_of(&sides[0], all[left - 1].old_end);
+        b = addresses_of(&sides[1], all[left - 1].new_end);
+    }
+}
+
+enum weft_status rich_targets_diff(struct weft_buffer *edits, const struct rich_side sides[2],
+                                   struct span old, struct span new)
+{
+    enum weft_status status = rich_tree_diff(edits, old, new);
+    if (status || sides[0].addresses.size == 0 || sides[1].addresses.size == 0 ||
+        !mistakes_target(edits, sides, old, new) || memchr(old.data, TAG_LEAD, old.size) ||
+        memchr(new.data, TAG_LEAD, new.size))
+        return status;
+
+    struct weft_buffer tagged[2];
+    weft_buffer_init(&tagged[0], &edits->allocator);
+    weft_buffer_init(&tagged[1], &edits->allocator);
+    edits->size = 0;
+    status = add_tags(&tagged[0], &sides[0], &sides[1], old) ||
+                     add_tags(&tagged[1], &sides[1], &sides[0], new)
+                 ? WEFT_NO_MEMORY
+                 : rich_tree_diff(edits, span_of_buffer(&tagged[0]), span_of_buffer(&tagged[1]));
+    if (status == WEFT_OK)
+        remove_tags(edits, tagged[0].data + tagged[0].size, old.data + old.size,
+                    new.data + new.size);
+    weft_buffer_finish(&tagged[0]);
+    weft_buffer_finish(&tagged[1]);
+    return status;
+}
