@@ -158,6 +158,25 @@ Test(merge, examples_merge_as_people_expect)
     }
 }
 
+Test(merge, a_new_line_that_is_doubled_beside_a_rewritten_one_is_a_conflict)
+{
+    static const struct example doubled[] = {
+        {{"eggs\nbread\n", "eggs\ntea\nrolls\n", "eggs\ntea\nbread\n"},
+         "eggs\ntea\ntea\nrolls\n",
+         1},
+        {{"a b\n\nz\n", "c b\n\ntea\n\nz\n", "a b\n\ntea\n\nz\n"}, "c b\n\ntea\n\ntea\n\nz\n", 1},
+        // Nothing is doubled if the lines are at different places, or one side has both.
+        {{"a b\nz\n", "tea\nc b\nz\n", "a d\nz\ntea\n"}, "tea\nc d\nz\ntea\n", 0},
+        {{"a b\n", "tea\ntea\nc b\n", "a d\n"}, "tea\ntea\nc d\n", 0},
+    };
+    struct property p = property_start("doubled lines", 1);
+    for (size_t i = 0; i < 8 * sizeof(doubled) / sizeof(doubled[0]); i++) {
+        struct result result = merge_documents(&p, doubled[i / 8].texts, i % 8);
+        cr_expect_str_eq(result.text, doubled[i / 8].merged, "%zu: %s", i, result.text);
+        cr_expect_eq(result.conflicts, doubled[i / 8].conflicts, "%zu: %s", i, result.text);
+    }
+}
+
 Test(merge, lines_that_both_sides_add_at_one_place_need_no_correction)
 {
     struct property p = property_start("no correction", 1);

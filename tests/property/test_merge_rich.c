@@ -7,7 +7,7 @@
 //   both     somebody else has made the same change, and edited another block: nothing changes
 //
 // If that other block is directly beside a change, the last law holds as far as it does for text,
-// or a conflict is reported.
+// or a conflict is reported. Further laws are for images, mentions and links that look alike.
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <string.h>
@@ -16,6 +16,8 @@
 #include "rich/formats/format.h"
 #include "rich/merge/merge.h"
 #include "rich/merge/merge_doc.h"
+#include "rich/rich_tree.h"
+#include "rich/rich_values.h"
 #include "tests/support/documents.h"
 #include "tests/support/rich.h"
 
@@ -528,6 +530,276 @@ Test(merge_rich, different_changes_of_neighbours_keep_each_block_in_its_box_and_
         struct weft_doc *doc = edited(&p, round.doc, 2, &texts[1]);
         merge_sent(&round, doc, edited(&p, round.doc, i % 2 ? 1 : 3, &texts[2]));
         check_content(&round, doc, &texts[3]);
+        weft_doc_destroy(round.doc);
+    }
+}
+
+// -------------------------------------------------------------------------- things that look alike
+
+enum { ITEMS = 9, NEW_ITEM = 50 };
+
+/// How a run of items is written. Each has a number in its address, and nothing else of its own.
+static const struct layout {
+    const char *before, *after; // the number
+    const char *between;
+} layouts[] = {
+    {"![](", ".png)", "\n\n"},
+    {"- ![](", ".png)", "\n"},
+    {"![](", ".png) A photo of ours", "\n\n"},
+    {"![](", ".png)\n\nA repeated line", "\n\n"},
+    {"![](", ".png)\n\n![](rule.png)", "\n\n"},
+    {"- [Download](", ".pdf)", "\n"},
+    {"- <span data-weft='{\"mention\":{\"id\":\"", "\"}}'></span>", "\n"},
+    {"![](", ".png)", "\n"},
+    {"![](", ".png)", ""},
+    {"[![](badge.png)](", ".html)", " "},
+    {"[Download the report](", ".pdf)", ", "},
+};
+
+/// What becomes of the item at each place.
+enum fate { STAYS, REMOVED, REPLACED, FOLLOWED, FATES };
+
+static void append_item(struct markdown *text, const struct layout *layout, unsigned number)
+{
+    char item[128];
+    snprintf(item, sizeof(item), "%s%s%u%s",
+             strlen(text->bytes) > strlen("# Title\n\n") ? layout->between : "", layout->before,
+             number, layout->after);
+    append(text, item);
+}
+
+/// @param places A bit for each item whose fate counts.
+static struct markdown run_of(const struct layout *layout, const enum fate *fates, unsigned places)
+{
+    struct markdown text = {"# Title\n\n"};
+    for (unsigned i = 0; i < ITEMS; i++) {
+        enum fate fate = places >> i & 1 ? fates[i] : STAYS;
+        if (fate == STAYS || fate == FOLLOWED)
+            append_item(&text, layout, i);
+        if (fate == REPLACED || fate == FOLLOWED)
+            append_item(&text, layout, NEW_ITEM + i);
+    }
+    append(&text, "\n\nThe end.\n");
+    return text;
+}
+
+static struct round round_from(struct property *p, struct markdown base)
+{
+    struct round round = {p, .base = base, .first_agent = 2,
+                          .second_agent = random_permille(&p->random, 500) ? 1 : 3};
+    CHECK_OK(p, weft_doc_create(&round.doc, NULL));
+    CHECK_OK(p, weft_doc_set_agent(round.doc, 100));
+    put_markdown(p, round.doc, &round.base);
+    return round;
+}
+
+Test(merge_rich, changes_at_different_places_of_a_run_of_images_mentions_or_links_all_count)
+{
+    for (struct property p = property_start("runs", 600); property_next(&p);) {
+        const struct layout *layout =
+            &layouts[random_below(&p.random, sizeof(layouts) / sizeof(*layouts))];
+        enum fate fates[ITEMS];
+        for (size_t i = 0; i < ITEMS; i++)
+            fates[i] = random_between(&p.random, REMOVED, FATES - 1);
+        unsigned first = (unsigned)random_below(&p.random, ITEMS);
+        unsigned second = (first + (unsigned)random_between(&p.random, 2, ITEMS - 2)) % ITEMS;
+        struct round round = round_from(&p, run_of(layout, fates, 0));
+        struct markdown texts[] = {run_of(layout, fates, 1U << first),
+                                   run_of(layout, fates, 1U << second),
+                                   run_of(layout, fates, 1U << first | 1U << second)};
+        struct weft_doc *doc = edited(&p, round.doc, round.first_agent, &texts[0]);
+        merge_sent(&round, doc, edited(&p, round.doc, round.second_agent, &texts[1]));
+        check_content(&round, doc, &texts[2]);
+        weft_doc_destroy(round.doc);
+    }
+}
+
+/// An image in a document.
+struct image {
+    struct weft_id id;
+    uint64_t index; // in bytes
+    char width[16];
+};
+
+/// Returns the image with a number in its address; its index is 0 if there is none.
+static struct image find_image(const struct property *p, const struct weft_doc *doc,
+                               unsigned number)
+{
+    struct weft_rich_tree *tree = rich_document_tree(p, doc);
+    struct image image = {0};
+    char src[16];
+    snprintf(src, sizeof(src), "\"%u.png\"", number);
+    for (uint32_t i = 0; i < rich_tree_count(tree); i++) {
+        const struct rich_tree_node *node = rich_tree_at(tree, i);
+        const struct weft_rich_value *value = weft_rich_values_find(node->values, "src");
+        if (!value || !span_is(rich_values_json(value), src))
+            continue;
+        image.index = node->start;
+        CHECK_OK(p, weft_doc_id_at(&image.id, doc, WEFT_UTF8, image.index));
+        if ((value = weft_rich_values_find(node->values, "width")))
+            snprintf(image.width, sizeof(image.width), "%.*s", (int)value->json_size,
+                     (const char *)value->json);
+    }
+    weft_rich_tree_destroy(tree);
+    return image;
+}
+
+/// Starts a round with a run of images, which all have different widths.
+static struct round round_with_widths(struct property *p, const struct layout **layout_out)
+{
+    do
+        *layout_out = &layouts[random_below(&p->random, sizeof(layouts) / sizeof(*layouts))];
+    while (strncmp((*layout_out)->after, ".png", 4) != 0);
+    struct round round = round_from(p, run_of(*layout_out, NULL, 0));
+    struct weft_rich_writer *writer;
+    CHECK_OK(p, weft_rich_writer_create(&writer, round.doc, WEFT_RUN_NOTES));
+    for (unsigned i = 0; i < ITEMS; i++) {
+        struct weft_rich_value width = rich_json_value("width", (char[]){'1', (char)('0' + i), 0});
+        CHECK_OK(p, weft_rich_set(writer, find_image(p, round.doc, i).id,
+                                  (struct weft_rich_values){&width, 1}));
+        CHECK_OK(p, weft_rich_commit(writer));
+    }
+    weft_rich_writer_destroy(writer);
+    return round;
+}
+
+Test(merge_rich, an_image_that_stays_or_is_replaced_in_place_keeps_its_element_and_width)
+{
+    for (struct property p = property_start("images stay", 200); property_next(&p);) {
+        const struct layout *layout;
+        struct round round = round_with_widths(&p, &layout);
+        enum fate fates[ITEMS];
+        for (size_t i = 0; i < ITEMS; i++)
+            fates[i] = i % 3 == 0 ? random_below(&p.random, FATES) : STAYS;
+        struct markdown text = run_of(layout, fates, ~0U);
+        struct weft_doc *doc = edited(&p, round.doc, 1, &text);
+        for (unsigned i = 0; i < ITEMS; i++) {
+            struct image before = find_image(&p, round.doc, i);
+            struct image after = find_image(&p, doc, fates[i] == REPLACED ? NEW_ITEM + i : i);
+            CHECK(&p,
+                  fates[i] == REMOVED ||
+                      (after.id.agent == before.id.agent && after.id.seq == before.id.seq &&
+                       strcmp(after.width, before.width) == 0),
+                  "image %u in\n%s", i, text.bytes);
+        }
+        weft_doc_destroy(doc);
+        weft_doc_destroy(round.doc);
+    }
+}
+
+Test(merge_rich, swapped_images_keep_their_widths_and_never_take_each_others_elements)
+{
+    for (struct property p = property_start("images are swapped", 200); property_next(&p);) {
+        const struct layout *layout;
+        struct round round = round_with_widths(&p, &layout);
+        unsigned a = (unsigned)random_below(&p.random, ITEMS);
+        unsigned b = (unsigned)random_below(&p.random, ITEMS);
+        struct markdown text = {"# Title\n\n"};
+        for (unsigned i = 0; i < ITEMS; i++)
+            append_item(&text, layout, i == a ? b : i == b ? a : i);
+        append(&text, "\n\nThe end.\n");
+        struct weft_doc *doc = edited(&p, round.doc, 1, &text);
+        for (unsigned i = 0; i < ITEMS; i++) {
+            struct image before = find_image(&p, round.doc, i);
+            struct image after = find_image(&p, doc, i);
+            bool is_own = after.id.agent != before.id.agent || after.id.seq == before.id.seq;
+            CHECK(&p, is_own && strcmp(after.width, before.width) == 0, "image %u in\n%s", i,
+                  text.bytes);
+        }
+        weft_doc_destroy(doc);
+        weft_doc_destroy(round.doc);
+    }
+}
+
+Test(merge_rich, removing_an_image_is_no_retry_of_removing_another_in_an_editor)
+{
+    static const enum fate fates[ITEMS] = {[3] = REMOVED, [4] = REMOVED, [5] = REMOVED};
+    for (struct property p = property_start("two removals", 4); property_next(&p);) {
+        struct round round = round_from(&p, run_of(layouts, fates, 0));
+        for (unsigned i = 0; i < 2; i++) {
+            struct weft_doc *doc = copy_for(&p, round.doc, round.first_agent);
+            CHECK_OK(&p, weft_rich_delete(doc, WEFT_UTF8, find_image(&p, doc, 3 + i).index - 1, 4));
+            struct markdown texts[] = {run_of(layouts, fates, 1U << 5),
+                                       run_of(layouts, fates, 1U << 5 | 8U << i)};
+            merge_sent(&round, doc, edited(&p, round.doc, round.second_agent, &texts[0]));
+            check_content(&round, doc, &texts[1]);
+        }
+        weft_doc_destroy(round.doc);
+    }
+}
+
+static size_t count_in_json(const struct property *p, const struct weft_doc *doc, const char *text)
+{
+    struct weft_buffer json = rich_document_json(p, doc);
+    size_t count = 0;
+    for (const char *at = (const char *)json.data; (at = strstr(at, text)); at++)
+        count++;
+    weft_buffer_finish(&json);
+    return count;
+}
+
+Test(merge_rich, what_both_add_is_a_duplicate_only_if_it_has_the_same_address)
+{
+    static const struct markdown examples[][3] = {
+        // the base, and two changes that add "/same" once, or "/one" and "/other"
+        {{"- a\n"}, {"- a\n- [PDF](/one)\n"}, {"- a\n- [PDF](/other)\n"}},
+        {{"See it\n"}, {"See [here](/one) it\n"}, {"See [here](/other) it\n"}},
+        {{"# A\n\n![](a)\n"}, {"# B\n\n![](a)\n\n![](/one)\n"}, {"# B\n\n![](a)\n\n![](/other)\n"}},
+        {{"- a\n"}, {"- a\n- [PDF](/same)\n"}, {"- a b\n- [PDF](/same)\n"}},
+        {{"See it\n"}, {"See [here](/same) it\n"}, {"See [here](/same) it now\n"}},
+        {{"| A |\n| - |\n| ![](a) |\n| ![](b) |\n| ![](c) |\n"},
+         {"| A |\n| - |\n| ![](a) |\n| ![](/same) |\n| ![](b) |\n| ![](y) |\n"},
+         {"| A |\n| - |\n| ![](x) |\n| ![](/same) |\n| ![](b) |\n| ![](c) |\n"}},
+    };
+    for (struct property p = property_start("duplicates", 4); property_next(&p);) {
+        for (size_t i = 0; i < sizeof(examples) / sizeof(examples[0]); i++) {
+            struct round round = round_from(&p, examples[i][0]);
+            struct weft_doc *doc = edited(&p, round.doc, round.first_agent, &examples[i][1]);
+            merge_sent(&round, doc, edited(&p, round.doc, round.second_agent, &examples[i][2]));
+            bool is_same = strstr(examples[i][1].bytes, "/same");
+            CHECK(&p,
+                  count_in_json(&p, doc, is_same ? "/same" : "/one") == 1 &&
+                      count_in_json(&p, doc, "/other") == !is_same,
+                  "%s", examples[i][2].bytes);
+            weft_doc_destroy(doc);
+            weft_doc_destroy(round.doc);
+        }
+    }
+}
+
+Test(merge_rich, a_line_that_both_add_beside_a_rewritten_one_is_there_once_or_is_a_conflict)
+{
+    static const char *const starts[] = {"- ", "\n", "\n## "};
+    for (struct property p = property_start("both add a line", 100); property_next(&p);) {
+        const char *start = starts[random_below(&p.random, 3)];
+        const char *before = random_permille(&p.random, 500) ? "ham" : "eggs";
+        const char *after = *before == 'e' || random_permille(&p.random, 500) ? "rolls" : "bread";
+        struct markdown texts[3];
+        snprintf(texts[0].bytes, TEXT_BYTES, "%seggs\n%sbread\n", start, start);
+        snprintf(texts[1].bytes, TEXT_BYTES, "%seggs\n%stea\n%sbread\n", start, start, start);
+        snprintf(texts[2].bytes, TEXT_BYTES, "%s%s\n%stea\n%s%s\n", start, before, start, start,
+                 after);
+        struct round round = round_from(&p, texts[0]);
+        size_t first = random_between(&p.random, 1, 2);
+        struct weft_doc *doc = edited(&p, round.doc, round.first_agent, &texts[first]);
+        struct weft_doc *sent = (random_permille(&p.random, 500) ? edited : edited_as_text)(
+            &p, round.doc, round.second_agent, &texts[3 - first]);
+        uint32_t conflicts = merge_sent(&round, doc, sent);
+        CHECK(&p, count_in_json(&p, doc, "tea") == 1 + (conflicts > 0), "%s", texts[2].bytes);
+        weft_doc_destroy(doc);
+        weft_doc_destroy(round.doc);
+    }
+}
+
+Test(merge_rich, neighbouring_cells_that_get_the_same_word_are_no_conflict)
+{
+    static const struct markdown texts[] = {{"| Ada | Ben |\n| - | - |\n| open | none |\n"},
+                                            {"| Ada | Ben |\n| - | - |\n| yes | none |\n"},
+                                            {"| Ada | Ben |\n| - | - |\n| open | yes |\n"},
+                                            {"| Ada | Ben |\n| - | - |\n| yes | yes |\n"}};
+    for (struct property p = property_start("cells", 4); property_next(&p);) {
+        struct round round = round_from(&p, texts[0]);
+        check_sent(&round, &texts[1], &texts[2], &texts[3], false);
         weft_doc_destroy(round.doc);
     }
 }

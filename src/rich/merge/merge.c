@@ -5,6 +5,7 @@
 
 #include <assert.h>
 
+#include "base/ordmap.h"
 #include "base/spans.h"
 #include "doc/diff/diff_tokens.h"
 #include "doc/diff/word_boundaries.h"
@@ -693,6 +694,8 @@ static void put_texts(struct merger *merger)
             extend(&group, &next);
         } while (next_group(&next, merger->lines, true) &&
                  is_blank(merger, group.end, next.start) && !is_settled(merger, &next));
+        merger->result->has_shared_lines |=
+            has_edits(&group, MERGE_LOCAL) && has_edits(&group, MERGE_REMOTE);
         if (has_edits(&group, MERGE_LOCAL))
             put_lines(merger, &group, is_shared);
     }
@@ -729,4 +732,37 @@ enum weft_status merge_texts(struct merge *merge, const struct merge_input *inpu
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_finish(buffers[i]);
     return merger.failed ? WEFT_NO_MEMORY : separate_words(merge);
+}
+
+enum weft_status merge_count_doubled(struct merge *merge, const struct merge_input *input,
+                                     struct span result)
+{
+    enum { BASE = MERGE_SIDES, RESULT, TEXTS, LAST_RUN = TEXTS };
+    struct span texts[TEXTS] = {input->texts[0], input->texts[1], input->base, result};
+    struct ordmap lines; // from a line's hash << 8 | a text, to its copies there after the first
+    ordmap_init(&lines, &merge->text.allocator);
+    bool ok = true;
+    for (uint64_t i = 0; i < TEXTS; i++) {
+        while (texts[i].size > 0 && (ok = ok && ordmap_reserve(&lines, 1))) {
+            uint64_t key = (uint64_t)span_hash(SPAN_HASH_START, span_split(&texts[i], '\n')) << 8;
+            ordmap_put(&lines, key | i, ordmap_find(&lines, key | i) + 1);
+        }
+    }
+
+    uint32_t run = 0; // the number of the current run of new lines
+    while (result.size > 0 && merge->conflicts == 0 && (ok = ok && ordmap_reserve(&lines, 1))) {
+        struct span line = span_split(&result, '\n');
+        uint64_t key = (uint64_t)span_hash(SPAN_HASH_START, line) << 8;
+        uint32_t copies[TEXTS];
+        for (uint64_t i = 0; i < TEXTS; i++)
+            copies[i] = words_any(line) ? ordmap_find(&lines, key | i) + 1 : 0;
+        bool is_doubled = true;
+        for (size_t side = 0; side < MERGE_SIDES; side++)
+            is_doubled &= copies[BASE] < copies[side] && copies[side] < copies[RESULT];
+        run += !is_doubled && copies[BASE] > 0;
+        merge->conflicts += is_doubled && ordmap_find(&lines, key | LAST_RUN) == run;
+        ordmap_put(&lines, key | LAST_RUN, run);
+    }
+    ordmap_finish(&lines);
+    return ok ? WEFT_OK : WEFT_NO_MEMORY;
 }

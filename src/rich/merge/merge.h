@@ -10,6 +10,7 @@
 //
 //   1. A word of the base stays if both texts have kept it.
 //   2. Everything that either text has added is there, whole. What both have added is there once.
+//      Beside a rewritten line, a new one may be there twice: see merge_count_doubled().
 //   3. A space or a line break separates what would otherwise become a word that nobody wrote.
 //
 // There are no conflict markers. May include: base, weft/.
@@ -48,7 +49,8 @@ struct merge {
     struct weft_buffer text;
     struct weft_buffer pieces; // struct merge_piece each, in order; separators have none
     uint32_t conflicts;        // places that both changed in different ways, in all merges so far
-    int64_t work;              // what further merges may spend on comparing
+    bool has_shared_lines; // both have changed the same lines or neighbours, in some merge so far
+    int64_t work;          // what further merges may spend on comparing
 };
 
 /// @param allocator Copied; NULL means libc.
@@ -59,6 +61,12 @@ void merge_finish(struct merge *merge);
 /// @return WEFT_OK, WEFT_LIMIT (a text has 512 MiB or more) or WEFT_NO_MEMORY.
 /// Cost: O(size), and at most about 40 ms for comparing. Beyond that, edits get coarser.
 WEFT_MUST_USE enum weft_status merge_texts(struct merge *merge, const struct merge_input *input);
+
+/// Counts a conflict if a result breaks rule 2: a line that both have added is there more often
+/// than in either text, and no line of the base is between two of its copies.
+/// @return WEFT_OK or WEFT_NO_MEMORY. Cost: O(size + lines log lines).
+WEFT_MUST_USE enum weft_status
+merge_count_doubled(struct merge *merge, const struct merge_input *input, struct span result);
 
 #define MERGE_TEXT_BYTES_MAX ((1U << 29) - 1)
 

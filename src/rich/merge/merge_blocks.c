@@ -106,8 +106,13 @@ static enum weft_status build(struct weft_rich_tree *tree, struct weft_rich_tree
     enum weft_status status =
         weft_rich_tree_add(tree, &(struct weft_rich_node){.kind = WEFT_NODE_ROOT});
     while (status == WEFT_OK && (local.first < local.end || remote.first < remote.end)) {
-        struct block next = comes_next(&remote, text) ? remote : local;
-        if (!comes_next(&next, text) || (comes_next(&local, text) && local.hash != next.hash))
+        // Of two with equal text, such as images, one that both have must wait for the other.
+        bool local_waits = ordmap_find(known, local.hash) >> MERGE_REMOTE & 1;
+        bool remote_waits = ordmap_find(known, remote.hash) >> MERGE_LOCAL & 1;
+        bool both_fit = comes_next(&local, text) && comes_next(&remote, text);
+        struct block next = (both_fit ? local_waits : comes_next(&remote, text)) ? remote : local;
+        if (!comes_next(&next, text) ||
+            (both_fit && local.hash != remote.hash && local_waits == remote_waits))
             return WEFT_CONFLICT; // neither fits, or the text does not say which
         status = copy_block(tree, &header, &next);
         text = (struct span){text.data + next.text.size, text.size - next.text.size};

@@ -44,8 +44,8 @@ struct merge_doc_versions {
 
 /// Step 2. Plain text becomes exactly the result of merge_texts(). Rich text becomes that of
 /// merge_blocks(), if that is needed and possible. If the sender has only written the same text
-/// again, the remote version is restored. Otherwise each part between two lines that both sides have
-/// kept is merged by itself, unless that would harm its structure. See `enum outcome`.
+/// again, the remote version is restored. Otherwise each part between two lines that both sides
+/// have kept is merged by itself, unless that would harm its structure. See `enum outcome`.
 /// @param conflicts_out As in struct merge.
 /// @param agent Makes the corrections. Not the sender's.
 /// @return As weft_doc_insert(); after an error, some corrections may have been made.

@@ -15,10 +15,11 @@
 #include "doc/doc_impl.h"
 #include "rich/merge/merge_blocks.h"
 #include "rich/merge/merge_rich_check.h"
-#include "rich/rich_tree.h"
+#include "rich/rich_targets.h"
 #include "rich/rich_values.h"
 
 enum { BASE = MERGE_SIDES, VERSIONS };
+enum { LABEL_SEARCH_BYTES_MAX = 256 }; // of a correction's text, for each link in its part
 
 // ---------------------------------------------------------------------------------------- versions
 
@@ -56,6 +57,7 @@ struct correction {
 struct facts {
     uint32_t shared_parts;   // where both sides have edited the same part, or neighbours
     bool has_rewritten_base; // others have replaced text with the same text, as a correction does
+    bool has_new_lines;      // lines have been added in a shared part, or in the one before it
     bool has_twins;          // a part that needs correcting has text that both have added
     bool has_unsafe_part;    // a part stays uncorrected, because its structure would suffer
     bool needs_blocks;       // the text alone may not give the right marks and structure
@@ -382,31 +384,61 @@ static enum weft_status check_structure(struct correction *correction, size_t fi
     return merge_rich_find_rows(&correction->rows, correction->doc, edits, count);
 }
 
-struct suggestion_search {
-    const struct version *base;
-    bool found;
+struct mark_search {
+    const struct correction *correction;
+    struct span inserted;
+    size_t edit;         // the first one that does not end before the current stretch
+    struct ordmap links; // from an address to whether a link to it stays
+    int32_t lost;        // addresses to which none does, so far
+    enum weft_status status;
 };
 
-static bool find_suggestion(void *context, const struct weft_rich_stretch *stretch)
+static bool visit_marks(void *context, const struct weft_rich_stretch *stretch)
 {
-    struct suggestion_search *search = context;
-    int32_t at;
-    search->found =
-        rich_values_find_mark(stretch->marks, "insertion") &&
-        !convert(&at, search->base, (int32_t)(stretch->index + stretch->length - 1), true);
-    return !search->found;
+    struct mark_search *search = context;
+    const struct correction *correction = search->correction;
+    const struct weft_buffer *edits = &correction->edits;
+    int32_t last = (int32_t)(stretch->index + stretch->length - 1);
+    uint32_t address = rich_node_address(&(struct rich_tree_node){.marks = stretch->marks});
+    bool is_suggested = rich_values_find_mark(stretch->marks, "insertion") &&
+                        !convert(&(int32_t){0}, &correction->versions[BASE], last, true);
+    bool is_label_written = address != 0 && search->inserted.size > 0 &&
+                            memmem(search->inserted.data, search->inserted.size,
+                                   correction->text.data + stretch->index, stretch->length);
+    search->status = is_suggested || is_label_written ? WEFT_CONFLICT : WEFT_OK;
+    uint32_t stayed = ordmap_find(&search->links, address);
+    if (search->status || address == 0 || stayed == true)
+        return !search->status;
+
+    while (search->edit < tokens_count(edits) && tokens_box(edits, search->edit)->old_end <= last)
+        search->edit++;
+    bool stays = search->edit == tokens_count(edits) ||
+                 tokens_box(edits, search->edit)->old_start > (int32_t)stretch->index;
+    search->lost += !stays - (stayed == false);
+    if (ordmap_reserve(&search->links, 1))
+        ordmap_put(&search->links, address, stays);
+    else
+        search->status = WEFT_NO_MEMORY;
+    return !search->status;
 }
 
-/// Checks that nobody has suggested text in this part since the base. It may still be rejected, so
-/// it cannot stand in for the sender's.
+/// Checks the marks of this part against the edits from `first` on, which write `inserted`:
+/// - Nobody has suggested text since the base. It may be rejected, so it is no duplicate.
+/// - They drop a link only if another one has its address.
+/// - They don't begin by writing a link's label, as if two removed links had been the same one.
 /// @return WEFT_OK, WEFT_CONFLICT or WEFT_NO_MEMORY.
-static enum weft_status check_suggestions(const struct correction *correction)
+static enum weft_status check_marks(const struct correction *correction, size_t first,
+                                    struct span inserted)
 {
-    struct suggestion_search search = {&correction->versions[BASE], false};
+    inserted.size = inserted.size < LABEL_SEARCH_BYTES_MAX ? inserted.size : LABEL_SEARCH_BYTES_MAX;
+    struct mark_search search = {correction, inserted, .edit = first};
+    ordmap_init(&search.links, &correction->text.allocator);
     enum weft_status status =
         weft_rich_marks(correction->doc, WEFT_UTF8, (uint64_t)correction->start,
-                        (uint64_t)(correction->end - correction->start), find_suggestion, &search);
-    return search.found ? WEFT_CONFLICT : status;
+                        (uint64_t)(correction->end - correction->start), visit_marks, &search);
+    ordmap_finish(&search.links);
+    status = status ? status : search.status;
+    return status == WEFT_OK && search.lost > 0 ? WEFT_CONFLICT : status;
 }
 
 static bool find_gone(void *context, const struct weft_rich_line *line)
@@ -468,7 +500,7 @@ static enum weft_status plan_rich_part(struct correction *correction, struct fac
 {
     uint32_t conflicts = correction->merge.conflicts;
     size_t first = tokens_count(&correction->edits);
-    int32_t inserted = (int32_t)correction->inserted.size;
+    int32_t inserted_before = (int32_t)correction->inserted.size;
     enum weft_status status = merge_part(correction);
     if (status || is_merged(correction))
         return status;
@@ -478,11 +510,13 @@ static enum weft_status plan_rich_part(struct correction *correction, struct fac
         facts->has_twins |= pieces[i].twin >= 0;
 
     bool drops_line = false;
-    status = check_suggestions(correction);
-    if (status == WEFT_OK)
-        status = check_gone(correction);
+    status = check_gone(correction);
     if (status == WEFT_OK)
         status = add_edits(correction);
+    struct span inserted = tokens_part(span_of_buffer(&correction->inserted), inserted_before,
+                                       (int32_t)correction->inserted.size);
+    if (status == WEFT_OK)
+        status = check_marks(correction, first, inserted);
     if (status == WEFT_OK)
         status = drops_empty_line(&drops_line, correction, first);
     if (drops_line) { // it is no shared change, because each side may be about to fill its own
@@ -490,8 +524,7 @@ static enum weft_status plan_rich_part(struct correction *correction, struct fac
         facts->shared_parts--;
     }
     if (status == WEFT_OK)
-        status = check_moves(correction, tokens_part(span_of_buffer(&correction->inserted),
-                                                     inserted, (int32_t)correction->inserted.size));
+        status = check_moves(correction, inserted);
     if (status == WEFT_OK)
         status = check_structure(correction, first);
     if (status != WEFT_CONFLICT)
@@ -540,6 +573,7 @@ static enum weft_status plan_parts(struct correction *correction, struct facts *
     enum weft_status status = WEFT_OK;
     bool sender_before = false; // who has edited the previous part
     bool others_before = false;
+    bool lines_before = false;
     for (correction->start = 0; !status && (size_t)correction->start <= correction->text.size;
          correction->start = correction->end + 1) {
         for (struct version *each = correction->versions; each < correction->versions + VERSIONS;
@@ -550,7 +584,13 @@ static enum weft_status plan_parts(struct correction *correction, struct facts *
         bool sender = !span_equal(base, part_of(correction, MERGE_LOCAL));
         bool others = !is_as_sent(correction);
         // A line that both have added may be before a "\n" on one side, and after it on the other.
-        facts->shared_parts += (sender && (others || others_before)) || (others && sender_before);
+        bool is_shared = (sender && (others || others_before)) || (others && sender_before);
+        bool has_lines = (sender || others) && correction->end > correction->start &&
+                         memchr(correction->text.data + correction->start, '\n',
+                                (size_t)(correction->end - correction->start));
+        facts->shared_parts += is_shared;
+        facts->has_new_lines |= is_shared && (has_lines || lines_before);
+        lines_before = has_lines;
         facts->has_rewritten_base |= others && span_equal(base, part_of(correction, MERGE_REMOTE));
         sender_before = sender;
         others_before = others;
@@ -609,14 +649,17 @@ static enum weft_status find_facts(struct facts *facts, struct correction *corre
 }
 
 /// Returns whether the sender's version has the text that the document had already, and the
-/// sender's operations have deleted some of that.
+/// sender's operations have replaced some of that. If a line or an embed is missing instead, the
+/// sides have removed different ones that look alike.
 static bool rewrites_same_text(const struct correction *correction)
 {
     const struct version *remote = &correction->versions[MERGE_REMOTE];
     size_t kept = 0;
     for (size_t i = 0; i < count_matches(&remote->matches); i++)
         kept += (size_t)match_at(&remote->matches, i)->size;
-    return kept < remote->text.size && have_same_text(correction, MERGE_LOCAL, MERGE_REMOTE);
+    return kept < remote->text.size && have_same_text(correction, MERGE_LOCAL, MERGE_REMOTE) &&
+           count_typed(span_of_buffer(&correction->text)) >=
+               count_typed(span_of_buffer(&remote->text));
 }
 
 /// The outcomes of step 2. The first one that fits is chosen.
@@ -710,6 +753,22 @@ static enum weft_status check_formatting(struct correction *correction, const st
     return status == WEFT_NO_MEMORY ? status : WEFT_OK;
 }
 
+/// Counts a conflict if the sides have added lines beside each other, and one is there twice now.
+static enum weft_status check_lines(struct correction *correction, const struct facts *facts)
+{
+    if (correction->merge.conflicts > 0 ||
+        !(correction->is_rich ? facts->has_new_lines : correction->merge.has_shared_lines))
+        return WEFT_OK;
+    correction->text.size = 0;
+    if (weft_doc_text(&correction->text, correction->doc))
+        return WEFT_NO_MEMORY;
+    select_all(correction);
+    struct merge_input input = {
+        part_of(correction, BASE),
+        .texts = {part_of(correction, MERGE_LOCAL), part_of(correction, MERGE_REMOTE)}};
+    return merge_count_doubled(&correction->merge, &input, span_of_buffer(&correction->text));
+}
+
 enum weft_status merge_doc_correct(uint32_t *conflicts_out, struct weft_doc *doc, uint64_t agent,
                                    const struct merge_doc_versions *versions)
 {
@@ -734,6 +793,8 @@ enum weft_status merge_doc_correct(uint32_t *conflicts_out, struct weft_doc *doc
         status = apply_outcome(&correction, &facts, agent);
     if (status == WEFT_OK)
         status = check_formatting(&correction, &facts);
+    if (status == WEFT_OK)
+        status = check_lines(&correction, &facts);
     if (status == WEFT_OK)
         *conflicts_out = correction.merge.conflicts;
     weft_rich_tree_destroy(facts.tree);

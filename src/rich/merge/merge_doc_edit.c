@@ -72,8 +72,8 @@ static bool add_run(void *context, const struct weft_rich_stretch *stretch)
     return edit->status == WEFT_OK;
 }
 
-/// Returns the place in a new text that corresponds to `at` in the old, or SIZE_MAX. There is one if
-/// the texts are equal before it or after it, or if they differ only in spelling, word by word.
+/// Returns the place in a new text that corresponds to `at` in the old, or SIZE_MAX. There is one
+/// if the texts are equal before it or after it, or if they differ only in spelling, word by word.
 static size_t find_counterpart(struct span old, struct span new, size_t at)
 {
     if (span_begins(new, (struct span){old.data, at}))
