@@ -24,8 +24,9 @@ const SENT = 8; // for one document; a node accepts 16 for all documents of a co
 const RIGHTS = ["view", "read", "comment", "write", "manage"];
 
 /**
- * @typedef {object} Pass A link's key that has not been exchanged yet has only `pass`.
+ * @typedef {object} Pass A link's key that has not been exchanged yet has only `pass` and `document`.
  * @property {string} pass
+ * @property {string} [document] the one in the link's address
  * @property {number} [at] when it was issued, in ms since 1970
  * @property {number} [expires] in seconds since 1970
  * @property {string} [name]
@@ -246,7 +247,7 @@ export async function authorization(best = false) {
 }
 
 /** @type {(pass: Pass, name: string) => boolean} */
-export const reaches = (pass, name) => rightIn(pass, name) >= 0;
+export const reaches = (pass, name) => rightIn(pass, name) >= 0 || pass.document === name;
 
 /**
  * The passes besides the credential of authorization(), the latest first. A link that was opened twice counts once.
@@ -260,6 +261,18 @@ export function furtherPasses(firstWorks = false) {
   const latest = all.filter(adds).reverse();
   const links = latest.map(linkOf);
   return latest.filter((_, index) => links.indexOf(links[index]) === index);
+}
+
+const isPersonal = (/** @type {Pass} */ pass) => Boolean(pass.name) || managesAll(pass);
+
+/** @type {(name: string) => Pass[]} the links to a document that sign nobody in, such as those from Share */
+export const sharedLinksTo = (name) => known().filter((pass) => !isPersonal(pass) && reaches(pass, name));
+
+/** Whether the user has a document without further shared links. If no node has said so, their own links tell. */
+export function isOwn(/** @type {import("../list/fetch_documents.js").Row} */ { name, listedFor }) {
+  if (listedFor === currentUser()) return true;
+  const first = signedIn() || listedFor === null ? [] : known().slice(0, 1);
+  return [...first, ...furtherPasses().filter(isPersonal)].some((pass) => reaches(pass, name));
 }
 
 /** Whether the user is a guest who has only links for viewing. */

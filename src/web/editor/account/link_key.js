@@ -9,7 +9,7 @@ const LINKED_MAX = 100; // documents for which the page can later say that their
 export function takeKey() {
   const [, pass] = /^#k=([\w-]+)/.exec(location.hash) ?? [];
   if (pass === undefined) return false;
-  remember("passes", [...remembered("passes", []), { pass }]);
+  remember("passes", [...remembered("passes", []), { pass, document: nameOf(location) }]);
   remember("linked", [nameOf(location), ...remembered("linked", [])].slice(0, LINKED_MAX));
   history.replaceState(
     nameOf(location) === "" ? { isLinked: true } : history.state,

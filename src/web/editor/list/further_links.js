@@ -2,7 +2,7 @@
 // Adds the documents of further links to a list. A request has one credential, so each link takes a request of its own.
 // See docs/decisions/0341-each-link-has-its-own-list.md.
 import { compareNames, Lister } from "../../client/list.js";
-import { entered, furtherPasses, isHolderSignedIn, reaches } from "../account/access_passes.js";
+import { entered, furtherPasses, isHolderSignedIn, isOwn, reaches, sharedLinksTo } from "../account/access_passes.js";
 import { signedIn } from "../account/login.js";
 import { fetchAny, isRefusal } from "../shell/cluster_nodes.js";
 import { unsentNames } from "../shell/open_documents.js";
@@ -37,13 +37,19 @@ export function askLink({ pass, can = {} }, query) {
   return settle(lister.list({ prefix, ...query }));
 }
 
+/** Marks a row if the user has its document only by further shared links. Guests have only links, and see no remark. */
+export function markSource(/** @type {import("./fetch_documents.js").Row} */ row) {
+  const isFromLink = sharedLinksTo(row.name).length > 0 && !isOwn(row);
+  return { ...row, isFromLink, remark: isFromLink && isHolderSignedIn() ? "From a shared link" : "" };
+}
+
 const bestFirst = (a, b) =>
   (b.score ?? 0) - (a.score ?? 0) || (b.changed_ms ?? 0) - (a.changed_ms ?? 0) || compareNames(a.name, b.name);
 
 // The first answer that has a document supplies its row.
 function merge(/** @type {Answer[]} */ answers, others = []) {
   const [own, ...links] = answers.map(({ documents = [] }) => documents);
-  const rows = [...own, ...[...links.flat(), ...others].map((row) => ({ ...row, isFromLink: true }))].reverse();
+  const rows = [...own, ...links.flat().map((row) => ({ ...row, listedFor: null })), ...others].reverse();
   const documents = [...new Map(rows.map((row) => [row.name, row])).values()].sort(bestFirst);
   const { incomplete = answers.every(isAnswered) ? null : "links", missing } =
     answers.find((each) => each.incomplete) ?? {};

@@ -7,7 +7,7 @@
 import { homePath } from "../shell/page_url.js";
 
 /** @typedef {"all" | "me" | "starred" | "trash"} Tab */
-/** @typedef {{ tab: Tab, folder: string, search: string }} View only the tab "all" has folders */
+/** @typedef {{ tab: Tab, folder: string, search: string, isOwnFirst?: boolean }} View only the tab "all" has folders */
 
 /** @type {Tab[]} */
 export const TABS = ["all", "me", "starred", "trash"];
