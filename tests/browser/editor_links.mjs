@@ -6,7 +6,7 @@ import { launch, there } from "./support/browser.mjs";
 import { Cluster, env, slow, until } from "./support/cluster.mjs";
 import { Issuer } from "./support/oidc_provider.mjs";
 import { run } from "./support/tap.mjs";
-import { becomes, leave } from "./support/team.mjs";
+import { becomes, inspectBoth, leave } from "./support/team.mjs";
 
 const ALL = ["all/menu", "contract", "offer", "plan"];
 const POLL = ["docs", "docs for me", "folders"];
@@ -66,6 +66,13 @@ const listed = (page) => page.$$eval("#documents li", (all) => all.map((each) =>
 const lists = (page, names) => becomes(() => listed(page), [...names].sort());
 const takeSent = (page) => page.sent.splice(0).sort();
 
+async function choose(page, name, action) {
+  await page.click(`[data-name="${name}"] button`);
+  await page.click(`dialog.menu[open] >> text=${action}`);
+}
+
+const answer = (page, label) => page.click(`dialog.centered[open] button:text-is("${label}")`);
+
 // Loads the list, as if the user had opened some links before. Resolves to its requests; the last is for the members.
 async function load(page, keys = []) {
   await page.goto(`${node.origin}/v1/login`); // the same storage, without the page
@@ -116,11 +123,7 @@ async function searchStarsTrashAndLinkingWorkAfterTheFirstLinkHasEnded() {
   await put("draft");
   const page = await enter(await linkTo("draft"));
   await load(page, [await linkTo("contract"), await linkTo("plan")]);
-  const choose = async (name, action) => {
-    await page.click(`[data-name=${name}] button`);
-    await page.click(`dialog[open] >> text=${action}`);
-  };
-  for (const name of ["draft", "plan"]) await choose(name, "Add star");
+  for (const name of ["draft", "plan"]) await choose(page, name, "Add star");
   weft("access revoke", "--links draft");
   await page.reload();
   await lists(page, ["contract", "plan"]);
@@ -129,10 +132,11 @@ async function searchStarsTrashAndLinkingWorkAfterTheFirstLinkHasEnded() {
   await page.click("#tab_starred");
   await lists(page, ["plan"]);
   await page.click("#tab_all");
-  await choose("contract", "Move to trash");
+  await choose(page, "contract", "Move to trash");
+  await answer(page, "Move to trash");
   await lists(page, ["plan"]);
   await page.click("#tab_trash");
-  await choose("contract", "Restore");
+  await choose(page, "contract", "Restore");
   await lists(page, []);
   await page.click("#tab_all");
   await page.fill("#wanted", "pear contract");
@@ -213,12 +217,188 @@ async function theListSaysWhenOlderLinksAreLeftOut() {
   await leave(page);
 }
 
+const MARK = "From a shared link", REMOVE = "Remove from my list", TEXT = "#paper .text[contenteditable=true]";
+
+// The rows in their order. A star follows the name of each that is marked.
+const shows = (page, rows) => becomes(() => page.$$eval("#documents li", (all, mark) =>
+  all.map((each) => each.dataset.name + (each.innerText.includes(mark) ? "*" : "")), MARK), rows);
+const read = async (name, part) => (await request(`docs/${encodeURIComponent(name)}${part}`, "GET")).text();
+const isTrashed = async (name) => (await read(name, "/data")).includes("trashed");
+const hasLinkTo = (page, pattern) =>
+  page.evaluate((key) => Object.values(localStorage).some((value) => value.includes(key)), `"can":{"${pattern}"`);
+
+async function create(name, title) {
+  await put(name);
+  await request(`docs/${encodeURIComponent(name)}/data`, "PATCH", JSON.stringify({ title }));
+}
+
+// Opens a document, and waits until this device has it.
+async function open(page, name, key) {
+  await page.goto(`${node.origin}/v1/login`); // or only the fragment might change
+  await page.goto(`${node.origin}/?doc=${name}${key ? `#k=${key}` : ""}`);
+  await page.waitForSelector(`${TEXT} >> text=Pear ${name}`);
+  await page.waitForFunction((wanted) => localStorage["weft.listed"]?.includes(`"${wanted}"`), name);
+  await until("the device has the document", () => page.evaluate(async (wanted) => {
+    const done = (asked) => new Promise((resolve) => (asked.onsuccess = () => resolve(asked.result)));
+    let count = 0;
+    for (const each of await indexedDB.databases()) {
+      const database = await done(indexedDB.open(each.name));
+      if (database.objectStoreNames.contains("rows"))
+        count += await done(database.transaction("rows").objectStore("rows").index("name").count(wanted));
+      database.close();
+    }
+    return count > 0;
+  }, name));
+}
+
+async function search(page, words, { isOffline = false } = {}) {
+  await page.evaluate((value) => (localStorage["weft.offline"] = value), isOffline);
+  await page.goto(`${node.origin}/?search=${words}`);
+}
+
+// These pages have no timers, so this starts the rounds of the background sync.
+const syncUntil = (page, what, condition) =>
+  until(what, () => page.evaluate(() => dispatchEvent(new Event("online"))).then(condition));
+
+async function aSharedDocumentIsMarkedAndComesAfterYourOwn() {
+  await create("all/fig", "Fig");
+  await create("their-fig", "Fig");
+  for (const key of [null, keyOf("all/* write --name Cem")]) {
+    const page = await enter(key);
+    await open(page, "all/fig", await linkTo("all/fig")); // a link to their own document changes nothing
+    await open(page, "their-fig", await linkTo("their-fig"));
+    for (const isOffline of [true, false, true]) { // at first, no node has listed theirs
+      await search(page, "fig", { isOffline });
+      await shows(page, ["all/fig", "their-fig*"]);
+    }
+    await search(page, "fig");
+    for (const name of ["all/fig", "their-fig"]) await choose(page, name, "Add star");
+    await page.goto(`${node.origin}/?tab=starred`);
+    await shows(page, ["their-fig*", "all/fig"]);
+    await inspectBoth(page, "shared-rows");
+    await open(page, "all/menu");
+    await page.press(TEXT, "Control+k");
+    await becomes(() => page.locator("#choices [role=option]").allInnerTexts(), ["Fig", `Fig\n${MARK}`]);
+    await leave(page);
+  }
+
+  const guest = await enter(await linkTo("all/fig"));
+  await load(guest, [await linkTo("their-fig")]);
+  await shows(guest, ["their-fig", "all/fig"]);
+  await leave(guest);
+}
+
+async function linksTakeNeitherEnterNorThePage() {
+  await create("all/notes", "Kiwi");
+  await Promise.all(Array.from({ length: 52 }, (_, index) => create(`kiwi/${index}`, "Kiwi")));
+  const page = await enter(null);
+  await load(page, [keyOf("kiwi/* write")]);
+  await search(page, "kiwi");
+  await becomes(() => page.locator("#documents li[data-name]").count(), 50);
+  await page.press("#wanted", "Enter");
+  await page.waitForURL(/doc=/);
+  assert.equal(new URL(page.url()).searchParams.get("doc"), "all/notes");
+  await leave(page);
+}
+
+async function removingForgetsAllLinksToADocument() {
+  for (const name of ["lime", "limes/1", "limes/2"]) await create(name, "Lime");
+  for (const first of [null, await linkTo("offer")]) {
+    const page = await enter(first), key = await linkTo("lime");
+    await open(page, "limes/2", keyOf("limes/* write"));
+    await open(page, "lime", key);
+    await load(page, [keyOf("lime view")]);
+    await search(page, "lime");
+    await choose(page, "lime", REMOVE);
+    await lists(page, ["limes/1", "limes/2"]);
+    await page.click("#notices >> text=Undo");
+    await lists(page, ["lime", "limes/1", "limes/2"]);
+
+    await choose(page, "limes/1", REMOVE);
+    await page.waitForSelector("dialog[open] >> text=also covers other documents");
+    await answer(page, "Cancel");
+    await choose(page, "limes/1", REMOVE);
+    await answer(page, "Remove");
+    await lists(page, ["lime"]);
+
+    await search(page, "lime", { isOffline: true });
+    await lists(page, ["lime"]);
+    await choose(page, "lime", REMOVE);
+    await page.waitForSelector("text=Nothing found for");
+    await syncUntil(page, "the links are forgotten",
+      async () => !(await hasLinkTo(page, "lime")) && !(await hasLinkTo(page, "limes/*")));
+    await search(page, "lime");
+    await page.waitForSelector("text=Nothing found for");
+    await open(page, "lime", key);
+    await search(page, "lime");
+    await lists(page, ["lime"]);
+    assert.equal(await isTrashed("lime"), false);
+    await leave(page);
+  }
+}
+
+async function removingStrandsNoEdits() {
+  await create("date", "Date");
+  const page = await enter(null), other = await page.context().newPage();
+  const write = async (tab, words) => {
+    await tab.click(TEXT);
+    await tab.keyboard.insertText(words);
+  };
+  await open(page, "date", await linkTo("date"));
+  await search(page, "date", { isOffline: true });
+  await page.click("#documents a");
+  await write(page, "unsent");
+  await page.click(".bar > a");
+  await page.waitForSelector("[data-name=date] >> text=Not sent yet");
+  await choose(page, "date", REMOVE);
+  await page.waitForSelector("#notices >> text=Your changes will still be sent");
+  await search(page, "date");
+  await syncUntil(page, "the edit has arrived", async () => (await read("date", "")).includes("unsent"));
+  await syncUntil(page, "the link is forgotten", async () => !(await hasLinkTo(page, "date")));
+
+  // Another tab has the document open, and writes only after the removal.
+  await open(other, "date", await linkTo("date"));
+  await search(page, "date", { isOffline: true });
+  await choose(page, "date", REMOVE);
+  await page.waitForSelector("#notices >> text=was removed");
+  await write(other, "later");
+  await page.click("#list_online");
+  await until("the later edit has arrived", async () => (await read("date", "")).includes("later"));
+  await other.close();
+  await syncUntil(page, "the link is forgotten again", async () => !(await hasLinkTo(page, "date")));
+  await leave(page);
+}
+
+async function trashingAsksOnlyForASharedDocument() {
+  for (const name of ["plum", "all/plum"]) await create(name, "Plum");
+  const member = await enter(null), guest = await enter(await linkTo("plum"));
+  await load(member, [await linkTo("plum"), await linkTo("all/plum")]);
+  for (const page of [guest, member]) {
+    await choose(page, "plum", "Move to trash");
+    await page.waitForSelector("dialog[open] >> text=for everybody");
+    await answer(page, "Cancel");
+  }
+  await choose(member, "all/plum", "Move to trash");
+  await until("their own is in the trash", () => isTrashed("all/plum"));
+  assert.equal(await isTrashed("plum"), false);
+  await choose(guest, "plum", "Move to trash");
+  await answer(guest, "Move to trash");
+  await until("the shared one is in the trash", () => isTrashed("plum"));
+  await member.click("#tab_trash");
+  await shows(member, ["plum*", "all/plum"]);
+  await choose(member, "plum", REMOVE);
+  await shows(member, ["all/plum"]);
+  await leave(guest, member);
+}
+
 try {
   if (there()) await start();
   await run([everybodyFindsTheDocumentsOfAllLinksAndAsksForNoMore,
     searchStarsTrashAndLinkingWorkAfterTheFirstLinkHasEnded, aSlowOrFailingLinkHidesNoOtherRow,
     furtherLinksTakeNothingAwayFromTheFirst,
-    theListSaysWhenOlderLinksAreLeftOut], { skip: there() ? null : "no chromium" });
+    theListSaysWhenOlderLinksAreLeftOut, aSharedDocumentIsMarkedAndComesAfterYourOwn, linksTakeNeitherEnterNorThePage,
+    removingForgetsAllLinksToADocument, removingStrandsNoEdits,
+    trashingAsksOnlyForASharedDocument], { skip: there() ? null : "no chromium" });
 } finally {
   await browser?.close();
   await cluster?.stop();

@@ -46,7 +46,10 @@ let newcomer = null;
 
 /** @returns {Pass[]} */
 const saved = () => remembered("passes", []);
-const known = () => saved().filter(({ expires = Infinity }) => expires * 1000 >= Date.now());
+const known = (passes = saved()) => passes.filter(({ expires = Infinity }) => expires * 1000 >= Date.now());
+
+/** @returns {Pass[]} links that the user has removed, but that unsent edits or open documents may still need */
+export const removedPasses = () => known(remembered("removed_passes", []));
 
 const isKey = (/** @type {Pass} */ { at }) => !at;
 
@@ -210,6 +213,7 @@ async function tokensFor(name) {
   const id = await idToken();
   if (hasSignedOut()) return []; // these are the next person's
   const all = holder() ? known().filter((pass) => !isKey(pass)) : known(); // a key may be another person's
+  all.push(...removedPasses().filter((pass) => reaches(pass, name)));
   const sorted = [...all.slice(0, 1), ...all.slice(1).sort(best).slice(-SENT), ...all.sort(best).slice(-1)];
   const short = id && !fitsHeader(id) && signedIn()?.pass; // with many groups
   return [id, short, ...sorted.map(({ pass }) => pass)].flatMap((each) => each || []);
@@ -273,6 +277,24 @@ export function isOwn(/** @type {import("../list/fetch_documents.js").Row} */ { 
   if (listedFor === currentUser()) return true;
   const first = signedIn() || listedFor === null ? [] : known().slice(0, 1);
   return [...first, ...furtherPasses().filter(isPersonal)].some((pass) => reaches(pass, name));
+}
+
+/** Takes links out of use, and hides their documents among `names`. Returns a function that undoes this. */
+export function removePasses(/** @type {Pass[]} */ links, /** @type {string[]} */ names) {
+  const others = saved().filter(({ pass }) => !links.some((link) => link.pass === pass));
+  const hidden = names.filter((name) => links.some((link) => reaches(link, name)));
+  remember("removed_names", [...new Set([...hidden, ...remembered("removed_names", [])])].slice(0, PASSES_MAX));
+  remember("removed_passes", [...removedPasses(), ...links]);
+  remember("passes", others);
+  return () => remember("passes", [...saved(), ...links]);
+}
+
+/** Forgets the removed links for good, except those to the documents in use. */
+export function prunePasses(/** @type {string[]} */ inUse) {
+  const needed = removedPasses().filter((pass) => inUse.some((name) => reaches(pass, name)));
+  const latest = known().findLast((pass) => !isKey(pass)); // a guest's cookie may be that of a removed link
+  if (!holder() && latest && needed.length < removedPasses().length) requestPass("POST", latest.pass).catch(() => {});
+  remember("removed_passes", needed);
 }
 
 /** Whether the user is a guest who has only links for viewing. */

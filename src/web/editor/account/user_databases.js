@@ -38,7 +38,7 @@ export async function listDatabases() {
  * @param {string[]} databases
  * @param {(store: IndexedDBStore) => Promise<(T | null)[]>} use
  */
-async function collect(databases, use) {
+export async function collect(databases, use) {
   const results = databases.map((database) => {
     const store = new IndexedDBStore({ database });
     return orNothing(use(store), [null]).finally(() => store.close());

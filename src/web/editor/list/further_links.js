@@ -5,6 +5,7 @@ import { compareNames, Lister } from "../../client/list.js";
 import { entered, furtherPasses, isHolderSignedIn, isOwn, reaches, sharedLinksTo } from "../account/access_passes.js";
 import { signedIn } from "../account/login.js";
 import { fetchAny, isRefusal } from "../shell/cluster_nodes.js";
+import { remembered } from "../shell/dom.js";
 import { unsentNames } from "../shell/open_documents.js";
 import { ownNode } from "../shell/page_url.js";
 
@@ -42,6 +43,10 @@ export function markSource(/** @type {import("./fetch_documents.js").Row} */ row
   const isFromLink = sharedLinksTo(row.name).length > 0 && !isOwn(row);
   return { ...row, isFromLink, remark: isFromLink && isHolderSignedIn() ? "From a shared link" : "" };
 }
+
+/** Whether the user has removed a document from their list, and nothing has brought it back. */
+export const isRemoved = (row) =>
+  remembered("removed_names", []).some((name) => name === row.name) && !sharedLinksTo(row.name).length && !isOwn(row);
 
 const bestFirst = (a, b) =>
   (b.score ?? 0) - (a.score ?? 0) || (b.changed_ms ?? 0) - (a.changed_ms ?? 0) || compareNames(a.name, b.name);

@@ -2,7 +2,8 @@
 // Syncs documents that no tab has open: it sends the edits that the storage has, and keeps starred documents on this
 // device. Every tab does this, so one open tab is enough (docs/decisions/0232-the-storage-knows-what-is-unsent.md).
 import { signedIn } from "../account/login.js";
-import { currentUser, hasPasses, renewOldPasses } from "../account/access_passes.js";
+import { currentUser, hasPasses, prunePasses, removedPasses, renewOldPasses } from "../account/access_passes.js";
+import { collect, listDatabases } from "../account/user_databases.js";
 import { allMemories, memoryOf, updateMemory } from "../document/local_state.js";
 import { rememberedRows, rememberedTitle, rememberHeading } from "../list/fetch_documents.js";
 import { remembered, storageKey } from "./dom.js";
@@ -59,7 +60,7 @@ async function sync(name, user, use) {
 
 // Edits that a node refuses become a recovery copy. Without credentials, they wait for the next sign-in instead.
 async function send(name, user) {
-  if (!signedIn() && !hasPasses()) {
+  if (!signedIn() && !hasPasses() && removedPasses().length === 0) {
     const { right } = await fetchAny(`v1/access/${encodeURIComponent(name)}`)
       .then((response) => response.json())
       .catch((error) => (isRefusal(error) ? { right: "none" } : {}));
@@ -113,9 +114,19 @@ async function findJobs() {
   return jobs.filter(({ key }) => (paused.get(key) ?? 0) < Date.now());
 }
 
+/** Forgets the links that the user has removed, unless their documents have unsent edits, or are open in any tab. */
+export async function forgetRemovedLinks() {
+  tabs?.postMessage(null);
+  await wait(TABS_MS);
+  const open = [...openNames(), ...openElsewhere];
+  const keys = await collect(await listDatabases(), (store) => store.unsentNames());
+  if (keys.every((key) => key !== null)) prunePasses([...open, ...keys.map((key) => key.split("\x01")[0])]);
+}
+
 async function runRound() {
   const isDue = ({ name }) => !remembered("offline", false) && !openNames().includes(name) && !openElsewhere.has(name);
   openElsewhere.clear();
+  if (removedPasses().length > 0) await forgetRemovedLinks();
   const jobs = (await findJobs()).filter(isDue);
   const user = currentUser();
   if (jobs.length === 0) return;
