@@ -2,13 +2,15 @@
 # SPDX-License-Identifier: MIT
 """The commands that read give the same output for a data directory, live or stopped, as over the network."""
 import concurrent.futures
+import contextlib
 import json
 import os
+import pathlib
 import subprocess
 
 from support.client import Editor
 from support.cluster import BINARY, Cluster, Failed, environment, wait_until, weft
-from support.tap import run, sanitized
+from support.tap import run, sanitized, slow
 
 DOCUMENTS = {"plain": "Hello\n", "unicode": "Grüße, 世界 \U0001f30d e\u0301\n", "empty": "",
              "with/slash and space": "x" * 5000}
@@ -208,6 +210,57 @@ def directories_are_verified():
         expect(1, "nothing at", "", "verify", "same", "--nodes", f"{first.data},{second.data}")
 
 
+@contextlib.contextmanager
+def waiting_for_equality(first, second):
+    """Runs the block while weft verify waits for two directories to become equal, which they then must."""
+    command = [BINARY, "verify", "--all", "--nodes", f"{first.data},{second.data}", "--wait", f"{60 * slow():g}s"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=environment()) as verify:
+        def is_waiting():
+            process = pathlib.Path(f"/proc/{verify.pid}")
+            return (os.path.realpath(f"{second.data}/data.mdb") in (process / "maps").read_text()
+                    and "State:\tS" in (process / "status").read_text())
+
+        try:
+            wait_until(is_waiting, 20, "weft verify waits")
+            yield
+            output = verify.communicate()[0]
+        finally:
+            verify.kill()
+    if verify.returncode != 0:
+        raise Failed(f"weft verify: exit {verify.returncode}: {output}")
+
+
+def verify_follows_a_compaction():
+    """weft verify --wait reads the file with which a compaction has replaced the one that it opened"""
+    with Cluster(2).start() as (first, second):
+        weft("put", first.url, "plan", "--replicas", "2", stdin=b"one")
+        second.kill()
+        weft("put", first.url, "plan", stdin=b"one, two")
+        first.kill()
+        second.start(wait=False)
+        with waiting_for_equality(first, second):
+            wait_until(lambda: weft("compact", second.data, check=False).returncode == 0, 20, "a compaction")
+            first.start()
+
+
+def verify_waits_for_recovery_copies():
+    """weft verify --wait sees that the recovery copies in a directory have changed"""
+    with Cluster(2) as cluster:
+        first, second = cluster.start()
+        weft("put", first.url, "gone", "--replicas", "2", stdin=b"text")
+        weft("rm", first.url, "gone")
+        wait_until(lambda: weft("recovery", "ls", second.data).stdout, 20, "the second node has a copy")
+        first.kill()  # or the nodes might pass the copy on again
+        second.kill()
+        first.start(wait=False)
+        wait_until(lambda: weft("recovery", "rm", first.data, "gone", check=False).returncode == 0, 20, "a removal")
+        first.kill()
+        with waiting_for_equality(first, second):
+            second.start(wait=False)
+            wait_until(lambda: weft("recovery", "rm", second.data, "gone", check=False).returncode == 0, 20,
+                       "a removal")
+
+
 def a_pager_holds_no_transaction():
     """a long list is complete in each format, also without TMPDIR, and the node's file does not grow while it waits"""
     names = [f"{number:04}" + '"' * 200 for number in range(2500)]  # over 1 MiB as JSON
@@ -232,4 +285,5 @@ def a_pager_holds_no_transaction():
 
 
 run(damage_is_named, directories_are_verified, same_live_and_stopped, same_after_a_crash, backups,
-    every_command_reads_every_source, peers_see_the_same, a_pager_holds_no_transaction)
+    every_command_reads_every_source, peers_see_the_same, a_pager_holds_no_transaction, verify_follows_a_compaction,
+    verify_waits_for_recovery_copies)

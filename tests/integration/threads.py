@@ -125,8 +125,7 @@ def a_busy_cluster():
             each.result()
         say(f"successes: {dict(successes)}")
 
-        for name in ("ledger", "large"):
-            weft("verify", name, "--nodes", ",".join(node.data for node in cluster), "--wait", f"{30 * slow():g}s")
+        weft("verify", "--all", "--nodes", ",".join(node.data for node in cluster), "--wait", f"{30 * slow():g}s")
         text = weft("cat", cluster[1].data, "ledger").stdout.decode()
         if wrong := [line for line in acked if text.count(line) != 1]:
             raise Failed(f"{len(wrong)} of {len(acked)} acked lines are not there exactly once")

@@ -64,14 +64,13 @@ static int compare_keys(MDB_val a, MDB_val b)
 
 // -------------------------------------------------------------------------------- starting, ending
 
-/// Returns whether the store's path no longer leads to its file, as after a rename. The files there
-/// may belong to another node then.
-static bool has_moved(const struct store_lmdb *store)
+bool store_lmdb_has_moved(const struct store_lmdb *store)
 {
     char name[PATH_MAX];
     struct stat own;
     struct stat there;
-    return fstat(store->sync_error_fd, &own) != 0 ||
+    int fd;
+    return mdb_env_get_fd(store->env, &fd) != 0 || fstat(fd, &own) != 0 ||
            stat(name_of(name, store, "data.mdb"), &there) != 0 || own.st_dev != there.st_dev ||
            own.st_ino != there.st_ino;
 }
@@ -118,7 +117,7 @@ static int begin(struct store_lmdb *store)
     compaction->key_size = 0;
     store_lmdb_space_refresh(store, true);
     store_lmdb_stats(store, &stats);
-    int code = has_moved(store) ? ESTALE : check_disk(store, stats.used_bytes);
+    int code = store_lmdb_has_moved(store) ? ESTALE : check_disk(store, stats.used_bytes);
     if (code != 0)
         return code;
     // No other process opens this file, and it is synced after each slice.
@@ -134,7 +133,7 @@ void store_lmdb_compact_abandon(struct store_lmdb *store)
     char name[PATH_MAX];
     store_lmdb_env_close(store->compaction.env);
     store->compaction.env = NULL;
-    if (!has_moved(store))
+    if (!store_lmdb_has_moved(store))
         unlink(name_of(name, store, new_file));
 }
 
@@ -398,7 +397,7 @@ static int replace_file(struct store_lmdb *store)
     int code = complete_copy(store);
     if (code != 0)
         return code;
-    if (has_moved(store))
+    if (store_lmdb_has_moved(store))
         return ESTALE;
     if (stat(name_of(data, store, "data.mdb"), &old_data) != 0)
         return errno;

@@ -177,6 +177,9 @@ WEFT_MUST_USE enum weft_status store_lmdb_restore(const char *path, int fd, bool
 /// reads continue. The disk needs space for a second copy. The store also does this by itself after
 /// a batch that writes STORE_META_ERASED. Closing the store abandons it.
 void store_lmdb_compact(struct store_lmdb *store);
+/// Returns whether the store's path no longer leads to its file: another process has compacted it,
+/// or the directory was renamed. The files there may belong to another node then.
+bool store_lmdb_has_moved(const struct store_lmdb *store);
 
 /// How a compaction ended.
 struct store_lmdb_compacted {

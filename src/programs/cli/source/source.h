@@ -188,6 +188,8 @@ int source_url_file_hashes(struct source *source, const char *name, json_t *hash
 int source_dir_open(struct source *source);
 /// Ends the read transaction that a direct use of `doc_store` has begun. Call it before printing.
 void source_dir_release(const struct source *source);
+/// Makes later reads see the present state, also if a compaction has replaced the data file.
+void source_dir_refresh(struct source *source);
 /// Opens a directory whose pages store_lmdb_verify() has just found intact. Always call
 /// source_close() afterwards.
 int source_dir_open_checked(struct source *source, const char *path);
