@@ -33,7 +33,7 @@ static void respond_comment(struct node *node, const struct request *request,
 
 static void finish(struct node *node, struct request *request, const char *durability)
 {
-    if (!request->repeated || !(request->params.endpoint->flags & ENDPOINT_IMPORTS))
+    if (!request->changed_nothing || !(request->params.endpoint->flags & ENDPOINT_IMPORTS))
         request_audit(node, &request->params, request->id, &request->epoch, request->created);
     if (!request->gone && request->comment.agent) {
         respond_comment(node, request, durability);
@@ -101,8 +101,8 @@ static void committed(struct node *node, struct request *request, uint64_t seque
         request_enqueue(node, request, true);
         return;
     }
-    if (waits && request->repeated) {
-        request->barrier = replicas_barrier(node); // no entry of its own shows which disks have it
+    if (waits && request->needs_barrier) {
+        request->barrier = replicas_barrier(node);
         waits = request->barrier != 0;
     }
     if (!waits && !edits_list) {
@@ -142,7 +142,7 @@ void request_batch_committed(struct node *node, uint64_t sequence, bool feed_end
     struct request_batch *inflight = &node->requests.inflight;
     for (uint32_t i = 0; i < inflight->count; i++) {
         assert(inflight->items[i]->state == REQUEST_COMMITTING);
-        inflight->items[i]->repeated |= feed_ended;
+        inflight->items[i]->needs_barrier |= feed_ended;
         committed(node, inflight->items[i], sequence);
     }
     inflight->count = 0;
@@ -214,7 +214,8 @@ void request_await(struct node *node, struct request *request, struct room *room
     request->loads = room->loads;
     request->adoptions = feeds_count_adoptions(node);
     room_pin(node, room);
-    if (request->repeated && request->params.wait_level > 1)
+    request->needs_barrier |= request->changed_nothing;
+    if (request->needs_barrier && request->params.wait_level > 1)
         edit_ensure_in_feeds(node, room);
     if (room_on_disk(room)) {
         committed(node, request, 0); // it changed nothing

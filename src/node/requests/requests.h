@@ -42,8 +42,9 @@ struct request {
     struct weft_buffer token; // of the version after its edit; may be empty
     uint32_t conflicts;       // in the merge of its text
     bool created;             // the document did not exist before
+    bool changed_nothing;     // the document had its edit already
     // No entry of its own shows which disks have it, because it changed nothing or its feed ended.
-    bool repeated;
+    bool needs_barrier;
     bool unfinished;         // more to do once this is on disk
     uint32_t slices;         // of a file: how many have been staged
     uint16_t status;         // for the response
