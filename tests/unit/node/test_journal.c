@@ -7,6 +7,8 @@
 
 #include "node/limits.h"
 #include "node/state.h"
+#include "node/storage/replication_feeds.h"
+#include "node/sync/pull.h"
 #include "rig.h"
 
 TestSuite(journal, .fini = rig_finish_all);
@@ -455,4 +457,20 @@ Test(journal, a_fast_disk_does_not_wait_for_queued_edits)
     rig_turn(rig);
     cr_assert(rig_commit(rig));
     cr_assert_eq(rig->response.count, 2);
+}
+
+Test(journal, an_incarnation_that_begins_during_a_commit_is_stored_with_the_next)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    rig_begin_put(rig, document, "text");
+    rig_turn(rig);
+    cr_assert_not_null(rig->node->storage.inflight);
+    pull_fence(rig->node);
+    uint64_t incarnation = rig->node->storage.incarnation;
+    cr_assert(rig_commit(rig));
+    cr_expect(rig->node->storage.incarnation_due, "that batch was closed before the fence");
+    rig_settle(rig);
+    cr_expect_not(rig->node->storage.incarnation_due, "or no edit is broadcast before its commit");
+    rig_restart(rig);
+    cr_expect_eq(feeds_own(rig->node)->continues, incarnation);
 }
