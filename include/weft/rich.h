@@ -449,6 +449,12 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_rich_insert_initial(struct weft_doc
 
 /// Fills an empty document with the current content of another one, as initial content: the text,
 /// its structure and marks, the values of the root and the comments, but no history.
+///
+/// A WEFT_RICH_REF then refers to the copy of its target. If the target has no copy, that value or
+/// mark is left out, which is not an error; the marked text stays. These have copies: the root, the
+/// elements that are visible after weft_rich_mend(), and the boxes in use. A box is in use if a
+/// value of the root, of a visible "\n" or embed, or of a box in use refers to it, or if it is a
+/// row or column with $shown in a table in use. A mark that refers to a box does not keep it.
 /// @return WEFT_OK, WEFT_CONFLICT (the document already has operations), WEFT_LIMIT (also as for
 /// weft_rich_visit()) or WEFT_NO_MEMORY. After the last two, the document may be incomplete and
 /// should be discarded.
@@ -458,6 +464,7 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_rich_copy_initial(struct weft_doc *
 /// Fills an empty document with the current content of `from`, like weft_rich_copy_initial(), but
 /// leaves out the values and comments that are too large instead of failing.
 /// @param kinds_out Bit WEFT_RUN_NOTES or WEFT_RUN_COMMENTS is set if such notes were left out.
+/// A reference whose target has no copy sets no bit.
 /// @return As weft_rich_copy_initial().
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_rich_copy_trimmed(uint32_t *kinds_out, struct weft_doc *doc, const struct weft_doc *from);

@@ -60,7 +60,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
             "create");
     uint64_t seq = weft_doc_next_seq(doc, 1);
     if (put(doc, &allocator, DOC_FORMAT_MARKDOWN, input) == WEFT_OK) {
-        target_rich(doc);
+        target_rich(doc, doc);
         check_formats(doc, &allocator);
     } else {
         REQUIRE(weft_doc_next_seq(doc, 1) == seq, "refused Markdown changed the document");

@@ -35,7 +35,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
             "create");
     uint64_t seq = weft_doc_next_seq(doc, 1);
     if (put(doc, &allocator, bytes, size) == WEFT_OK)
-        target_rich(doc);
+        target_rich(doc, doc);
     else
         REQUIRE(weft_doc_next_seq(doc, 1) == seq, "refused JSON changed the document");
     target_in_time(start_ns, size);

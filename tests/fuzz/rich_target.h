@@ -18,11 +18,10 @@ static inline struct weft_buffer target_json(const struct weft_doc *doc)
     return json;
 }
 
-/// Checks that a replica which gets the whole history at once, and a renewed document, show the
-/// same.
-static inline void target_rich(const struct weft_doc *doc)
+/// Checks that a replica which gets the whole history at once shows the same as `doc`, and that a
+/// renewed document shows the same as `renewable`: `doc` without what renewing must leave out.
+static inline void target_rich(const struct weft_doc *doc, const struct weft_doc *renewable)
 {
-    struct weft_buffer json = target_json(doc);
     struct target_moment moment = target_moment(doc);
     struct weft_doc *copies[2];
     REQUIRE(weft_doc_checkout(&copies[0], doc, moment.version.data, moment.version.size) == WEFT_OK,
@@ -31,16 +30,17 @@ static inline void target_rich(const struct weft_doc *doc)
     enum weft_status renewed = weft_rich_copy_initial(copies[1], doc);
     REQUIRE(renewed == WEFT_OK || renewed == WEFT_LIMIT, "renew: %d", (int)renewed);
     for (int i = 0; i < 1 + (renewed == WEFT_OK); i++) {
+        struct weft_buffer json = target_json(i == 0 ? doc : renewable);
         struct weft_buffer other = target_json(copies[i]);
         REQUIRE(target_same(&json, &other), "copy %d shows %.*s\ninstead of %.*s", i,
                 (int)other.size, (const char *)other.data, (int)json.size, (const char *)json.data);
         weft_buffer_finish(&other);
+        weft_buffer_finish(&json);
     }
     weft_doc_destroy(copies[0]);
     weft_doc_destroy(copies[1]);
     weft_buffer_finish(&moment.version);
     weft_buffer_finish(&moment.text);
-    weft_buffer_finish(&json);
 }
 
 #endif

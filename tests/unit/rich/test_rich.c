@@ -682,6 +682,28 @@ Test(rich, hidden_marks_are_never_shown_but_survive_replacing_and_renewing)
     weft_doc_destroy(copy);
 }
 
+Test(rich, renewing_leaves_out_a_mark_that_refers_to_a_deleted_character)
+{
+    struct weft_id targets[2];
+    struct weft_cursor from, to;
+    struct weft_rich_writer *writer;
+    uint32_t kinds;
+    put(ada, DOC(P("one two")));
+    OK(weft_doc_id_at(&targets[0], ada, WEFT_UTF8, 6));
+    OK(weft_doc_id_at(&targets[1], ada, WEFT_UTF8, 7));
+    OK(weft_doc_cursor_at(&from, ada, WEFT_UTF8, 1, WEFT_BEFORE));
+    OK(weft_doc_cursor_at(&to, ada, WEFT_UTF8, 4, WEFT_AFTER));
+    OK(weft_rich_writer_create(&writer, ada, WEFT_RUN_NOTES));
+    OK(weft_rich_mark(writer, from, to, VALUES(REF("kept", targets[0]), REF("lost", targets[1]))));
+    OK(weft_rich_commit(writer));
+    weft_rich_writer_destroy(writer);
+    OK(weft_doc_delete(ada, WEFT_UTF8, 7, 1));
+    expect(ada, "paragraph('one'[kept=][lost=]' tw')");
+    OK(weft_rich_copy_trimmed(&kinds, bob, ada));
+    cr_assert_eq(kinds, 0);
+    expect(bob, "paragraph('one'[kept=]' tw')");
+}
+
 Test(rich, a_comment_follows_lines_that_change_places_however_often)
 {
     struct weft_id id;
