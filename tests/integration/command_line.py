@@ -119,6 +119,21 @@ def missing_right_to_operate():
         expect(b"operate" in weft("cat", node.url, "a", check=False).stderr, False, "advice that would not help")
 
 
+def link_to_operate():
+    """weft link says how to get a link that operates nodes, and a revoked link says what to do"""
+    with Cluster(1, ["--public-url", "https://docs.example.org"]) as cluster:
+        node = cluster[0].start()
+        for right in ("operate", "none"):
+            result = weft("link", node.data, "*", right, check=False)
+            expect((result.returncode, b"weft link DIR --for" in result.stderr), (2, True), result.stderr)
+        env = {"WEFT_TOKEN": weft("link", node.data, "--for", "1h").stdout.decode()}
+        weft("compact", node.url, env=env)
+        weft("access", "revoke", node.data, "--links", "*")
+        for words in (("compact", node.url), ("ls", node.url), ("cat", node.url, "a")):
+            result = weft(*words, env=env, check=False)
+            expect((result.returncode, b"revoked; ask for a new one" in result.stderr), (4, True), result.stderr)
+
+
 def missing_tls():
     """a command that is redirected from http:// to https:// says so, but not if that leads to a login page"""
     class Redirect(http.server.BaseHTTPRequestHandler):
@@ -214,5 +229,5 @@ def fewer_copies():
             expect((result.returncode, "[y/N]" in result.stderr), (0, shard == "b"), result.stderr)
 
 
-run(short_flags, no_dangerous_guess, default_address, missing_token, missing_right_to_operate, missing_tls,
-    printing_the_configuration, empty_input, questions, fewer_copies)
+run(short_flags, no_dangerous_guess, default_address, missing_token, missing_right_to_operate, link_to_operate,
+    missing_tls, printing_the_configuration, empty_input, questions, fewer_copies)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // weft link: prints a link that gives a right.
 #include <stdio.h>
+#include <string.h>
 
 #include <jansson.h>
 
@@ -21,6 +22,9 @@ static int run_link(const struct arguments *arguments)
     if (document && !right)
         return print_error(EXIT_USAGE,
                            "add what the link allows: view, read, comment, write or manage");
+    if (right && (strcmp(right, "operate") == 0 || strcmp(right, "none") == 0))
+        return print_error(EXIT_USAGE, "choose view, read, comment, write or manage; to manage all "
+                                       "documents and operate nodes, use weft link DIR --for TIME");
     if (right && grant_check_right(right) != EXIT_OK)
         return EXIT_USAGE;
     json_t *duration = seconds > 0 ? json_integer((json_int_t)seconds) : NULL;
