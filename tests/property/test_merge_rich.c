@@ -713,14 +713,14 @@ Test(merge_rich, swapped_images_keep_their_widths_and_never_take_each_others_ele
 
 Test(merge_rich, removing_an_image_is_no_retry_of_removing_another_in_an_editor)
 {
-    static const enum fate fates[ITEMS] = {[3] = REMOVED, [4] = REMOVED, [5] = REMOVED};
+    static const enum fate fates[ITEMS] = {[6] = REMOVED, [7] = REMOVED, [8] = REMOVED};
     for (struct property p = property_start("two removals", 4); property_next(&p);) {
         struct round round = round_from(&p, run_of(layouts, fates, 0));
-        for (unsigned i = 0; i < 2; i++) {
+        for (unsigned i = 6; i < 8; i++) {
             struct weft_doc *doc = copy_for(&p, round.doc, round.first_agent);
-            CHECK_OK(&p, weft_rich_delete(doc, WEFT_UTF8, find_image(&p, doc, 3 + i).index - 1, 4));
-            struct markdown texts[] = {run_of(layouts, fates, 1U << 5),
-                                       run_of(layouts, fates, 1U << 5 | 8U << i)};
+            CHECK_OK(&p, weft_rich_delete(doc, WEFT_UTF8, find_image(&p, doc, i).index - 1, 4));
+            struct markdown texts[] = {run_of(layouts, fates, 1U << 8),
+                                       run_of(layouts, fates, 1U << 8 | 1U << i)};
             merge_sent(&round, doc, edited(&p, round.doc, round.second_agent, &texts[0]));
             check_content(&round, doc, &texts[1]);
         }
