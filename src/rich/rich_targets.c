@@ -9,7 +9,7 @@
 
 // A tag consists of unassigned characters from U+80000 on. Two tags outweigh a link's label.
 enum { TAG_LEAD = 0xf2, TAG_CHARACTER_BYTES = 4, TAG_CHARACTERS_MIN = 4, TAG_CHARACTERS_MAX = 24 };
-#define REPEATED (UINT64_C(1) << 32) // added to an address, this is a key for its second node
+#define REPEATED (UINT64_C(1) << 32) // an address with this bit is a key if several nodes have it
 
 uint32_t rich_side_position(const struct rich_side *side, uint32_t at)
 {
@@ -55,7 +55,7 @@ static bool find_targets(struct rich_side *side)
         if (!ordmap_reserve(&side->nodes, 1) ||
             weft_buffer_reserve(&side->addresses, size - side->addresses.size))
             return false;
-        memset(side->addresses.data, 0, size - side->addresses.size); // the first time
+        memset(side->addresses.data, 0, size - side->addresses.size); // nothing after the first one
         side->addresses.size = size;
         ordmap_put(&side->nodes, has(side, address) ? address | REPEATED : address, i);
         uint64_t start = rich_side_position(side, i);
@@ -109,6 +109,7 @@ static enum weft_status add_tags(struct weft_buffer *out, const struct rich_side
         uint8_t tag[TAG_CHARACTERS_MAX * TAG_CHARACTER_BYTES];
         size_t size = (TAG_CHARACTERS_MIN + (end - start) / 2) * TAG_CHARACTER_BYTES;
         size = !has(other, address) ? 0 : size < sizeof(tag) ? size : sizeof(tag);
+        // The characters are a pseudo-random sequence, with the address as its seed.
         for (uint32_t i = 0, bits = address; i < size;
              i += TAG_CHARACTER_BYTES, bits = bits * 69069 + 1)
             endian_put_u32(tag + i, (bits & 0x3f3f3f00) | 0x80808000 | TAG_LEAD);
@@ -136,8 +137,8 @@ static size_t count_untagged(const uint8_t *start, const uint8_t *end)
     return size;
 }
 
-// Turns edits of tagged texts into those of the texts themselves, and drops those that then
-// change nothing. One that replaces an embed, from U+FFC0 on, always stays.
+// Turns edits of tagged texts, last first, into those of the texts themselves. It drops those that
+// then change nothing, unless they replace an embed, whose first two bytes are EF BF.
 // @param tagged_end, old_end, new_end The ends of the old tagged text and of the two texts.
 static void remove_tags(struct weft_buffer *edits, const uint8_t *tagged_end,
                         const uint8_t *old_end, const uint8_t *new_end)

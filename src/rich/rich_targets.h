@@ -18,12 +18,12 @@ struct rich_side {
 };
 
 /// Returns where the text of a node begins, or UINT32_MAX for a line without a "\n".
-uint32_t rich_side_position(const struct rich_side *side, uint32_t at);
+uint32_t rich_side_position(const struct rich_side *side, uint32_t node);
 
 /// Returns the address of a node, or 0 if it is no target.
 uint32_t rich_node_address(const struct rich_tree_node *node);
 
-/// Finds the targets of each side. The last has a tree. Always call rich_targets_finish().
+/// Finds the targets of each side. The last must have a tree. Always call rich_targets_finish().
 /// @return WEFT_OK or WEFT_NO_MEMORY. Cost: O(nodes), and O(size) if there are targets.
 enum weft_status rich_targets_find(struct rich_side *sides, int count);
 void rich_targets_finish(struct rich_side *sides, int count);

@@ -734,28 +734,34 @@ enum weft_status merge_texts(struct merge *merge, const struct merge_input *inpu
     return merger.failed ? WEFT_NO_MEMORY : separate_words(merge);
 }
 
+static uint32_t count_of(const struct ordmap *counts, uint64_t key)
+{
+    uint32_t count = ordmap_find(counts, key);
+    return count == ORDMAP_NONE ? 0 : count;
+}
+
 enum weft_status merge_count_doubled(struct merge *merge, const struct merge_input *input,
                                      struct span result)
 {
     enum { BASE = MERGE_SIDES, RESULT, TEXTS, LAST_RUN = TEXTS };
     struct span texts[TEXTS] = {input->texts[0], input->texts[1], input->base, result};
-    struct ordmap lines; // from a line's hash << 8 | a text, to its copies there after the first
+    struct ordmap lines; // from a line's hash << 8 | a text to its count, or | LAST_RUN to `run`
     ordmap_init(&lines, &merge->text.allocator);
     bool ok = true;
     for (uint64_t i = 0; i < TEXTS; i++) {
         while (texts[i].size > 0 && (ok = ok && ordmap_reserve(&lines, 1))) {
             uint64_t key = (uint64_t)span_hash(SPAN_HASH_START, span_split(&texts[i], '\n')) << 8;
-            ordmap_put(&lines, key | i, ordmap_find(&lines, key | i) + 1);
+            ordmap_put(&lines, key | i, count_of(&lines, key | i) + 1);
         }
     }
 
-    uint32_t run = 0; // the number of the current run of new lines
+    uint32_t run = 0; // numbers the runs of new lines between those of the base
     while (result.size > 0 && merge->conflicts == 0 && (ok = ok && ordmap_reserve(&lines, 1))) {
         struct span line = span_split(&result, '\n');
         uint64_t key = (uint64_t)span_hash(SPAN_HASH_START, line) << 8;
         uint32_t copies[TEXTS];
         for (uint64_t i = 0; i < TEXTS; i++)
-            copies[i] = words_any(line) ? ordmap_find(&lines, key | i) + 1 : 0;
+            copies[i] = words_any(line) ? count_of(&lines, key | i) : 0;
         bool is_doubled = true;
         for (size_t side = 0; side < MERGE_SIDES; side++)
             is_doubled &= copies[BASE] < copies[side] && copies[side] < copies[RESULT];

@@ -110,7 +110,8 @@ static enum weft_status build(struct weft_rich_tree *tree, struct weft_rich_tree
         bool local_waits = ordmap_find(known, local.hash) >> MERGE_REMOTE & 1;
         bool remote_waits = ordmap_find(known, remote.hash) >> MERGE_LOCAL & 1;
         bool both_fit = comes_next(&local, text) && comes_next(&remote, text);
-        struct block next = (both_fit ? local_waits : comes_next(&remote, text)) ? remote : local;
+        bool takes_remote = both_fit ? local_waits : comes_next(&remote, text);
+        struct block next = takes_remote ? remote : local;
         if (!comes_next(&next, text) ||
             (both_fit && local.hash != remote.hash && local_waits == remote_waits))
             return WEFT_CONFLICT; // neither fits, or the text does not say which

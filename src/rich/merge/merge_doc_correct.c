@@ -34,7 +34,7 @@ struct version {
     struct weft_buffer text;
     struct weft_buffer matches; // struct match each, in order
     int32_t start, end;         // of the part that is being merged
-    bool failed;                // memory ran out
+    bool failed;                // memory ran out, or the text is too large
 };
 
 struct correction {
@@ -59,7 +59,7 @@ struct facts {
     bool has_rewritten_base; // others have replaced text with the same text, as a correction does
     bool has_new_lines;      // lines have been added in a shared part, or in the one before it
     bool has_twins;          // a part that needs correcting has text that both have added
-    bool has_unsafe_part;    // a part stays uncorrected, because its structure would suffer
+    bool has_unsafe_part;    // a part stays uncorrected, because correcting its text would do harm
     bool needs_blocks;       // the text alone may not give the right marks and structure
     struct weft_rich_tree *tree; // owned; the result of merge_blocks(), if needed and possible
 };
@@ -231,24 +231,24 @@ static bool is_newer(const struct weft_doc *doc, int32_t a, int32_t b)
 /// with `alignment`.
 /// @param offset Of that byte, in the piece.
 /// @param size Lowered to the number of bytes for which the answer continues.
-/// @param passed How many edits of `alignment` end before that byte; kept from call to call.
+/// @param edits_passed How many of `alignment` end before that byte; kept from call to call.
 static int32_t find_twin(const struct correction *correction, const struct merge_piece *piece,
-                         int32_t offset, int32_t *size, size_t *passed)
+                         int32_t offset, int32_t *size, size_t *edits_passed)
 {
     const struct weft_buffer *edits = &correction->alignment;
     int32_t at = piece->at + offset;
     if (piece->twin >= 0 || piece->side == MERGE_LOCAL)
         return piece->twin < 0 ? -1 : piece->twin + offset;
-    while (*passed < tokens_count(edits) && tokens_box(edits, *passed)->new_end <= at)
-        ++*passed;
-    if (*passed < tokens_count(edits)) {
-        const struct diff_box *next = tokens_box(edits, *passed);
+    while (*edits_passed < tokens_count(edits) && tokens_box(edits, *edits_passed)->new_end <= at)
+        ++*edits_passed;
+    if (*edits_passed < tokens_count(edits)) {
+        const struct diff_box *next = tokens_box(edits, *edits_passed);
         int32_t left = (at < next->new_start ? next->new_start : next->new_end) - at;
         *size = left < *size ? left : *size;
         if (at >= next->new_start)
             return -1;
     }
-    const struct diff_box *last = *passed > 0 ? tokens_box(edits, *passed - 1) : NULL;
+    const struct diff_box *last = *edits_passed > 0 ? tokens_box(edits, *edits_passed - 1) : NULL;
     return last ? at - last->new_end + last->old_end : at;
 }
 
@@ -260,7 +260,7 @@ static enum weft_status find_pieces(struct correction *correction)
                                  span_of_buffer(&correction->merge.text), correction->is_rich,
                                  &correction->merge.work};
     bool is_contested = correction->input->is_contested;
-    size_t passed = 0;
+    size_t edits_passed = 0;
     correction->kept[MERGE_LOCAL].size = correction->kept[MERGE_REMOTE].size = 0;
     correction->alignment.size = 0;
     if (is_contested && tokens_diff(&correction->alignment, &texts))
@@ -270,7 +270,8 @@ static enum weft_status find_pieces(struct correction *correction)
         for (int32_t done = 0, size; (size = piece->size - done) > 0; done += size) {
             enum merge_side side = piece->side;
             int32_t at = find_piece(&correction->versions[side], piece->from + done, &size);
-            int32_t twin = is_contested ? find_twin(correction, piece, done, &size, &passed) : -1;
+            int32_t twin =
+                is_contested ? find_twin(correction, piece, done, &size, &edits_passed) : -1;
             twin = twin < 0 ? INT32_MAX : find_piece(&correction->versions[!side], twin, &size);
             if (is_newer(correction->doc, twin, at))
                 side = !side, at = twin;
@@ -283,7 +284,7 @@ static enum weft_status find_pieces(struct correction *correction)
 }
 
 /// Adds the edit between the last elements that stay and the next ones, and moves past those.
-/// @param done How far the current text and the result have been handled, in its ends.
+/// @param done Its two ends say how far the current text and the result have been handled.
 static enum weft_status keep(struct correction *correction, struct diff_box *done,
                              struct match next)
 {
@@ -328,7 +329,7 @@ static enum weft_status add_edits(struct correction *correction)
 
 // ------------------------------------------------------------------------- one part of rich text
 
-static int32_t count_typed(struct span text)
+static int32_t count_breaks_and_embeds(struct span text)
 {
     int32_t count = 0;
     for (size_t i = 0; i < text.size; i++)
@@ -337,7 +338,7 @@ static int32_t count_typed(struct span text)
 }
 
 /// Counts the lines and embeds that the current text has twice.
-/// @return WEFT_OK, WEFT_CONFLICT (two of them only have the same character) or WEFT_NO_MEMORY.
+/// @return WEFT_OK, WEFT_CONFLICT (two of them differ in their values) or WEFT_NO_MEMORY.
 static enum weft_status count_copies(int32_t *count_out, const struct correction *correction)
 {
     const struct merge_piece *pieces = (const void *)correction->merge.pieces.data;
@@ -371,9 +372,9 @@ static enum weft_status check_structure(struct correction *correction, size_t fi
     int32_t copies;
     for (const struct diff_box *edit = edits; edit < edits + count; edit++) {
         struct span inserted = span_of_buffer(&correction->inserted);
-        if (count_typed(tokens_part(inserted, edit->new_start, edit->new_end)) > 0)
+        if (count_breaks_and_embeds(tokens_part(inserted, edit->new_start, edit->new_end)) > 0)
             return WEFT_CONFLICT;
-        deleted += count_typed(
+        deleted += count_breaks_and_embeds(
             tokens_part(span_of_buffer(&correction->text), edit->old_start, edit->old_end));
     }
     if (deleted == 0)
@@ -414,7 +415,7 @@ static bool visit_marks(void *context, const struct weft_rich_stretch *stretch)
         search->edit++;
     bool stays = search->edit == tokens_count(edits) ||
                  tokens_box(edits, search->edit)->old_start > (int32_t)stretch->index;
-    search->lost += !stays - (stayed == false);
+    search->lost += stayed == ORDMAP_NONE ? !stays : -stays; // a later link can save an address
     if (ordmap_reserve(&search->links, 1))
         ordmap_put(&search->links, address, stays);
     else
@@ -425,7 +426,7 @@ static bool visit_marks(void *context, const struct weft_rich_stretch *stretch)
 /// Checks the marks of this part against the edits from `first` on, which write `inserted`:
 /// - Nobody has suggested text since the base. It may be rejected, so it is no duplicate.
 /// - They drop a link only if another one has its address.
-/// - They don't begin by writing a link's label, as if two removed links had been the same one.
+/// - They write no link's label, as they would after taking two removed links for the same one.
 /// @return WEFT_OK, WEFT_CONFLICT or WEFT_NO_MEMORY.
 static enum weft_status check_marks(const struct correction *correction, size_t first,
                                     struct span inserted)
@@ -571,9 +572,9 @@ static void find_end(struct correction *correction)
 static enum weft_status plan_parts(struct correction *correction, struct facts *facts)
 {
     enum weft_status status = WEFT_OK;
-    bool sender_before = false; // who has edited the previous part
-    bool others_before = false;
-    bool lines_before = false;
+    bool previous_sender = false; // who has edited the previous part
+    bool previous_others = false;
+    bool previous_lines = false;
     for (correction->start = 0; !status && (size_t)correction->start <= correction->text.size;
          correction->start = correction->end + 1) {
         for (struct version *each = correction->versions; each < correction->versions + VERSIONS;
@@ -584,16 +585,16 @@ static enum weft_status plan_parts(struct correction *correction, struct facts *
         bool sender = !span_equal(base, part_of(correction, MERGE_LOCAL));
         bool others = !is_as_sent(correction);
         // A line that both have added may be before a "\n" on one side, and after it on the other.
-        bool is_shared = (sender && (others || others_before)) || (others && sender_before);
+        bool is_shared = (sender && (others || previous_others)) || (others && previous_sender);
         bool has_lines = (sender || others) && correction->end > correction->start &&
                          memchr(correction->text.data + correction->start, '\n',
                                 (size_t)(correction->end - correction->start));
         facts->shared_parts += is_shared;
-        facts->has_new_lines |= is_shared && (has_lines || lines_before);
-        lines_before = has_lines;
+        facts->has_new_lines |= is_shared && (has_lines || previous_lines);
+        previous_lines = has_lines;
         facts->has_rewritten_base |= others && span_equal(base, part_of(correction, MERGE_REMOTE));
-        sender_before = sender;
-        others_before = others;
+        previous_sender = sender;
+        previous_others = others;
         if (sender)
             status = plan_rich_part(correction, facts);
     }
@@ -658,8 +659,8 @@ static bool rewrites_same_text(const struct correction *correction)
     for (size_t i = 0; i < count_matches(&remote->matches); i++)
         kept += (size_t)match_at(&remote->matches, i)->size;
     return kept < remote->text.size && have_same_text(correction, MERGE_LOCAL, MERGE_REMOTE) &&
-           count_typed(span_of_buffer(&correction->text)) >=
-               count_typed(span_of_buffer(&remote->text));
+           count_breaks_and_embeds(span_of_buffer(&correction->text)) >=
+               count_breaks_and_embeds(span_of_buffer(&remote->text));
 }
 
 /// The outcomes of step 2. The first one that fits is chosen.
@@ -667,9 +668,10 @@ static bool rewrites_same_text(const struct correction *correction)
 ///   outcome    when                                    example
 ///   BY_BLOCKS  the text alone may not be enough, and   Both have added the same list. It is there
 ///              whole blocks give a result              once, as one list.
-///   RESTORE    the sender has only replaced text of    Others changed "Fridya" to "Friday" by
-///              the document with the same text, and    letters, and the sender as a whole word.
-///              the merge is not contested              Theirs stays, with its comments.
+///   RESTORE    blocks are not needed, the merge is     Others changed "Fridya" to "Friday" by
+///              not contested, and in a shared part of  letters, and the sender as a whole word.
+///              rich text the sender has only replaced  Theirs stays, with its comments.
+///              text with the same text
 ///   BY_PARTS   the text of a part is not its merged    Both have added "red" to "boots". The
 ///              text, and it is safe to correct it      sender's copy is deleted.
 ///   LEAVE      there is nothing that can be corrected  They have edited different lines.
@@ -718,7 +720,7 @@ static enum weft_status apply_blocks(struct correction *correction,
             conflicts = 0; // this side already had the other's changes
     enum weft_status status =
         have_same_text(correction, MERGE_LOCAL, BASE) ? WEFT_OK : plan_whole(correction);
-    correction->merge.conflicts = conflicts;
+    correction->merge.conflicts = conflicts; // merge_blocks() has merged the whole text without one
     if (status == WEFT_OK)
         status = apply_edits(correction);
     return status ? status : weft_rich_replace(correction->doc, tree, NULL);

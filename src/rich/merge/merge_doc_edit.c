@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Implements step 1 of rich/merge/merge_doc.h for plain text. All positions are in bytes.
+// Implements step 1 of rich/merge/merge_doc.h: plain text is sent to a plain or a rich document.
+// All positions are in bytes.
 #include "rich/merge/merge_doc.h"
 
 #include "base/spans.h"
@@ -12,9 +13,9 @@
 #include "rich/rich_values.h"
 
 enum {
-    /// More equal bytes than this at one end of a word stay. It is data, and may be very long.
+    /// A word with more equal bytes than this at one end is probably data. Those bytes stay.
     WORD_BYTES_MAX = 64,
-    /// Replaced text whose marks change this often loses them.
+    /// Replaced text whose marks change more often than this loses them.
     RUNS_MAX = 32,
 };
 
@@ -73,7 +74,7 @@ static bool add_run(void *context, const struct weft_rich_stretch *stretch)
 }
 
 /// Returns the place in a new text that corresponds to `at` in the old, or SIZE_MAX. There is one
-/// if the texts are equal before it or after it, or if they differ only in spelling, word by word.
+/// if the texts are equal before it or after it, or if each word begins or ends as it did before.
 static size_t find_counterpart(struct span old, struct span new, size_t at)
 {
     if (span_begins(new, (struct span){old.data, at}))
@@ -206,7 +207,7 @@ static struct diff_box find_extra_lines(struct span old_text, struct span new_te
     return (struct diff_box){edit.old_start, edit.old_start, edit.new_start, edit.new_start};
 }
 
-/// Turns an insertion of "\n[New\n]Old" into "[\nNew]\nOld", so that the old line keeps its type.
+/// Inserts "\nNew" before a line instead of "New\n" after its "\n", so that it keeps its type.
 static struct diff_box lead_with_break(struct span old_text, struct span new_text,
                                        struct diff_box lines)
 {
