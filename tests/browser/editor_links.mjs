@@ -288,6 +288,20 @@ async function aSharedDocumentIsMarkedAndComesAfterYourOwn() {
   await leave(guest);
 }
 
+async function anExpiredLinksDocumentStaysMarkedOffline() {
+  for (const name of ["all/sloe", "their-sloe"]) await create(name, "Sloe");
+  const page = await enter(null);
+  await open(page, "all/sloe");
+  await open(page, "their-sloe", await linkTo("their-sloe"));
+  await search(page, "sloe");
+  await shows(page, ["all/sloe", "their-sloe*"]);
+  await page.evaluate(() => (localStorage["weft.passes"] = JSON.stringify(
+    JSON.parse(localStorage["weft.passes"]).map((pass) => ({ ...pass, expires: 1 })))));
+  await search(page, "sloe", { isOffline: true });
+  await shows(page, ["all/sloe", "their-sloe*"]);
+  await leave(page);
+}
+
 async function linksTakeNeitherEnterNorThePage() {
   await create("all/notes", "Kiwi");
   await Promise.all(Array.from({ length: 52 }, (_, index) => create(`kiwi/${index}`, "Kiwi")));
@@ -397,7 +411,7 @@ try {
     searchStarsTrashAndLinkingWorkAfterTheFirstLinkHasEnded, aSlowOrFailingLinkHidesNoOtherRow,
     furtherLinksTakeNothingAwayFromTheFirst,
     theListSaysWhenOlderLinksAreLeftOut, aSharedDocumentIsMarkedAndComesAfterYourOwn, linksTakeNeitherEnterNorThePage,
-    removingForgetsAllLinksToADocument, removingStrandsNoEdits,
+    anExpiredLinksDocumentStaysMarkedOffline, removingForgetsAllLinksToADocument, removingStrandsNoEdits,
     trashingAsksOnlyForASharedDocument], { skip: there() ? null : "no chromium" });
 } finally {
   await browser?.close();

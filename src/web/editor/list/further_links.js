@@ -40,7 +40,7 @@ export function askLink({ pass, can = {} }, query) {
 
 /** Marks a row if the user has its document only by further shared links. Guests have only links, and see no remark. */
 export function markSource(/** @type {import("./fetch_documents.js").Row} */ row) {
-  const isFromLink = sharedLinksTo(row.name).length > 0 && !isOwn(row);
+  const isFromLink = !isOwn(row) && (row.listedFor === null || sharedLinksTo(row.name).length > 0); // even if expired
   return { ...row, isFromLink, remark: isFromLink && isHolderSignedIn() ? "From a shared link" : "" };
 }
 
