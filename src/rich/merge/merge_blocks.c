@@ -94,6 +94,14 @@ static bool comes_next(const struct block *block, struct span text)
            (text.size == block->text.size || text.data[block->text.size] == '\n');
 }
 
+/// Returns whether a block with an embed is still to come on the other side, so that a different
+/// one with the same text goes first. Other blocks would lose their comments that way.
+static bool waits(const struct block *block, const struct ordmap *known, enum merge_side other)
+{
+    return ordmap_find(known, block->hash) >> other & 1 && block->text.size > 0 &&
+           memmem(block->text.data, block->text.size, WEFT_RICH_EMBED, RICH_TREE_EMBED_BYTES);
+}
+
 /// Adds the blocks of both sides to a tree, so that it gets the merged text.
 static enum weft_status build(struct weft_rich_tree *tree, struct weft_rich_tree *const *trees,
                               const struct ordmap *known, struct span text)
@@ -106,9 +114,8 @@ static enum weft_status build(struct weft_rich_tree *tree, struct weft_rich_tree
     enum weft_status status =
         weft_rich_tree_add(tree, &(struct weft_rich_node){.kind = WEFT_NODE_ROOT});
     while (status == WEFT_OK && (local.first < local.end || remote.first < remote.end)) {
-        // Of two with equal text, such as images, one that both have must wait for the other.
-        bool local_waits = ordmap_find(known, local.hash) >> MERGE_REMOTE & 1;
-        bool remote_waits = ordmap_find(known, remote.hash) >> MERGE_LOCAL & 1;
+        bool local_waits = waits(&local, known, MERGE_REMOTE);
+        bool remote_waits = waits(&remote, known, MERGE_LOCAL);
         bool both_fit = comes_next(&local, text) && comes_next(&remote, text);
         bool takes_remote = both_fit ? local_waits : comes_next(&remote, text);
         struct block next = takes_remote ? remote : local;

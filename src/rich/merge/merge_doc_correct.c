@@ -12,6 +12,7 @@
 
 #include "base/spans.h"
 #include "doc/diff/diff_tokens.h"
+#include "doc/diff/word_boundaries.h"
 #include "doc/doc_impl.h"
 #include "rich/merge/merge_blocks.h"
 #include "rich/merge/merge_rich_check.h"
@@ -19,7 +20,6 @@
 #include "rich/rich_values.h"
 
 enum { BASE = MERGE_SIDES, VERSIONS };
-enum { LABEL_SEARCH_BYTES_MAX = 256 }; // of a correction's text, for each link in its part
 
 // ---------------------------------------------------------------------------------------- versions
 
@@ -403,9 +403,8 @@ static bool visit_marks(void *context, const struct weft_rich_stretch *stretch)
     uint32_t address = rich_node_address(&(struct rich_tree_node){.marks = stretch->marks});
     bool is_suggested = rich_values_find_mark(stretch->marks, "insertion") &&
                         !convert(&(int32_t){0}, &correction->versions[BASE], last, true);
-    bool is_label_written = address != 0 && search->inserted.size > 0 &&
-                            memmem(search->inserted.data, search->inserted.size,
-                                   correction->text.data + stretch->index, stretch->length);
+    struct span label = {correction->text.data + stretch->index, stretch->length};
+    bool is_label_written = address != 0 && span_begins(search->inserted, label);
     search->status = is_suggested || is_label_written ? WEFT_CONFLICT : WEFT_OK;
     uint32_t stayed = ordmap_find(&search->links, address);
     if (search->status || address == 0 || stayed == true)
@@ -426,12 +425,13 @@ static bool visit_marks(void *context, const struct weft_rich_stretch *stretch)
 /// Checks the marks of this part against the edits from `first` on, which write `inserted`:
 /// - Nobody has suggested text since the base. It may be rejected, so it is no duplicate.
 /// - They drop a link only if another one has its address.
-/// - They write no link's label, as they would after taking two removed links for the same one.
+/// - They don't begin with a link's label, as they do after taking two removed links for one.
 /// @return WEFT_OK, WEFT_CONFLICT or WEFT_NO_MEMORY.
 static enum weft_status check_marks(const struct correction *correction, size_t first,
                                     struct span inserted)
 {
-    inserted.size = inserted.size < LABEL_SEARCH_BYTES_MAX ? inserted.size : LABEL_SEARCH_BYTES_MAX;
+    while (inserted.size > 0 && !words_is_at(inserted, 0))
+        inserted = tokens_part(inserted, (int32_t)words_next(inserted, 0), (int32_t)inserted.size);
     struct mark_search search = {correction, inserted, .edit = first};
     ordmap_init(&search.links, &correction->text.allocator);
     enum weft_status status =
