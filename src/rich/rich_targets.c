@@ -1,14 +1,19 @@
 // SPDX-License-Identifier: MIT
 // Implements rich_targets.h. If the difference of two texts takes one target for another, they are
-// compared again, with a tag on each side of a target that is made from its address.
+// compared again. They are first cut into pieces at the lines that their own words identify, so
+// that no address drags such a line along. In each piece, a target gets a tag on each side that
+// is made from its address.
 #include "rich/rich_targets.h"
 
 #include "base/endian.h"
 #include "base/json_scan.h"
+#include "doc/diff/diff_tokens.h"
+#include "doc/diff/word_boundaries.h"
 #include "rich/rich_values.h"
 
 // A tag consists of unassigned characters from U+80000 on. Two tags outweigh a link's label.
 enum { TAG_LEAD = 0xf2, TAG_CHARACTER_BYTES = 4, TAG_CHARACTERS_MIN = 4, TAG_CHARACTERS_MAX = 24 };
+enum { WORK_MAX = 1 << 27, PIECE_WORK_MAX = 1 << 23 }; // for comparing again, in about 1 ns
 #define REPEATED (UINT64_C(1) << 32) // an address with this bit is a key if several nodes have it
 
 uint32_t rich_side_position(const struct rich_side *side, uint32_t at)
@@ -52,6 +57,9 @@ static bool find_targets(struct rich_side *side)
         uint32_t address = rich_node_address(node);
         if (address == 0)
             continue;
+        if (node->kind == WEFT_NODE_TEXT) // links with different labels need no telling apart
+            address =
+                span_hash(address, (struct span){side->tree->text.data + node->start, node->size});
         if (!ordmap_reserve(&side->nodes, 1) ||
             weft_buffer_reserve(&side->addresses, size - side->addresses.size))
             return false;
@@ -102,6 +110,8 @@ static enum weft_status add_tags(struct weft_buffer *out, const struct rich_side
                                  const struct rich_side *other, struct span part)
 {
     const uint32_t *addresses = addresses_of(side, part.data);
+    if (weft_buffer_reserve(out, part.size + 1))
+        return WEFT_NO_MEMORY;
     for (size_t start = 0, end = 0; start < part.size; start = end) {
         uint32_t address = addresses[start];
         while (end < part.size && addresses[end] == address)
@@ -160,6 +170,76 @@ static void remove_tags(struct weft_buffer *edits, const uint8_t *tagged_end,
     edits->size = kept * sizeof(*all);
 }
 
+// Appends the edits of one piece, unless that takes more than the `work` that is left.
+// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY.
+static enum weft_status diff_piece(struct weft_buffer *edits, const struct rich_side sides[2],
+                                   struct span old, struct span new, int64_t *work)
+{
+    struct weft_buffer buffers[3]; // the two tagged texts, and their edits
+    for (size_t i = 0; i < 3; i++)
+        weft_buffer_init(&buffers[i], &edits->allocator);
+    enum weft_status status = WEFT_OK;
+    if (add_tags(&buffers[0], &sides[0], &sides[1], old) ||
+        add_tags(&buffers[1], &sides[1], &sides[0], new))
+        status = WEFT_NO_MEMORY;
+    if (status == WEFT_OK &&
+        !span_equal(span_of_buffer(&buffers[0]), span_of_buffer(&buffers[1]))) {
+        uint64_t area = (uint64_t)buffers[0].size * buffers[1].size;
+        *work -= area < PIECE_WORK_MAX ? (int64_t)area : PIECE_WORK_MAX;
+        status = *work < 0 ? WEFT_LIMIT
+                           : rich_tree_diff(&buffers[2], span_of_buffer(&buffers[0]),
+                                            span_of_buffer(&buffers[1]));
+        remove_tags(&buffers[2], buffers[0].data + buffers[0].size, old.data + old.size,
+                    new.data + new.size);
+        status = status ? status : weft_buffer_append(edits, buffers[2].data, buffers[2].size);
+    }
+    for (size_t i = 0; i < 3; i++)
+        weft_buffer_finish(&buffers[i]);
+    return status;
+}
+
+static bool has_own_words(const struct rich_side *side, struct span line)
+{
+    size_t at = 0;
+    while (at < line.size && (addresses_of(side, line.data)[at] != 0 || !words_is_at(line, at)))
+        at = words_next(line, at);
+    return at < line.size;
+}
+
+// Cuts before and after each line that both texts have once, if it has words outside its targets.
+// @return As diff_piece().
+static enum weft_status diff_pieces(struct weft_buffer *edits, const struct rich_side sides[2],
+                                    struct span old, struct span new)
+{
+    struct diff_lines lines = {0};
+    struct diff_box rest = {0, (int32_t)old.size, 0, (int32_t) new.size};
+    if (!diff_lines_find(&lines, &edits->allocator,
+                         (struct diff_pair){old.data, new.data, 1, false}, rest))
+        return WEFT_NO_MEMORY;
+    int64_t work = WORK_MAX;
+    enum weft_status status = WEFT_OK;
+    int32_t end = 0; // of the line after the current gap
+    for (struct diff_box gap; status == WEFT_OK && diff_lines_next(&lines, &gap);
+         end = gap.old_start) {
+        if (end == 0 || gap.old_end == 0 || gap.new_end == 0 ||
+            !has_own_words(&sides[0], tokens_part(old, gap.old_end, end)))
+            continue;
+        const int32_t cuts[] = {end - (old.data[end - 1] == '\n'),
+                                gap.old_end - 1}; // before a "\n"
+        for (size_t i = 0; i < 2 && status == WEFT_OK; i++) {
+            int32_t new_cut = cuts[i] + gap.new_end - gap.old_end;
+            status = diff_piece(
+                edits, sides, (struct span){old.data + cuts[i], (size_t)(rest.old_end - cuts[i])},
+                (struct span){new.data + new_cut, (size_t)(rest.new_end - new_cut)}, &work);
+            rest = (struct diff_box){0, cuts[i], 0, new_cut};
+        }
+    }
+    diff_lines_finish(&lines, &edits->allocator);
+    return status ? status
+                  : diff_piece(edits, sides, tokens_part(old, 0, rest.old_end),
+                               tokens_part(new, 0, rest.new_end), &work);
+}
+
 // Returns whether edits take one target for another, although either has a match by its address.
 static bool mistakes_target(const struct weft_buffer *edits, const struct rich_side sides[2],
                             struct span old, struct span new)
@@ -190,18 +270,11 @@ enum weft_status rich_targets_diff(struct weft_buffer *edits, const struct rich_
         memchr(new.data, TAG_LEAD, new.size))
         return status;
 
-    struct weft_buffer tagged[2];
-    weft_buffer_init(&tagged[0], &edits->allocator);
-    weft_buffer_init(&tagged[1], &edits->allocator);
-    edits->size = 0;
-    status = add_tags(&tagged[0], &sides[0], &sides[1], old) ||
-                     add_tags(&tagged[1], &sides[1], &sides[0], new)
-                 ? WEFT_NO_MEMORY
-                 : rich_tree_diff(edits, span_of_buffer(&tagged[0]), span_of_buffer(&tagged[1]));
+    struct weft_buffer found;
+    weft_buffer_init(&found, &edits->allocator);
+    status = diff_pieces(&found, sides, old, new);
+    weft_buffer_finish(status ? &found : edits);
     if (status == WEFT_OK)
-        remove_tags(edits, tagged[0].data + tagged[0].size, old.data + old.size,
-                    new.data + new.size);
-    weft_buffer_finish(&tagged[0]);
-    weft_buffer_finish(&tagged[1]);
-    return status;
+        *edits = found;
+    return status == WEFT_LIMIT ? WEFT_OK : status;
 }

@@ -791,6 +791,63 @@ Test(merge_rich, a_line_that_both_add_beside_a_rewritten_one_is_there_once_or_is
     }
 }
 
+Test(merge_rich, addresses_that_shift_or_swap_drag_no_words_along)
+{
+    static const struct markdown examples[][4] = {
+        // the base, two changes, and the result
+        {{"![](1)\n\nOne\n\n![](2)\n\nTwo\n\n![](3)\n\nThree\n"},
+         {"![](1)\n\nOne\n\n![](2)\n\nNew\n\n![](3)\n\nTwo\n\n![](4)\n\nThree\n"},
+         {"![](1)\n\nOne\n\n![](2)\n\nTwo now\n\n![](3)\n\nThree\n"},
+         {"![](1)\n\nOne\n\n![](2)\n\nNew\n\n![](3)\n\nTwo now\n\n![](4)\n\nThree\n"}},
+        {{"- [ ] ![](a) milk\n- [ ] ![](b) tea\n- [ ] ![](c) eggs\n"},
+         {"- [ ] ![](b) milk\n- [ ] ![](c) tea\n- [ ] ![](a) eggs\n"},
+         {"- [ ] ![](a) milk\n- [x] ![](b) tea\n- [ ] ![](c) eggs\n"},
+         {"- [ ] ![](b) milk\n- [x] ![](c) tea\n- [ ] ![](a) eggs\n"}},
+        {{"- [Setup](#1)\n- [Usage](#2)\n- [Help](#3)\n"},
+         {"- [News](#1)\n- [Setup](#2)\n- [Usage](#3)\n- [Help](#4)\n"},
+         {"- [Setup](#1)\n- [Usage](#2) now\n- [Help](#3)\n"},
+         {"- [News](#1)\n- [Setup](#2)\n- [Usage](#3) now\n- [Help](#4)\n"}},
+    };
+    for (struct property p = property_start("shifted addresses", 8); property_next(&p);) {
+        for (size_t i = 0; i < sizeof(examples) / sizeof(examples[0]); i++) {
+            struct round round = round_from(&p, examples[i][0]);
+            size_t first = random_between(&p.random, 1, 2);
+            check_sent(&round, &examples[i][first], &examples[i][3 - first], &examples[i][3],
+                       false);
+            weft_doc_destroy(round.doc);
+        }
+    }
+}
+
+static bool count_move(void *context, const struct weft_rich_move *move)
+{
+    (void)move;
+    return ++*(unsigned *)context;
+}
+
+Test(merge_rich, a_sentence_moves_even_if_its_link_changes_but_another_image_is_no_move)
+{
+#define OTHERS "The first long paragraph stays where it is.\n\nSo does the second one.\n\n"
+    static const struct markdown examples[][2] = {
+        {{OTHERS "![](a)\n"}, {"![](a)\n\n" OTHERS}},
+        {{OTHERS "Read the [report](a) before Monday.\n"},
+         {"Read the [report](b) before Monday.\n\n" OTHERS}},
+        {{OTHERS "![](a)\n"}, {"![](b)\n\n" OTHERS}},
+    };
+#undef OTHERS
+    struct property p = property_start("moves", 1);
+    for (size_t i = 0; i < 3; i++) {
+        struct round round = round_from(&p, examples[i][0]);
+        struct weft_doc *doc = edited(&p, round.doc, 1, &examples[i][1]);
+        unsigned moves = 0;
+        CHECK_OK(&p, weft_rich_moves(doc, WEFT_UTF8, 0, weft_doc_length(doc, WEFT_UTF8), count_move,
+                                     &moves));
+        cr_expect_eq(moves > 0, i < 2, "%s", examples[i][1].bytes);
+        weft_doc_destroy(doc);
+        weft_doc_destroy(round.doc);
+    }
+}
+
 Test(merge_rich, neighbouring_cells_that_get_the_same_word_are_no_conflict)
 {
     static const struct markdown texts[] = {{"| Ada | Ben |\n| - | - |\n| open | none |\n"},
