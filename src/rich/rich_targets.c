@@ -16,11 +16,11 @@ enum { TAG_LEAD = 0xf2, TAG_CHARACTER_BYTES = 4, TAG_CHARACTERS_MIN = 4, TAG_CHA
 enum { WORK_MAX = 1 << 27, PIECE_WORK_MAX = 1 << 23 }; // for comparing again, in about 1 ns
 #define REPEATED (UINT64_C(1) << 32) // an address with this bit is a key if several nodes have it
 
-uint32_t rich_side_position(const struct rich_side *side, uint32_t at)
+uint32_t rich_side_position(const struct rich_side *side, uint32_t index)
 {
-    const struct rich_tree_node *node = rich_tree_at(side->tree, at);
+    const struct rich_tree_node *node = rich_tree_at(side->tree, index);
     if (side->positions)
-        return side->positions[at];
+        return side->positions[index];
     bool is_own = side->text.data == side->tree->text.data;
     return is_own ? node->start : (uint32_t)node->index - (node->kind == WEFT_NODE_LINE);
 }

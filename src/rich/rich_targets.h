@@ -17,8 +17,8 @@ struct rich_side {
     struct ordmap nodes;          // from an address to the first node that has it
 };
 
-/// Returns where the text of a node begins, or UINT32_MAX for a line without a "\n".
-uint32_t rich_side_position(const struct rich_side *side, uint32_t node);
+/// Returns where the text of the node at an index begins, or UINT32_MAX for a line without "\n".
+uint32_t rich_side_position(const struct rich_side *side, uint32_t index);
 
 /// Returns the address of a node, or 0 if it is no target.
 uint32_t rich_node_address(const struct rich_tree_node *node);

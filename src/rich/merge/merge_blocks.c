@@ -117,8 +117,8 @@ static enum weft_status build(struct weft_rich_tree *tree, struct weft_rich_tree
         bool local_waits = waits(&local, known, MERGE_REMOTE);
         bool remote_waits = waits(&remote, known, MERGE_LOCAL);
         bool both_fit = comes_next(&local, text) && comes_next(&remote, text);
-        bool takes_remote = both_fit ? local_waits : comes_next(&remote, text);
-        struct block next = takes_remote ? remote : local;
+        bool is_local_first = both_fit && remote_waits && !local_waits;
+        struct block next = comes_next(&remote, text) && !is_local_first ? remote : local;
         if (!comes_next(&next, text) ||
             (both_fit && local.hash != remote.hash && local_waits == remote_waits))
             return WEFT_CONFLICT; // neither fits, or the text does not say which
