@@ -55,11 +55,11 @@ static bool find_targets(struct rich_side *side)
     for (uint32_t i = 0; side->tree && i < rich_tree_count(side->tree); i++) {
         const struct rich_tree_node *node = rich_tree_at(side->tree, i);
         uint32_t address = rich_node_address(node);
-        if (address == 0)
-            continue;
-        if (node->kind == WEFT_NODE_TEXT) // links with different labels need no telling apart
+        if (address != 0 && node->kind == WEFT_NODE_TEXT) // a link is also known by its label
             address =
                 span_hash(address, (struct span){side->tree->text.data + node->start, node->size});
+        if (address == 0)
+            continue;
         if (!ordmap_reserve(&side->nodes, 1) ||
             weft_buffer_reserve(&side->addresses, size - side->addresses.size))
             return false;
@@ -224,8 +224,8 @@ static enum weft_status diff_pieces(struct weft_buffer *edits, const struct rich
         if (end == 0 || gap.old_end == 0 || gap.new_end == 0 ||
             !has_own_words(&sides[0], tokens_part(old, gap.old_end, end)))
             continue;
-        const int32_t cuts[] = {end - (old.data[end - 1] == '\n'),
-                                gap.old_end - 1}; // before a "\n"
+        // Each cut is before a "\n", which begins its line.
+        const int32_t cuts[] = {end - (old.data[end - 1] == '\n'), gap.old_end - 1};
         for (size_t i = 0; i < 2 && status == WEFT_OK; i++) {
             int32_t new_cut = cuts[i] + gap.new_end - gap.old_end;
             status = diff_piece(

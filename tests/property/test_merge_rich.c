@@ -819,6 +819,66 @@ Test(merge_rich, addresses_that_shift_or_swap_drag_no_words_along)
     }
 }
 
+/// Returns Markdown that has many equal images and links, in all kinds of blocks.
+static struct markdown random_targets(struct random *random)
+{
+    static const char *const pieces[] = {"![](a)",
+                                         "![](b)",
+                                         "![](c)",
+                                         "[x](a)",
+                                         "[x](b)",
+                                         "[ **é**x ](c)",
+                                         "[![](a)](b)",
+                                         "é",
+                                         "word",
+                                         " ",
+                                         " ",
+                                         "\n",
+                                         "\n\n",
+                                         "\n\n",
+                                         "\n- ",
+                                         "\\\n",
+                                         "\n\n| A | B |\n| - | - |\n| ",
+                                         " | ",
+                                         " |\n| ",
+                                         "\n\nA line that stays for a long time\n\n",
+                                         "<span data-weft='{\"mention\":{\"id\":\"a\"}}'></span>"};
+    struct markdown text = {"Start "};
+    for (uint64_t left = random_below(random, 30); left > 0; left--)
+        append(&text, pieces[random_below(random, sizeof(pieces) / sizeof(*pieces))]);
+    return text;
+}
+
+Test(merge_rich, any_tree_with_images_and_links_becomes_the_document_also_after_a_merge)
+{
+    for (struct property p = property_start("any targets", 500); property_next(&p);) {
+        struct round round = round_from(&p, random_targets(&p.random));
+        struct markdown texts[] = {random_targets(&p.random), random_targets(&p.random)};
+        struct weft_doc *doc = edited(&p, round.doc, round.first_agent, &texts[0]);
+        merge_sent(&round, doc, edited(&p, round.doc, round.second_agent, &texts[1]));
+
+        struct weft_rich_tree *wanted = rich_document_tree(&p, round.doc);
+        CHECK_OK(&p, weft_rich_replace(doc, wanted, NULL));
+        struct weft_rich_tree *found = rich_document_tree(&p, doc);
+        CHECK(&p, rich_tree_equal(found, wanted), "%s", round.base.bytes);
+        weft_rich_tree_destroy(found);
+        weft_rich_tree_destroy(wanted);
+        weft_doc_destroy(doc);
+        weft_doc_destroy(round.doc);
+    }
+}
+
+Test(merge_rich, a_link_whose_hash_is_zero_is_ordinary_text)
+{
+    struct property p = property_start("hash of zero", 1);
+    struct round round = round_from(&p, (struct markdown){"So ![](a) ![](b)\n"});
+    struct markdown text = {"So ![](b) ![](a) [abrsabrf](x)\n"};
+    struct weft_doc *doc = edited(&p, round.doc, 1, &text);
+    cr_expect_eq(count_in_json(&p, doc, "abrsabrf"), 1);
+    weft_doc_destroy(doc);
+    weft_doc_destroy(round.doc);
+}
+
 static bool count_move(void *context, const struct weft_rich_move *move)
 {
     (void)move;
