@@ -137,8 +137,9 @@ enum weft_status sender_record_late(const struct node *node, struct span documen
         return status;
     _Static_assert(sizeof(name) == PERSON_BYTES, "the name serves as an id that no person has");
     memcpy(sender.person, name, PERSON_BYTES);
-    // The agent depends only on the copy, so restoring it twice adds nothing.
-    uint64_t hash = endian_get_u64(digest.bytes) + ((uint64_t)late.rows << 32 | late.length);
+    // The agent depends only on the copy, so restoring it twice adds nothing. Nodes with different
+    // marks write different receipts, so the mark stays clear of the lowest bit, which is always 1.
+    uint64_t hash = endian_get_u64(digest.bytes) + ((uint64_t)late.rows << 32 | late.length) * 2;
     sender.recorder = node_agents_recorder(node, document, (hash & ~WEFT_AGENT_RESERVED_BIT) | 1);
     return weft_doc_record_sender(&recorded, copy, late, &sender);
 }
