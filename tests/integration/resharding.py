@@ -389,6 +389,25 @@ def check_revocation(site):
     command.wait()
 
 
+def remove_shard(site, name):
+    """A try can take effect although its answer is lost, and all later ones then fail. So the maps decide."""
+    errors = []
+
+    def is_listed(node):
+        return any(row["name"] == name for row in json.loads(site.read("/v1/shards", start=node.url)[1])["shards"])
+
+    def is_removed():
+        result = site.command("shard", "rm", site.proxy.url, name, check=False)
+        if result.returncode != 0:
+            errors.append(result.stderr.decode().strip())
+        return not any(map(is_listed, site.nodes()))
+
+    assert all(map(is_listed, site.nodes())), f"shard {name} is gone before anybody has removed it"
+    wait_until(is_removed, PATIENCE, lambda: f"shard {name} is removed: {errors[:3]}")
+    if errors:
+        say(f"removing shard {name}: {errors[0]}")
+
+
 def grow_and_shrink(site, people, rng):
     for name in "bc":
         site.name_shard(name)
@@ -405,7 +424,7 @@ def grow_and_shrink(site, people, rng):
         site.active.remove(name)
         for process in (*site.shards[name], site.edges[name]):
             process.kill()
-        site.retry("shard", "rm", site.proxy.url, name)
+        remove_shard(site, name)
         if rng.random() < 0.5:  # otherwise the shard returns with its directories in the next round
             for node in site.shards[name]:
                 shutil.rmtree(node.data)
