@@ -92,6 +92,15 @@ void fetch_cancel(struct node *node, uint64_t incarnation)
     }
 }
 
+bool fetch_searches_forks(const struct node *node, uint64_t incarnation)
+{
+    for (const struct fetch *fetch = fetch_of(node->cluster.fetches.first); fetch;
+         fetch = fetch_of(fetch->link.next))
+        if (fetch->reason == FETCH_CHAINS && fetch->incarnation == incarnation)
+            return true;
+    return false;
+}
+
 void fetch_finish_all(struct node *node)
 {
     while (!list_is_empty(&node->cluster.fetches))
