@@ -15,6 +15,6 @@
 
 #define WEFT_VERSION_MAJOR 1
 #define WEFT_VERSION_MINOR 3
-#define WEFT_VERSION_PATCH 3
+#define WEFT_VERSION_PATCH 4
 
 #endif
