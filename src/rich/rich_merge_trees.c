@@ -745,13 +745,13 @@ static enum weft_status add_edit(struct merge *merge, struct hunk edit, const ui
     if (loss->start == edit.end && loss->end == edit.end) {
         bool deletes_line =
             edit.end > edit.start && memchr(old_text + edit.start, '\n', edit.end - edit.start);
-        uint32_t size = measure_tail(merge, *loss, deletes_line ? NONE : edit.other_end);
+        uint32_t tail_size = measure_tail(merge, *loss, deletes_line ? NONE : edit.other_end);
         if (!deletes_line && edit.other_end < end)
-            size = extend_to_box(merge, *loss, size, edit.other_end);
+            tail_size = extend_to_box(merge, *loss, tail_size, edit.other_end);
         if (!deletes_line)
-            status =
-                add_text(merge, (struct versions){{loss->other_start, NONE, NONE}}, size, none);
-        loss->other_start += size;
+            status = add_text(merge, (struct versions){{loss->other_start, NONE, NONE}}, tail_size,
+                              none);
+        loss->other_start += tail_size;
     }
     if (status != WEFT_OK)
         return status;

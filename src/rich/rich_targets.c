@@ -13,16 +13,17 @@
 
 // A tag consists of unassigned characters from U+80000 on. Two tags outweigh a link's label.
 enum { TAG_LEAD = 0xf2, TAG_CHARACTER_BYTES = 4, TAG_CHARACTERS_MIN = 4, TAG_CHARACTERS_MAX = 24 };
-enum { WORK_MAX = 1 << 27, PIECE_WORK_MAX = 1 << 23 }; // for comparing again, in about 1 ns
-#define REPEATED (UINT64_C(1) << 32) // an address with this bit is a key if several nodes have it
+enum { WORK_MAX = 1 << 27, PIECE_CHARGE_MAX = 1 << 23 }; // for comparing again, in about 1 ns
+#define REPEATED_BIT                                                                               \
+    (UINT64_C(1) << 32) // an address with this bit is a key if several nodes have it
 
 uint32_t rich_side_position(const struct rich_side *side, uint32_t index)
 {
     const struct rich_tree_node *node = rich_tree_at(side->tree, index);
     if (side->positions)
         return side->positions[index];
-    bool is_own = side->text.data == side->tree->text.data;
-    return is_own ? node->start : (uint32_t)node->index - (node->kind == WEFT_NODE_LINE);
+    bool is_tree_text = side->text.data == side->tree->text.data;
+    return is_tree_text ? node->start : (uint32_t)node->index - (node->kind == WEFT_NODE_LINE);
 }
 
 uint32_t rich_node_address(const struct rich_tree_node *node)
@@ -45,7 +46,7 @@ static bool has(const struct rich_side *side, uint64_t key)
 
 static bool is_single_embed(const struct rich_side *side, uint32_t address)
 {
-    return !has(side, address | REPEATED) &&
+    return !has(side, address | REPEATED_BIT) &&
            rich_tree_at(side->tree, ordmap_find(&side->nodes, address))->kind == WEFT_NODE_EMBED;
 }
 
@@ -65,7 +66,7 @@ static bool find_targets(struct rich_side *side)
             return false;
         memset(side->addresses.data, 0, size - side->addresses.size); // nothing after the first one
         side->addresses.size = size;
-        ordmap_put(&side->nodes, has(side, address) ? address | REPEATED : address, i);
+        ordmap_put(&side->nodes, has(side, address) ? address | REPEATED_BIT : address, i);
         uint64_t start = rich_side_position(side, i);
         for (uint64_t at = start; at < start + node->size && at < side->text.size; at++)
             ((uint32_t *)(void *)side->addresses.data)[at] = address;
@@ -117,22 +118,22 @@ static enum weft_status add_tags(struct weft_buffer *out, const struct rich_side
         while (end < part.size && addresses[end] == address)
             end++;
         uint8_t tag[TAG_CHARACTERS_MAX * TAG_CHARACTER_BYTES];
-        size_t size = (TAG_CHARACTERS_MIN + (end - start) / 2) * TAG_CHARACTER_BYTES;
-        size = !has(other, address) ? 0 : size < sizeof(tag) ? size : sizeof(tag);
+        size_t tag_size = (TAG_CHARACTERS_MIN + (end - start) / 2) * TAG_CHARACTER_BYTES;
+        tag_size = !has(other, address) ? 0 : tag_size < sizeof(tag) ? tag_size : sizeof(tag);
         // The characters are a pseudo-random sequence, with the address as its seed.
-        for (uint32_t i = 0, bits = address; i < size;
+        for (uint32_t i = 0, bits = address; i < tag_size;
              i += TAG_CHARACTER_BYTES, bits = bits * 69069 + 1)
             endian_put_u32(tag + i, (bits & 0x3f3f3f00) | 0x80808000 | TAG_LEAD);
 
         // An embed that each side has once may move, but no other takes its place. It becomes a
         // surrogate, which no text has.
         struct span text = {part.data + start, end - start};
-        uint8_t own[] = {0xed, 0xa0 | (address & 0x1f), 0x80 | (address >> 5 & 0x3f)};
-        if (size > 0 && is_single_embed(side, address) && is_single_embed(other, address))
-            text = (struct span){own, sizeof(own)};
+        uint8_t surrogate[] = {0xed, 0xa0 | (address & 0x1f), 0x80 | (address >> 5 & 0x3f)};
+        if (tag_size > 0 && is_single_embed(side, address) && is_single_embed(other, address))
+            text = (struct span){surrogate, sizeof(surrogate)};
         bool is_block = *text.data == '\n'; // a tag before it would be in the previous line
-        if (weft_buffer_append(out, tag, is_block ? 0 : size) ||
-            weft_buffer_append(out, text.data, text.size) || weft_buffer_append(out, tag, size))
+        if (weft_buffer_append(out, tag, is_block ? 0 : tag_size) ||
+            weft_buffer_append(out, text.data, text.size) || weft_buffer_append(out, tag, tag_size))
             return WEFT_NO_MEMORY;
     }
     return WEFT_OK;
@@ -185,7 +186,7 @@ static enum weft_status diff_piece(struct weft_buffer *edits, const struct rich_
     if (status == WEFT_OK &&
         !span_equal(span_of_buffer(&buffers[0]), span_of_buffer(&buffers[1]))) {
         uint64_t area = (uint64_t)buffers[0].size * buffers[1].size;
-        *work -= area < PIECE_WORK_MAX ? (int64_t)area : PIECE_WORK_MAX;
+        *work -= area < PIECE_CHARGE_MAX ? (int64_t)area : PIECE_CHARGE_MAX;
         status = *work < 0 ? WEFT_LIMIT
                            : rich_tree_diff(&buffers[2], span_of_buffer(&buffers[0]),
                                             span_of_buffer(&buffers[1]));
@@ -218,14 +219,14 @@ static enum weft_status diff_pieces(struct weft_buffer *edits, const struct rich
         return WEFT_NO_MEMORY;
     int64_t work = WORK_MAX;
     enum weft_status status = WEFT_OK;
-    int32_t end = 0; // of the line after the current gap
+    int32_t equal_end = 0; // of the line after the current gap
     for (struct diff_box gap; status == WEFT_OK && diff_lines_next(&lines, &gap);
-         end = gap.old_start) {
-        if (end == 0 || gap.old_end == 0 || gap.new_end == 0 ||
-            !has_own_words(&sides[0], tokens_part(old, gap.old_end, end)))
+         equal_end = gap.old_start) {
+        if (equal_end == 0 || gap.old_end == 0 || gap.new_end == 0 ||
+            !has_own_words(&sides[0], tokens_part(old, gap.old_end, equal_end)))
             continue;
         // Each cut is before a "\n", which begins its line.
-        const int32_t cuts[] = {end - (old.data[end - 1] == '\n'), gap.old_end - 1};
+        const int32_t cuts[] = {equal_end - (old.data[equal_end - 1] == '\n'), gap.old_end - 1};
         for (size_t i = 0; i < 2 && status == WEFT_OK; i++) {
             int32_t new_cut = cuts[i] + gap.new_end - gap.old_end;
             status = diff_piece(

@@ -390,7 +390,7 @@ struct mark_search {
     struct span inserted;
     size_t edit;         // the first one that does not end before the current stretch
     struct ordmap links; // from an address to whether a link to it stays
-    int32_t lost;        // addresses to which none does, so far
+    int32_t lost_count;  // addresses to which none does, so far
     enum weft_status status;
 };
 
@@ -404,17 +404,18 @@ static bool visit_marks(void *context, const struct weft_rich_stretch *stretch)
     bool is_suggested = rich_values_find_mark(stretch->marks, "insertion") &&
                         !convert(&(int32_t){0}, &correction->versions[BASE], last, true);
     struct span label = {correction->text.data + stretch->index, stretch->length};
-    bool is_label_written = address != 0 && span_begins(search->inserted, label);
-    search->status = is_suggested || is_label_written ? WEFT_CONFLICT : WEFT_OK;
-    uint32_t stayed = ordmap_find(&search->links, address);
-    if (search->status || address == 0 || stayed == true)
+    bool rewrites_label = address != 0 && span_begins(search->inserted, label);
+    search->status = is_suggested || rewrites_label ? WEFT_CONFLICT : WEFT_OK;
+    uint32_t earlier_stays = ordmap_find(&search->links, address);
+    if (search->status || address == 0 || earlier_stays == true)
         return !search->status;
 
     while (search->edit < tokens_count(edits) && tokens_box(edits, search->edit)->old_end <= last)
         search->edit++;
     bool stays = search->edit == tokens_count(edits) ||
                  tokens_box(edits, search->edit)->old_start > (int32_t)stretch->index;
-    search->lost += stayed == ORDMAP_NONE ? !stays : -stays; // a later link can save an address
+    search->lost_count +=
+        earlier_stays == ORDMAP_NONE ? !stays : -stays; // a later link can save an address
     if (ordmap_reserve(&search->links, 1))
         ordmap_put(&search->links, address, stays);
     else
@@ -439,7 +440,7 @@ static enum weft_status check_marks(const struct correction *correction, size_t 
                         (uint64_t)(correction->end - correction->start), visit_marks, &search);
     ordmap_finish(&search.links);
     status = status ? status : search.status;
-    return status == WEFT_OK && search.lost > 0 ? WEFT_CONFLICT : status;
+    return status == WEFT_OK && search.lost_count > 0 ? WEFT_CONFLICT : status;
 }
 
 static bool find_gone(void *context, const struct weft_rich_line *line)
