@@ -686,9 +686,11 @@ static enum weft_status add_words(struct merge *merge, struct hunk edit, const u
                     from_first ? first : last);
 }
 
-// Returns the size of the part of a loss that completes the line before it, such as a space.
-// @param next A position in the wanted text. The lines that complete the boxes around that line
-// count too, up to the first box that goes on there. NONE: they do not count.
+// Returns the size of a loss's tail: its first part, which ends the line before it and the boxes
+// around that. Say a quote ends with "one " and an empty line, and Markdown shows only "> one".
+// Before a new line in the quote, the tail is " ". Before one below the quote, it is " \n".
+// @param next Where the edit's new lines begin in the wanted text. The loop climbs from the line,
+// and stops at a box that goes on there. NONE: it stops at the first box.
 static uint32_t measure_tail(const struct merge *merge, struct hunk loss, uint32_t next)
 {
     const struct weft_rich_tree *current = merge->trees[CURRENT];
@@ -725,6 +727,9 @@ static uint32_t extend_to_box(const struct merge *merge, struct hunk loss, uint3
 
 // Adds the text of an edit. If the form has lost something right after it, then new words come
 // before that and new lines after it, so that a line keeps its end and a box stays in one piece.
+// If Markdown hid the space of "one ", adding a line gives "one \ntwo". Deleting the line "one"
+// drops that space too, but no lost line.
+// @param loss The next one. Its tail is cut off, so that the caller restores only the rest.
 static enum weft_status add_edit(struct merge *merge, struct hunk edit, const uint32_t shifts[2],
                                  struct hunk *loss)
 {

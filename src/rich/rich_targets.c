@@ -11,17 +11,20 @@
 #include "doc/diff/word_boundaries.h"
 #include "rich/rich_values.h"
 
-// A tag consists of unassigned characters from U+80000 on. Two tags outweigh a link's label.
+// A tag consists of unassigned characters from U+80000 on. A diff keeps as much text as it can, so
+// two tags are longer than their label: "PDF" gets 5 + 5 characters. The maximum bounds the work.
 enum { TAG_LEAD = 0xf2, TAG_CHARACTER_BYTES = 4, TAG_CHARACTERS_MIN = 4, TAG_CHARACTERS_MAX = 24 };
-enum { WORK_MAX = 1 << 27, PIECE_CHARGE_MAX = 1 << 23 }; // for comparing again, in about 1 ns
-#define REPEATED_BIT                                                                               \
-    (UINT64_C(1) << 32) // an address with this bit is a key if several nodes have it
+// Work is counted in about 1 ns. A large piece is still compared, as the diff bounds its own work.
+enum { WORK_MAX = 1 << 27, PIECE_CHARGE_MAX = 1 << 23 };
+// If several nodes have an address, `nodes` has the key `address | REPEATED_BIT` too.
+#define REPEATED_BIT (UINT64_C(1) << 32)
 
 uint32_t rich_side_position(const struct rich_side *side, uint32_t index)
 {
     const struct rich_tree_node *node = rich_tree_at(side->tree, index);
     if (side->positions)
         return side->positions[index];
+    // `start` is in the tree's text. `index` is in the document's, and for a line after its "\n".
     bool is_tree_text = side->text.data == side->tree->text.data;
     return is_tree_text ? node->start : (uint32_t)node->index - (node->kind == WEFT_NODE_LINE);
 }
@@ -64,7 +67,8 @@ static bool find_targets(struct rich_side *side)
         if (!ordmap_reserve(&side->nodes, 1) ||
             weft_buffer_reserve(&side->addresses, size - side->addresses.size))
             return false;
-        memset(side->addresses.data, 0, size - side->addresses.size); // nothing after the first one
+        // The first target clears the whole array. For later ones, this clears 0 bytes.
+        memset(side->addresses.data, 0, size - side->addresses.size);
         side->addresses.size = size;
         ordmap_put(&side->nodes, has(side, address) ? address | REPEATED_BIT : address, i);
         uint64_t start = rich_side_position(side, i);
@@ -120,13 +124,15 @@ static enum weft_status add_tags(struct weft_buffer *out, const struct rich_side
         uint8_t tag[TAG_CHARACTERS_MAX * TAG_CHARACTER_BYTES];
         size_t tag_size = (TAG_CHARACTERS_MIN + (end - start) / 2) * TAG_CHARACTER_BYTES;
         tag_size = !has(other, address) ? 0 : tag_size < sizeof(tag) ? tag_size : sizeof(tag);
-        // The characters are a pseudo-random sequence, with the address as its seed.
+        // The characters are a pseudo-random sequence, with the address as its seed (Marsaglia's
+        // 69069 generator). Each is valid UTF-8 in little-endian order: F2, and three of 80 to BF.
         for (uint32_t i = 0, bits = address; i < tag_size;
              i += TAG_CHARACTER_BYTES, bits = bits * 69069 + 1)
             endian_put_u32(tag + i, (bits & 0x3f3f3f00) | 0x80808000 | TAG_LEAD);
 
         // An embed that each side has once may move, but no other takes its place. It becomes a
-        // surrogate, which no text has.
+        // surrogate, which no text has. That holds 11 bits, so one pair in 2,048 differs only by
+        // its tags, like embeds that occur twice.
         struct span text = {part.data + start, end - start};
         uint8_t surrogate[] = {0xed, 0xa0 | (address & 0x1f), 0x80 | (address >> 5 & 0x3f)};
         if (tag_size > 0 && is_single_embed(side, address) && is_single_embed(other, address))
@@ -149,7 +155,8 @@ static size_t count_untagged(const uint8_t *start, const uint8_t *end)
 }
 
 // Turns edits of tagged texts, last first, into those of the texts themselves. It drops those that
-// then change nothing, unless they replace an embed, whose first two bytes are EF BF.
+// then change nothing, unless they replace an embed, whose first two bytes are EF BF. The other
+// characters from U+FFC0 to U+FFFF begin like that too, and are then merely written again.
 // @param tagged_end, old_end, new_end The ends of the old tagged text and of the two texts.
 static void remove_tags(struct weft_buffer *edits, const uint8_t *tagged_end,
                         const uint8_t *old_end, const uint8_t *new_end)
@@ -208,6 +215,7 @@ static bool has_own_words(const struct rich_side *side, struct span line)
 }
 
 // Cuts before and after each line that both texts have once, if it has words outside its targets.
+// "A\nSave it\nB" gives the pieces "\nB", "\nSave it" and "A", in that order; `rest` is uncut.
 // @return As diff_piece().
 static enum weft_status diff_pieces(struct weft_buffer *edits, const struct rich_side sides[2],
                                     struct span old, struct span new)
@@ -222,6 +230,7 @@ static enum weft_status diff_pieces(struct weft_buffer *edits, const struct rich
     int32_t equal_end = 0; // of the line after the current gap
     for (struct diff_box gap; status == WEFT_OK && diff_lines_next(&lines, &gap);
          equal_end = gap.old_start) {
+        // No line follows the last gap, and a text's first line has no "\n" to cut at.
         if (equal_end == 0 || gap.old_end == 0 || gap.new_end == 0 ||
             !has_own_words(&sides[0], tokens_part(old, gap.old_end, equal_end)))
             continue;
@@ -242,6 +251,7 @@ static enum weft_status diff_pieces(struct weft_buffer *edits, const struct rich
 }
 
 // Returns whether edits take one target for another, although either has a match by its address.
+// From images a b to b, keeping a as b is such a mistake. From a to x, it is a change in place.
 static bool mistakes_target(const struct weft_buffer *edits, const struct rich_side sides[2],
                             struct span old, struct span new)
 {
@@ -251,6 +261,7 @@ static bool mistakes_target(const struct weft_buffer *edits, const struct rich_s
     for (size_t left = edits->size / sizeof(*all);; left--) {
         const uint32_t *end =
             addresses_of(&sides[0], left > 0 ? all[left - 1].old_start : old.data + old.size);
+        // This is the unedited text before an edit. `a` and `b` are set again after each edit.
         if (memcmp(a, b, (size_t)(end - a) * sizeof(*a)) != 0)
             for (; a < end; a++, b++)
                 if (*a != *b && *a != 0 && *b != 0 && (has(&sides[1], *a) || has(&sides[0], *b)))
@@ -266,6 +277,8 @@ enum weft_status rich_targets_diff(struct weft_buffer *edits, const struct rich_
                                    struct span old, struct span new)
 {
     enum weft_status status = rich_tree_diff(edits, old, new);
+    // These edits give the right text, but pair targets by position. They also stand if a text has
+    // characters that look like tags, or if comparing again is too much work.
     if (status || sides[0].addresses.size == 0 || sides[1].addresses.size == 0 ||
         !mistakes_target(edits, sides, old, new) || memchr(old.data, TAG_LEAD, old.size) ||
         memchr(new.data, TAG_LEAD, new.size))

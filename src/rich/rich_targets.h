@@ -1,6 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Tells images, mentions and links apart, although their text may be equal (docs/decisions/0343).
 // They are called targets here, and each is known by a hash of its address.
+//
+// Five tests decide whether two images are the same. Step 1 of a merge (merge_doc.h) compares
+//   1. the address, but no description or width: rich_node_address(), on which this file builds;
+//   2. the type, so that Markdown takes no image for a mention: copy_typed_text().
+// Step 2 compares
+//   3. all values and marks, when it merges by blocks: hash_node();
+//   4. the values that both have, before it drops one as a copy: merge_rich_compare();
+//   5. otherwise only the text, in which all images are equal: merge.h, rewrites_same_text().
+//
 // May include: base, rich/rich_tree.h.
 #ifndef WEFT_RICH_TARGETS_H
 #define WEFT_RICH_TARGETS_H
@@ -20,7 +29,8 @@ struct rich_side {
 /// Returns where the text of the node at an index begins, or UINT32_MAX for a line without "\n".
 uint32_t rich_side_position(const struct rich_side *side, uint32_t index);
 
-/// Returns the address of a node, or 0 if it is no target.
+/// Returns a hash of a node's `src` or `id` and its link's `href`, or 0 if it is no target.
+/// In a struct rich_side, a link's address includes its label: [a](x) and [b](x) are two targets.
 uint32_t rich_node_address(const struct rich_tree_node *node);
 
 /// Finds the targets of each side. The last must have a tree. Always call rich_targets_finish().

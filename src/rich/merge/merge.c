@@ -272,6 +272,8 @@ static void put_union(struct merger *merger, const struct part parts[MERGE_SIDES
         put_both(merger, first, second);
         return;
     }
+    // Lines added at a line's end begin with their "\n" in plain text too. If the sides add "\nb"
+    // and "\nb\nc", both have the line "\nb". Read as "b" and "b\n", it would be written twice.
     texts.breaks_lead |= span_begins(texts.old_text, span_of_text("\n")) &&
                          !tokens_starts_line(input->texts[first.side], first.start);
     merger->gaps.size = 0;
@@ -539,6 +541,8 @@ static bool is_one_phrase(const struct merger *merger, const struct group *a, co
     struct span gap = tokens_part(base, a->end, b->start);
     if (gap.size > PHRASE_GAP_BYTES_MAX || has_break(gap))
         return false;
+    // A phrase repeats its gap: "red and big" becomes "blue and small green and tiny". In rich
+    // text, the copy of "and" would lack its marks, so there the conflicts stay apart.
     if (is_contested(merger, a) && is_contested(merger, b))
         return !merger->input->is_rich;
     enum merge_side side = has_edits(a, MERGE_LOCAL) ? MERGE_LOCAL : MERGE_REMOTE;
@@ -629,6 +633,8 @@ static void find_words(struct merger *merger, const struct group *lines, enum me
         struct diff_box box = *tokens_box(&merger->lines[side], i++);
         for (; joins && i < lines->next[side]; i++) {
             const struct diff_box *next = tokens_box(&merger->lines[side], i);
+            // Insertions before and after an empty line have no old words to compare. Joining them
+            // can shift one away from the other side's equal insertion, which is then doubled.
             if (is_blank(merger, box.old_start, next->old_end) ||
                 !is_blank(merger, box.old_end, next->old_start))
                 break;
@@ -666,6 +672,8 @@ static void put_lines(struct merger *merger, const struct group *lines, bool is_
 }
 
 /// Returns whether both sides have made the same change to lines, and that is no coincidence.
+/// One short edit on each side, such as a new line "b", may be a part of two different changes.
+/// With more than two in all, the sides (0 and 1) have reached the same text by different edits.
 static bool is_settled(const struct merger *merger, const struct group *lines)
 {
     bool is_long = text_of(merger, lines->parts[MERGE_LOCAL]).size >= SHARED_LINES_BYTES_MIN;

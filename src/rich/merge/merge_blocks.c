@@ -95,7 +95,8 @@ static bool comes_next(const struct block *block, struct span text)
 }
 
 /// Returns whether a block with an embed is still to come on the other side, so that a different
-/// one with the same text goes first. Other blocks would lose their comments that way.
+/// one with the same text goes first. Blocks without one never wait, because no address tells them
+/// apart later: a new paragraph "Notes" would take the comment of the list item "Notes" below it.
 static bool waits(const struct block *block, const struct ordmap *known, enum merge_side other)
 {
     return ordmap_find(known, block->hash) >> other & 1 && block->text.size > 0 &&

@@ -394,19 +394,21 @@ struct mark_search {
     enum weft_status status;
 };
 
+/// Applies the rules of check_marks() to one stretch of the document's text.
 static bool visit_marks(void *context, const struct weft_rich_stretch *stretch)
 {
     struct mark_search *search = context;
     const struct correction *correction = search->correction;
     const struct weft_buffer *edits = &correction->edits;
     int32_t last = (int32_t)(stretch->index + stretch->length - 1);
+    // Without the label, so that any link to the same place keeps the address.
     uint32_t address = rich_node_address(&(struct rich_tree_node){.marks = stretch->marks});
     bool is_suggested = rich_values_find_mark(stretch->marks, "insertion") &&
                         !convert(&(int32_t){0}, &correction->versions[BASE], last, true);
     struct span label = {correction->text.data + stretch->index, stretch->length};
     bool rewrites_label = address != 0 && span_begins(search->inserted, label);
     search->status = is_suggested || rewrites_label ? WEFT_CONFLICT : WEFT_OK;
-    uint32_t earlier_stays = ordmap_find(&search->links, address);
+    uint32_t earlier_stays = ordmap_find(&search->links, address); // or ORDMAP_NONE, if first
     if (search->status || address == 0 || earlier_stays == true)
         return !search->status;
 
@@ -414,8 +416,8 @@ static bool visit_marks(void *context, const struct weft_rich_stretch *stretch)
         search->edit++;
     bool stays = search->edit == tokens_count(edits) ||
                  tokens_box(edits, search->edit)->old_start > (int32_t)stretch->index;
-    search->lost_count +=
-        earlier_stays == ORDMAP_NONE ? !stays : -stays; // a later link can save an address
+    // An address counts as lost if its first link is deleted, until a later link to it stays.
+    search->lost_count += earlier_stays == ORDMAP_NONE ? !stays : -stays;
     if (ordmap_reserve(&search->links, 1))
         ordmap_put(&search->links, address, stays);
     else
@@ -426,7 +428,8 @@ static bool visit_marks(void *context, const struct weft_rich_stretch *stretch)
 /// Checks the marks of this part against the edits from `first` on, which write `inserted`:
 /// - Nobody has suggested text since the base. It may be rejected, so it is no duplicate.
 /// - They drop a link only if another one has its address.
-/// - They don't begin with a link's label, as they do after taking two removed links for one.
+/// - They don't begin with a link's label. If each side removes another of three links "PDF", the
+///   texts show one shared removal, so the edits would write a second "PDF" back, without a link.
 /// @return WEFT_OK, WEFT_CONFLICT or WEFT_NO_MEMORY.
 static enum weft_status check_marks(const struct correction *correction, size_t first,
                                     struct span inserted)
@@ -652,7 +655,8 @@ static enum weft_status find_facts(struct facts *facts, struct correction *corre
 
 /// Returns whether the sender's version has the text that the document had already, and the
 /// sender's operations have replaced some of that. If a line or an embed is missing instead, the
-/// sides have removed different ones that look alike.
+/// sides have removed different ones that look alike: of images a b c, one leaves a b and the other
+/// b c. Their texts are equal, but the document rightly has only b, and restoring would add one.
 static bool rewrites_same_text(const struct correction *correction)
 {
     const struct version *remote = &correction->versions[MERGE_REMOTE];
@@ -719,6 +723,8 @@ static enum weft_status apply_blocks(struct correction *correction,
         if (span_equal(span_of_buffer(&tree->text),
                        span_of_buffer(&correction->versions[side].text)))
             conflicts = 0; // this side already had the other's changes
+    // A sender who has only made a word bold has no text to merge, and no part has planned edits.
+    // Whatever still differs from the tree, such as swapped images, is left to weft_rich_replace().
     enum weft_status status =
         have_same_text(correction, MERGE_LOCAL, BASE) ? WEFT_OK : plan_whole(correction);
     correction->merge.conflicts = conflicts; // merge_blocks() has merged the whole text without one
