@@ -12,7 +12,7 @@
 #include "rich/rich_values.h"
 
 // A tag consists of unassigned characters from U+80000 on. A diff keeps as much text as it can, so
-// two tags are longer than their label: "PDF" gets 5 + 5 characters. The maximum bounds the work.
+// two tags are longer than their label: "PDF" gets 5 + 5 characters. A cap of 24 bounds the work.
 enum { TAG_LEAD = 0xf2, TAG_CHARACTER_BYTES = 4, TAG_CHARACTERS_MIN = 4, TAG_CHARACTERS_MAX = 24 };
 // Work is counted in about 1 ns. A large piece is still compared, as the diff bounds its own work.
 enum { WORK_MAX = 1 << 27, PIECE_CHARGE_MAX = 1 << 23 };
@@ -215,7 +215,7 @@ static bool has_own_words(const struct rich_side *side, struct span line)
 }
 
 // Cuts before and after each line that both texts have once, if it has words outside its targets.
-// "A\nSave it\nB" gives the pieces "\nB", "\nSave it" and "A", in that order; `rest` is uncut.
+// "A\nSave it\nB" gives the pieces "\nB", "\nSave it" and "A", each cut off the end of `rest`.
 // @return As diff_piece().
 static enum weft_status diff_pieces(struct weft_buffer *edits, const struct rich_side sides[2],
                                     struct span old, struct span new)

@@ -9,7 +9,6 @@
 //   3. all values and marks, when it merges by blocks: hash_node();
 //   4. the values that both have, before it drops one as a copy: merge_rich_compare();
 //   5. otherwise only the text, in which all images are equal: merge.h, rewrites_same_text().
-//
 // May include: base, rich/rich_tree.h.
 #ifndef WEFT_RICH_TARGETS_H
 #define WEFT_RICH_TARGETS_H
