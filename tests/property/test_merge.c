@@ -107,6 +107,11 @@ static const struct example {
     {{"a\n\nz\n", "a\n\nb\nc\nz\n", "a\nd\n\nb\nz\n"}, "a\nd\n\nb\nc\nz\n", 0},
     {{"a\nz\n", "a\nb\nc\ny z\n", "a\nc\ny z\n"}, "a\nb\nc\ny z\n", 0},
     {{"\nz\n", "b c\nz\n", "a\nb c\nz\n"}, "a\nb c\nz\n", 0},
+    // equal words in different lines
+    {{"a\nrent\n", "a\nnow rent\n", "a\nnow bank\nrent\n"}, "a\nnow bank\nnow rent\n", 0},
+    {{"a\nrent", "a\nrent now", "a\nrent\nbank now"}, "a\nrent now\nbank now", 0},
+    {{"rent", "rent now", "rent now\nbank now"}, "rent now\nbank now", 0},
+    {{"the rent\n", "the milk\n", "the bill\nbuy milk\n"}, "the bill milk\nbuy milk\n", 1},
     // different words
     {{"red boots\n", "blue boots\n", "red shoes\n"}, "blue shoes\n", 0},
     {{"on Friday.\n", "on Sunday.\n", "on Friday at noon!\n"}, "on Sunday at noon!\n", 0},

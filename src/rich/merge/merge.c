@@ -309,13 +309,29 @@ struct edits {
 struct walk {
     struct edits edits;
     struct part word;
+    struct part new_lines; // of the word's edit
 };
+
+/// Returns the whole lines in an insertion with line breaks. Of "a[ b\nc\nd ]e", that is "c".
+static struct part find_new_lines(const struct merger *merger, struct part part)
+{
+    struct span text = merger->input->texts[part.side];
+    if (!has_break(text_of(merger, part)))
+        return (struct part){part.side, 0, 0};
+    while (!tokens_starts_line(text, part.start))
+        part.start++;
+    while (part.end > part.start && !tokens_ends_line(text, part.end))
+        part.end--;
+    return part;
+}
 
 static bool walk_next(const struct merger *merger, struct walk *walk)
 {
     for (; walk->edits.count > 0; walk->edits.all++, walk->edits.count--) {
         const struct diff_box *edit = walk->edits.all;
         int32_t at = walk->word.end > edit->new_start ? walk->word.end : edit->new_start;
+        if (at == edit->new_start)
+            walk->new_lines = find_new_lines(merger, inserted_by(edit, walk->edits.side));
         if (at < edit->new_end) {
             size_t end = words_next(merger->input->texts[walk->edits.side], (size_t)at);
             walk->word = (struct part){walk->edits.side, at, (int32_t)end};
@@ -325,18 +341,34 @@ static bool walk_next(const struct merger *merger, struct walk *walk)
     return false;
 }
 
-/// Returns whether `large` inserts everything that `small` does, in that order.
+static bool is_in_new_line(const struct walk *walk)
+{
+    return walk->word.start >= walk->new_lines.start && walk->word.start < walk->new_lines.end;
+}
+
+/// Returns whether the first edit of each side writes whole lines.
+static bool both_write_lines(const struct merger *merger, struct edits a, struct edits b)
+{
+    return is_whole_lines(merger, inserted_by(a.all, a.side)) &&
+           is_whole_lines(merger, inserted_by(b.all, b.side));
+}
+
+/// Returns whether `large` inserts everything that `small` does, in that order. Equal words are one
+/// change only in the same line: "rent[ today]" is no part of "rent[\nCall the bank today]".
 /// @param writes Whether to write what `large` inserts.
 static bool match_words(struct merger *merger, struct edits large, struct edits small, bool writes)
 {
     struct walk outer = {.edits = large};
     struct walk inner = {.edits = small};
+    bool is_lines = both_write_lines(merger, large, small);
     bool is_left = walk_next(merger, &inner);
     if (!is_left)
         return false;
     while (walk_next(merger, &outer)) {
-        bool is_shared =
-            is_left && span_equal(text_of(merger, outer.word), text_of(merger, inner.word));
+        struct span word = text_of(merger, outer.word);
+        bool is_elsewhere =
+            !is_lines && is_in_new_line(&outer) && !is_in_new_line(&inner) && words_any(word);
+        bool is_shared = is_left && !is_elsewhere && span_equal(word, text_of(merger, inner.word));
         if (writes && is_shared)
             put_shared(merger, outer.word, inner.word.start, large.side == MERGE_REMOTE);
         else if (writes)
@@ -350,11 +382,9 @@ static bool match_words(struct merger *merger, struct edits large, struct edits 
 /// Returns whether one side has made the other side's change, and more.
 static bool includes(struct merger *merger, struct edits large, struct edits small)
 {
-    struct part outer = inserted_by(large.all, large.side);
-    struct part inner = inserted_by(small.all, small.side);
-    struct span a = text_of(merger, outer);
-    struct span b = text_of(merger, inner);
-    bool is_lines = is_whole_lines(merger, outer) && is_whole_lines(merger, inner);
+    struct span a = text_of(merger, inserted_by(large.all, large.side));
+    struct span b = text_of(merger, inserted_by(small.all, small.side));
+    bool is_lines = both_write_lines(merger, large, small);
     bool only_insert =
         large.count == 1 && small.count == 1 && is_insertion(large.all) && is_insertion(small.all);
     if (has_break(a) && has_break(b) && large.count == 1 && small.count == 1)
