@@ -57,6 +57,16 @@ static inline uint32_t utf8_lead_size(uint8_t lead)
     return lead < 0x80 ? 1 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
 }
 
+/// Returns the size of the characters that two valid texts have in common at their start.
+static inline size_t utf8_common_size(struct span a, struct span b)
+{
+    size_t size = 0;
+    while (size < a.size && size < b.size && a.data[size] == b.data[size])
+        size++;
+    while (size < a.size && (a.data[size] & 0xc0) == 0x80)
+        size--;
+    return size;
+}
 /// Returns the character at the start of valid UTF-8.
 static inline uint32_t utf8_decode(const uint8_t *text)
 {

@@ -143,6 +143,36 @@ def whole_texts_merge_by_words():
                     same(came, came if came in wanted else (wanted or [(second, 0)])[0])
 
 
+def conflicts_are_listed():
+    """the answer to a PUT or a PATCH lists the first places, with quotes, and the header counts all of them"""
+    keys, house = "## Keys\n\nDo not share the key.\n", "## House\n\nLock the door.\n\nWater the plants on Mondays.\n"
+    with Cluster(1).start() as cluster:
+        node = cluster[0]
+        for query in "", "?rich=1":
+            for method in "PUT", "PATCH":
+                name = f"{method}-{len(query)}"
+                token = put(node, name, f"{keys}\n{house}\nPay 10.\n", kind=MARKDOWN, query=query)
+                first = send(node, name, f"{house}\n{keys}\nPay 20.\n", token, kind=MARKDOWN)
+                same((first.headers["X-Weft-Conflicts"], "conflicts" in json.loads(first.body)), (None, False))
+                changes = [{"find": "not ", "replace": ""}, {"find": "10", "replace": "30"}]
+                response = (send(node, name, f"{keys}\n{house}\nPay 30.\n".replace("not ", ""), token, kind=MARKDOWN)
+                            if method == "PUT" else
+                            node.request("PATCH", node.document(name, f"?base={token}"), json.dumps(changes).encode(),
+                                         {"Content-Type": "application/json"}))
+                last = read(node, name, MARKDOWN)[0].splitlines()[-1]
+                same((response.headers["X-Weft-Conflicts"], json.loads(response.body)["conflicts"]), ("2", [
+                    {"kind": "dropped", "whose": "yours", "line": 9, "text": "Do not share the key.",
+                     "written": "Do share the key."},
+                    {"kind": "overlap", "whose": "both", "line": 11, "text": last}]))
+
+        # The worker merges a document of this size.
+        base = "".join(f"Item {number} costs 10 euros.\n\n" for number in range(30)) + "The end of it all.\n" * 30000
+        token = put(node, "large", base)
+        response = [send(node, "large", base.replace("costs 10", f"costs {price}"), token) for price in (20, 30)][-1]
+        same((response.headers["X-Weft-Conflicts"], [place["line"] for place in json.loads(response.body)["conflicts"]]),
+             ("30", list(range(1, 41, 2))))
+
+
 def replacements_merge_by_words():
     """a PATCH that finds and replaces makes up no word and counts once, but the same line can be appended twice"""
     with Cluster(1).start() as cluster:
@@ -324,4 +354,4 @@ def undoing_an_author():
 
 run(a_stream_at_changing_nodes, one_token_used_many_times, many_past_authors, unchanged_lines_stay_whole,
     whole_texts_merge_by_words, replacements_merge_by_words, only_copies_are_dropped, bad_tokens, tokens_and_rights,
-    rich_formats, find_and_append, undoing_an_author)
+    conflicts_are_listed, rich_formats, find_and_append, undoing_an_author)

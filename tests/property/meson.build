@@ -8,6 +8,8 @@ endforeach
 properties += {'merge_rich':
   executable('test_property_merge_rich', 'test_merge_rich.c',
     dependencies: [test_support_dep, format_dep, message_dep])}
+properties += {'merge_check':
+  executable('test_property_merge_check', 'test_merge_check.c', dependencies: [test_support_dep, node_dep])}
 # The same properties, with small tree nodes and short text pages.
 foreach name : ['build', 'history', 'interleaving', 'memory', 'model', 'rich']
   properties += {name + '_small':

@@ -57,6 +57,17 @@ static struct weft_doc *document_with(const struct property *p, const char *text
     return doc;
 }
 
+/// @return The number of conflicts.
+static uint32_t correct(const struct property *p, struct weft_doc *doc, uint64_t corrector,
+                        const struct merge_doc_versions *versions)
+{
+    struct merge_report report = {0};
+    weft_buffer_init(&report.places, NULL);
+    CHECK_OK(p, merge_doc_correct(&report, doc, corrector, versions));
+    weft_buffer_finish(&report.places);
+    return report.count;
+}
+
 /// Merges as a node does. The remote side has edited by letters or by words, and either agent may
 /// be the greater one.
 static struct result merge_documents(const struct property *p, struct texts texts, unsigned variant)
@@ -73,10 +84,13 @@ static struct result merge_documents(const struct property *p, struct texts text
     struct weft_buffer sent = document_text(p, copy);
     CHECK(p, span_equal(span_of_buffer(&sent), span_of_text(texts.local)), "%s", texts.local);
     replica_pull(p, doc, copy);
-    struct merge_doc_versions versions = {span_of_buffer(&base), span_of_buffer(&local),
-                                          span_of_buffer(&remote), variant & 4, copy};
-    struct result result;
-    CHECK_OK(p, merge_doc_correct(&result.conflicts, doc, CORRECTOR, &versions));
+    struct merge_doc_versions versions = {span_of_buffer(&base),
+                                          span_of_buffer(&local),
+                                          span_of_buffer(&remote),
+                                          variant & 4,
+                                          copy,
+                                          NULL};
+    struct result result = {.conflicts = correct(p, doc, CORRECTOR, &versions)};
     result.corrections = weft_doc_next_seq(doc, CORRECTOR);
     struct weft_buffer text = document_text(p, doc);
     copy_text(&result, &text);
@@ -362,10 +376,10 @@ static void merge_contested(const struct property *p, struct weft_doc *doc, stru
 {
     struct weft_buffer local = document_version(p, sent);
     struct weft_buffer remote = document_version(p, doc);
-    struct merge_doc_versions versions = {base, span_of_buffer(&local), span_of_buffer(&remote),
-                                          true, sent};
+    struct merge_doc_versions versions = {
+        base, span_of_buffer(&local), span_of_buffer(&remote), true, sent, NULL};
     replica_pull(p, doc, sent);
-    CHECK_OK(p, merge_doc_correct(&(uint32_t){0}, doc, corrector, &versions));
+    correct(p, doc, corrector, &versions);
     weft_buffer_finish(&local);
     weft_buffer_finish(&remote);
 }

@@ -262,6 +262,11 @@ static struct weft_doc *edited_as_text(const struct property *p, const struct we
     return copy;
 }
 
+static bool write_markdown(struct weft_buffer *out, const struct weft_doc *doc)
+{
+    return format_write(out, doc, DOC_FORMAT_MARKDOWN, 1 << 20) == WEFT_OK;
+}
+
 /// Merges `sent`, which was made from `base`, as a node does.
 /// @return The number of conflicts.
 static uint32_t merge(const struct property *p, struct weft_doc *doc, const struct weft_doc *base,
@@ -269,14 +274,27 @@ static uint32_t merge(const struct property *p, struct weft_doc *doc, const stru
 {
     struct weft_buffer vectors[] = {document_version(p, base), document_version(p, sent),
                                     document_version(p, doc)};
-    struct merge_doc_versions versions = {span_of_buffer(&vectors[0]), span_of_buffer(&vectors[1]),
-                                          span_of_buffer(&vectors[2]), is_contested, sent};
-    uint32_t conflicts;
+    struct weft_buffer old[2] = {{.allocator = vectors[0].allocator},
+                                 {.allocator = vectors[0].allocator}};
+    CHECK(p, write_markdown(&old[0], base) && write_markdown(&old[1], doc), "no Markdown");
+    struct merge_doc_markdown markdown = {span_of_buffer(&old[0]), span_of_buffer(&old[1]),
+                                          write_markdown};
+    struct merge_doc_versions versions = {span_of_buffer(&vectors[0]),
+                                          span_of_buffer(&vectors[1]),
+                                          span_of_buffer(&vectors[2]),
+                                          is_contested,
+                                          sent,
+                                          &markdown};
+    struct merge_report report = {0};
+    weft_buffer_init(&report.places, NULL);
     replica_pull(p, doc, sent);
-    CHECK_OK(p, merge_doc_correct(&conflicts, doc, corrector, &versions));
+    CHECK_OK(p, merge_doc_correct(&report, doc, corrector, &versions));
     for (size_t i = 0; i < 3; i++)
         weft_buffer_finish(&vectors[i]);
-    return conflicts;
+    weft_buffer_finish(&old[0]);
+    weft_buffer_finish(&old[1]);
+    weft_buffer_finish(&report.places);
+    return report.count;
 }
 
 // ------------------------------------------------------------------------------------------ rounds

@@ -59,6 +59,7 @@ struct request *request_create(struct node *node, struct request_id id,
     }
     request->id = id;
     weft_buffer_init(&request->token, &node->allocator);
+    weft_buffer_init(&request->conflicts.places, &node->allocator);
     request->bytes_size = size;
     request->deadline_ms = params->wait_ms ? node->now_ms + params->wait_ms : UINT64_MAX;
     request->params = *params;
@@ -111,6 +112,7 @@ void request_destroy(struct node *node, struct request *request)
     request_drop_body(node, request);
     edit_from_version_destroy(request->past);
     weft_buffer_finish(&request->token);
+    weft_buffer_finish(&request->conflicts.places);
     idmap_remove(&node->requests.table, request->id.value);
     principal_release(node, request->params.principal);
     node->metrics.requests--;

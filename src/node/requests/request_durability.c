@@ -31,6 +31,23 @@ static void respond_comment(struct node *node, const struct request *request,
     request_respond_json(node, request->id, 201, &json, NULL, durability);
 }
 
+static void respond_without_state(struct node *node, const struct request *request,
+                                  const char *durability)
+{
+    struct weft_buffer body;
+    struct json json = {&body, false};
+    weft_buffer_init(&body, &node->allocator);
+    json_raw(&json, "{");
+    if (request->left_out)
+        json_add_string(&json, "left_out", span_of_text(epoch_left_out_text(request->left_out)));
+    request_add_conflicts(&json, &request->conflicts);
+    json_raw(&json, "}");
+    struct response_headers head = {.version = span_of_buffer(&request->token),
+                                    .conflicts = request->conflicts.count};
+    epoch_hex(head.epoch, &request->epoch);
+    request_respond_json(node, request->id, request->status, &json, &head, durability);
+}
+
 static void finish(struct node *node, struct request *request, const char *durability)
 {
     if (!request->changed_nothing || !(request->params.endpoint->flags & ENDPOINT_IMPORTS))
@@ -45,15 +62,7 @@ static void finish(struct node *node, struct request *request, const char *durab
                               EDIT_RESPONSE_AGENTS_MAX, request, durability);
     } else if (!request->gone) {
         // Later edits may be being written, so its present state must not be shown yet.
-        char body[64] = "{}\n";
-        if (request->left_out)
-            snprintf(body, sizeof(body), "{\"left_out\":\"%s\"}\n",
-                     epoch_left_out_text(request->left_out));
-        struct response_headers head = {.version = span_of_buffer(&request->token),
-                                        .conflicts = request->conflicts};
-        epoch_hex(head.epoch, &request->epoch);
-        request_respond(node, request->id, request->status, "application/json", span_of_text(body),
-                        &head, durability);
+        respond_without_state(node, request, durability);
     }
     request_destroy(node, request);
 }

@@ -2,7 +2,7 @@
 // The state of the requests layer: HTTP requests that could not be answered at once, including
 // event streams. Only the files of requests/ write `struct requests`.
 //
-// Private to node/. May include: base/, codec/, weft/, node/.
+// Private to node/. May include: base/, codec/, weft/, node/, rich/merge/merge_check.h.
 #ifndef WEFT_NODE_REQUESTS_H
 #define WEFT_NODE_REQUESTS_H
 
@@ -11,6 +11,7 @@
 #include "node/node.h"
 #include "node/requests/change_log.h"
 #include "node/rooms/rooms.h"
+#include "rich/merge/merge_check.h"
 
 enum request_state {
     REQUEST_QUEUED,      // in storage.gather or storage.deferred
@@ -36,13 +37,13 @@ struct request {
     struct request_params params; // spans point into `bytes`; the body is the requester's or `text`
     uint8_t *text;                // owned: a copy of the body while the request waits
     size_t text_size;
-    struct room *room;        // pinned while committing, watching, downloading or exporting
-    struct weft_id comment;   // that it created; agent 0: none
-    uint32_t left_out;        // see struct request_outcome
-    struct weft_buffer token; // of the version after its edit; may be empty
-    uint32_t conflicts;       // in the merge of its text
-    bool created;             // the document did not exist before
-    bool changed_nothing;     // the document had its edit already
+    struct room *room;             // pinned while committing, watching, downloading or exporting
+    struct weft_id comment;        // that it created; agent 0: none
+    uint32_t left_out;             // see struct request_outcome
+    struct weft_buffer token;      // of the version after its edit; may be empty
+    struct merge_report conflicts; // in the merge of its text
+    bool created;                  // the document did not exist before
+    bool changed_nothing;          // the document had its edit already
     // No entry of its own shows which disks have it, because it changed nothing or its feed ended.
     bool needs_barrier;
     bool unfinished;         // more to do once this is on disk

@@ -226,8 +226,28 @@ void request_put_version(struct json *json, const struct weft_epoch *epoch, stru
     json_raw(json, "\"");
 }
 
+void request_add_conflicts(struct json *json, const struct merge_report *report)
+{
+    if (report->count == 0)
+        return;
+    json_name(json, "conflicts");
+    json_raw(json, "[");
+    for (size_t i = 0; i < merge_report_length(report); i++) {
+        const struct merge_place *place = merge_report_at(report, i);
+        json_raw(json, i > 0 ? ",{" : "{");
+        json_add_string(json, "kind", span_of_text(merge_place_kind_name(place)));
+        json_add_string(json, "whose", span_of_text(merge_place_whose(place)));
+        if (place->line > 0)
+            json_add_u64(json, "line", place->line);
+        json_add_optional(json, "text", merge_quote_span(&place->text));
+        json_add_optional(json, "written", merge_quote_span(&place->written));
+        json_raw(json, "}");
+    }
+    json_raw(json, "]");
+}
+
 static bool put_state(struct node *node, struct json *json, struct room *room, uint32_t agents_max,
-                      struct weft_digest *digest_out)
+                      const struct request *edit, struct weft_digest *digest_out)
 {
     struct weft_doc_stats stats = weft_doc_stats(room->doc);
     bool version = stats.agents <= agents_max;
@@ -249,6 +269,8 @@ static bool put_state(struct node *node, struct json *json, struct room *room, u
     json_add_u64(json, "atoms", stats.atoms);
     json_add_u64(json, "tombstones", stats.tombstones);
     json_add_u64(json, "agents", stats.agents);
+    if (edit)
+        request_add_conflicts(json, &edit->conflicts);
     json_raw(json, "}");
     return true;
 }
@@ -261,7 +283,7 @@ void request_respond_state(struct node *node, struct request_id id, uint16_t sta
     struct weft_digest digest;
     weft_buffer_init(&body, &node->allocator);
     struct json json = {&body, false};
-    if (room_load(node, room) || !put_state(node, &json, room, agents_max, &digest)) {
+    if (room_load(node, room) || !put_state(node, &json, room, agents_max, edit, &digest)) {
         request_refuse(node, id, WIRE_INTERNAL, NULL);
         weft_buffer_finish(&body);
         return;
@@ -269,7 +291,7 @@ void request_respond_state(struct node *node, struct request_id id, uint16_t sta
     struct response_headers head = response_headers_of(&room->head.epoch, &digest);
     if (edit) {
         head.version = span_of_buffer(&edit->token);
-        head.conflicts = edit->conflicts;
+        head.conflicts = edit->conflicts.count;
     }
     request_respond_json(node, id, status, &json, &head, durability);
 }

@@ -9,6 +9,11 @@
 #include "codec/forks.h"
 #include "rich/formats/export.h"
 #include "rich/merge/merge_doc.h"
+#include "rich/merge/merge_rich_check.h"
+
+// A merge writes four versions as Markdown, perhaps in the event loop. That takes up to about 25 ms
+// within these limits. Beyond them, only the plain text is checked.
+enum { MARKDOWN_BYTES_MAX = 256 << 10, MARKDOWN_LINES_MAX = 5000 };
 
 struct edit_from_version *edit_from_version_create(const struct weft_allocator *allocator,
                                                    const struct weft_doc *doc, struct span version,
@@ -21,6 +26,9 @@ struct edit_from_version *edit_from_version_create(const struct weft_allocator *
                                        .agent_seq = weft_doc_next_seq(doc, options.agent),
                                        .corrector_seq = weft_doc_next_seq(doc, options.corrector)};
     weft_buffer_init(&edit->version, allocator);
+    weft_buffer_init(&edit->base_markdown, allocator);
+    weft_buffer_init(&edit->remote_markdown, allocator);
+    weft_buffer_init(&edit->conflicts.places, allocator);
     weft_buffer_init(&edit->delta, allocator);
     edit->status = weft_buffer_append(&edit->version, version.data, version.size);
     return edit;
@@ -33,6 +41,9 @@ void edit_from_version_destroy(struct edit_from_version *edit)
     struct weft_allocator allocator = edit->version.allocator;
     weft_doc_destroy(edit->past);
     weft_buffer_finish(&edit->version);
+    weft_buffer_finish(&edit->base_markdown);
+    weft_buffer_finish(&edit->remote_markdown);
+    weft_buffer_finish(&edit->conflicts.places);
     weft_buffer_finish(&edit->delta);
     memory_free(&allocator, edit, sizeof(*edit));
 }
@@ -53,6 +64,27 @@ static enum weft_status measure(struct edit_from_version *edit, const struct wef
     return status;
 }
 
+static bool write_markdown(struct weft_buffer *out, const struct weft_doc *doc)
+{
+    return weft_doc_length(doc, WEFT_UTF8) <= MARKDOWN_BYTES_MAX &&
+           export_count_document_lines(doc) <= MARKDOWN_LINES_MAX &&
+           format_write(out, doc, DOC_FORMAT_MARKDOWN, MARKDOWN_BYTES_MAX) == WEFT_OK;
+}
+
+/// Keeps the Markdown of the two versions that a merge into a rich document is about to change.
+static void keep_markdown(struct edit_from_version *edit, const struct weft_doc *doc)
+{
+    struct weft_doc_stats then = weft_doc_stats(edit->past);
+    struct weft_doc_stats now = weft_doc_stats(doc);
+    bool is_rich = false;
+    edit->status = weft_rich_is_rich(&is_rich, doc);
+    // A base is also out of date if others have only commented, or been named as authors.
+    bool has_changed = is_rich && (now.length != then.length || now.tombstones != then.tombstones ||
+                                   merge_rich_others_format(doc, edit->past));
+    edit->has_markdown = has_changed && write_markdown(&edit->base_markdown, edit->past) &&
+                         write_markdown(&edit->remote_markdown, doc);
+}
+
 void edit_from_version_begin(struct edit_from_version *edit, const struct weft_doc *doc)
 {
     struct span version = span_of_buffer(&edit->version);
@@ -70,6 +102,9 @@ void edit_from_version_begin(struct edit_from_version *edit, const struct weft_d
     edit->first = weft_doc_next_seq(edit->past, edit->options.agent);
     // This builds the index of the notes, so that the node finds it ready.
     edit->status = weft_rich_is_rich(&(bool){false}, edit->past);
+    if (edit->status == WEFT_OK && edit->options.kind == EDIT_FROM_VERSION_MERGE &&
+        edit->agent_seq == edit->first)
+        keep_markdown(edit, doc);
 }
 
 static enum weft_status apply_all(struct weft_doc *doc, const struct weft_buffer *delta)
@@ -108,9 +143,14 @@ static enum weft_status merge(struct edit_from_version *edit, struct weft_doc *d
     enum weft_status status = WEFT_NO_MEMORY;
     if (!weft_doc_version(&local, edit->past) && !weft_doc_version(&remote, doc))
         status = apply_own(edit, doc);
-    struct merge_doc_versions versions = {span_of_buffer(&edit->version), span_of_buffer(&local),
-                                          span_of_buffer(&remote), edit->options.is_contested,
-                                          edit->past};
+    struct merge_doc_markdown markdown = {span_of_buffer(&edit->base_markdown),
+                                          span_of_buffer(&edit->remote_markdown), write_markdown};
+    struct merge_doc_versions versions = {span_of_buffer(&edit->version),
+                                          span_of_buffer(&local),
+                                          span_of_buffer(&remote),
+                                          edit->options.is_contested,
+                                          edit->past,
+                                          edit->has_markdown ? &markdown : NULL};
     if (status == WEFT_OK)
         status = merge_doc_correct(&edit->conflicts, doc, edit->options.corrector, &versions);
     weft_buffer_finish(&local);

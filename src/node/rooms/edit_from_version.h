@@ -6,13 +6,15 @@
 //
 // Both calls use nothing of the node. For a short history, the node makes them with the room's
 // document. For a long one, the worker makes them with its copy, and the node applies the resulting
-// delta like an edit from another node (docs/decisions/0257). May include: base/, weft/.
+// delta like an edit from another node (docs/decisions/0257).
+// May include: base/, rich/merge/merge_check.h, weft/.
 #ifndef WEFT_NODE_EDIT_FROM_VERSION_H
 #define WEFT_NODE_EDIT_FROM_VERSION_H
 
 #include <weft/doc.h>
 
 #include "base/bytes.h"
+#include "rich/merge/merge_check.h"
 
 enum edit_from_version_kind {
     EDIT_FROM_VERSION_APPLY,   // edits of the version are merged like typed keys
@@ -42,12 +44,15 @@ struct edit_from_version {
     uint64_t text_bytes;   // at the version
     bool has_many_lines;   // more than a rich document may have
     uint64_t first;        // the agent's next seq there
+    // For the check of a merge: the version and the document, if others have changed rich text.
+    bool has_markdown;
+    struct weft_buffer base_markdown, remote_markdown;
 
     // Set by edit_from_version_complete().
     bool is_complete;
-    uint64_t end;             // the agent's next seq after its edits of `past`
-    uint32_t conflicts;       // as in rich/merge/merge.h; a retry has none
-    struct weft_buffer delta; // from edit_from_version_complete_copy()
+    uint64_t end;                  // the agent's next seq after its edits of `past`
+    struct merge_report conflicts; // a retry has none
+    struct weft_buffer delta;      // from edit_from_version_complete_copy()
 };
 
 /// Creates an edit of `doc` at an earlier version. It reads only its agents' next seqs from `doc`;

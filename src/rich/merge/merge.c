@@ -5,7 +5,6 @@
 
 #include <assert.h>
 
-#include "base/ordmap.h"
 #include "base/spans.h"
 #include "doc/diff/diff_tokens.h"
 #include "doc/diff/word_boundaries.h"
@@ -118,6 +117,8 @@ static enum weft_status separate_words(struct merge *result)
     struct weft_buffer text;
     struct merge_piece *pieces = (void *)result->pieces.data;
     size_t count = result->pieces.size / sizeof(*pieces);
+    struct merge_overlap *overlaps = (void *)result->overlaps.data;
+    size_t shifted = 0; // overlaps
     size_t copied = 0;
     weft_buffer_init(&text, &result->text.allocator);
     if (weft_buffer_reserve(&text, result->text.size + count))
@@ -125,6 +126,10 @@ static enum weft_status separate_words(struct merge *result)
     for (size_t i = 0; i <= count && count > 0; i++) {
         size_t at = i < count ? (size_t)pieces[i].at : result->text.size;
         assert(copied <= at && at <= result->text.size); // pieces are in the order of the result
+        for (; shifted < result->overlaps.size / sizeof(*overlaps) &&
+               (size_t)overlaps[shifted].at[MERGE_RESULT] < at;
+             shifted++)
+            overlaps[shifted].at[MERGE_RESULT] += (int32_t)(text.size - copied);
         memcpy(text.data + text.size, result->text.data + copied, at - copied);
         text.size += at - copied;
         copied = at;
@@ -675,6 +680,32 @@ static void find_words(struct merger *merger, const struct group *lines, enum me
     }
 }
 
+/// Returns where a side has the first new words of a group of words, or -1.
+static int32_t find_new_words(const struct merger *merger, const struct group *group,
+                              enum merge_side side)
+{
+    for (size_t i = group->first[side]; i < group->next[side]; i++) {
+        struct part inserted = inserted_by(tokens_box(&merger->words[side], i), side);
+        if (words_any(text_of(merger, inserted)))
+            return inserted.start;
+    }
+    return -1;
+}
+
+/// Like put_group(), and lists the group if it has a conflict.
+static void put_overlap(struct merger *merger, const struct group *group, bool is_phrase)
+{
+    struct merge *result = merger->result;
+    uint32_t conflicts = result->conflicts;
+    struct merge_overlap overlap = {.at[MERGE_RESULT] = (int32_t)result->text.size};
+    put_group(merger, group, is_phrase);
+    if (result->conflicts == conflicts)
+        return;
+    for (enum merge_side side = 0; side < MERGE_SIDES; side++)
+        overlap.at[side] = find_new_words(merger, group, side);
+    merger->failed |= weft_buffer_append(&result->overlaps, &overlap, sizeof(overlap)) != WEFT_OK;
+}
+
 /// Merges a group of lines word by word.
 /// @param is_shared Whether both sides have changed some of them, or their neighbours.
 static void put_lines(struct merger *merger, const struct group *lines, bool is_shared)
@@ -697,7 +728,7 @@ static void put_lines(struct merger *merger, const struct group *lines, bool is_
         else if (is_same_change(merger, &group))
             put_twin(merger, group.parts[MERGE_REMOTE], group.parts[MERGE_LOCAL].start);
         else
-            put_group(merger, &group, is_phrase);
+            put_overlap(merger, &group, is_phrase);
     }
 }
 
@@ -745,12 +776,14 @@ void merge_init(struct merge *merge, const struct weft_allocator *allocator)
     *merge = (struct merge){.work = TOKENS_WORK_MAX};
     weft_buffer_init(&merge->text, allocator);
     weft_buffer_init(&merge->pieces, allocator);
+    weft_buffer_init(&merge->overlaps, allocator);
 }
 
 void merge_finish(struct merge *merge)
 {
     weft_buffer_finish(&merge->text);
     weft_buffer_finish(&merge->pieces);
+    weft_buffer_finish(&merge->overlaps);
 }
 
 enum weft_status merge_texts(struct merge *merge, const struct merge_input *input)
@@ -765,48 +798,9 @@ enum weft_status merge_texts(struct merge *merge, const struct merge_input *inpu
                                      &merger.words[1], &merger.gaps};
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_init(buffers[i], &merge->text.allocator);
-    merge->text.size = merge->pieces.size = 0;
+    merge->text.size = merge->pieces.size = merge->overlaps.size = 0;
     put_texts(&merger);
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_finish(buffers[i]);
     return merger.failed ? WEFT_NO_MEMORY : separate_words(merge);
-}
-
-static uint32_t count_of(const struct ordmap *counts, uint64_t key)
-{
-    uint32_t count = ordmap_find(counts, key);
-    return count == ORDMAP_NONE ? 0 : count;
-}
-
-enum weft_status merge_count_doubled(struct merge *merge, const struct merge_input *input,
-                                     struct span result)
-{
-    enum { BASE = MERGE_SIDES, RESULT, TEXTS, LAST_RUN = TEXTS };
-    struct span texts[TEXTS] = {input->texts[0], input->texts[1], input->base, result};
-    struct ordmap lines; // from a line's hash << 8 | a text to its count, or | LAST_RUN to `run`
-    ordmap_init(&lines, &merge->text.allocator);
-    bool ok = true;
-    for (uint64_t i = 0; i < TEXTS; i++) {
-        while (texts[i].size > 0 && (ok = ok && ordmap_reserve(&lines, 1))) {
-            uint64_t key = (uint64_t)span_hash(SPAN_HASH_START, span_split(&texts[i], '\n')) << 8;
-            ordmap_put(&lines, key | i, count_of(&lines, key | i) + 1);
-        }
-    }
-
-    uint32_t run = 0; // numbers the runs of new lines between those of the base
-    while (result.size > 0 && merge->conflicts == 0 && (ok = ok && ordmap_reserve(&lines, 1))) {
-        struct span line = span_split(&result, '\n');
-        uint64_t key = (uint64_t)span_hash(SPAN_HASH_START, line) << 8;
-        uint32_t copies[TEXTS];
-        for (uint64_t i = 0; i < TEXTS; i++)
-            copies[i] = words_any(line) ? count_of(&lines, key | i) : 0;
-        bool is_doubled = true;
-        for (size_t side = 0; side < MERGE_SIDES; side++)
-            is_doubled &= copies[BASE] < copies[side] && copies[side] < copies[RESULT];
-        run += !is_doubled && copies[BASE] > 0;
-        merge->conflicts += is_doubled && ordmap_find(&lines, key | LAST_RUN) == run;
-        ordmap_put(&lines, key | LAST_RUN, run);
-    }
-    ordmap_finish(&lines);
-    return ok ? WEFT_OK : WEFT_NO_MEMORY;
 }

@@ -10,7 +10,7 @@
 //
 //   1. A word of the base stays if both texts have kept it.
 //   2. Everything that either text has added is there, whole. What both have added is there once.
-//      Beside a rewritten line, a new one may be there twice: see merge_count_doubled().
+//      Beside a rewritten line, a new one may be there twice: see rich/merge/merge_check.h.
 //   3. A space or a line break separates what would otherwise become a word that nobody wrote.
 //
 // There are no conflict markers. May include: base, weft/.
@@ -23,6 +23,8 @@
 #include "base/bytes.h"
 
 enum merge_side { MERGE_LOCAL, MERGE_REMOTE, MERGE_SIDES };
+/// Indexes of the other texts of a merge.
+enum { MERGE_RESULT = MERGE_SIDES, MERGE_BASE, MERGE_TEXTS };
 
 /// The texts to merge: borrowed, and valid UTF-8.
 struct merge_input {
@@ -44,11 +46,17 @@ struct merge_piece {
     int32_t twin; // in the other text, if both have added this; otherwise -1
 };
 
+/// A place that both sides have changed in different ways.
+struct merge_overlap {
+    int32_t at[MERGE_BASE]; // bytes into each side's text and the result; -1: it has no new words
+};
+
 /// The result of a merge. It owns its buffers.
 struct merge {
     struct weft_buffer text;
-    struct weft_buffer pieces; // struct merge_piece each, in order; separators have none
-    uint32_t conflicts;        // places that both changed in different ways, in all merges so far
+    struct weft_buffer pieces;   // struct merge_piece each, in order; separators have none
+    struct weft_buffer overlaps; // struct merge_overlap each, in order
+    uint32_t conflicts;          // one or more for each overlap, in all merges so far
     bool has_shared_lines; // both have changed the same lines or neighbours, in some merge so far
     int64_t work;          // what further merges may spend on comparing
 };
@@ -57,16 +65,10 @@ struct merge {
 void merge_init(struct merge *merge, const struct weft_allocator *allocator);
 void merge_finish(struct merge *merge);
 
-/// Replaces the text and the pieces of `merge`.
+/// Replaces the text, the pieces and the overlaps of `merge`.
 /// @return WEFT_OK, WEFT_LIMIT (a text has 512 MiB or more) or WEFT_NO_MEMORY.
 /// Cost: O(size), and at most about 40 ms for comparing. Beyond that, edits get coarser.
 WEFT_MUST_USE enum weft_status merge_texts(struct merge *merge, const struct merge_input *input);
-
-/// Counts a conflict if a result breaks rule 2: a line that both have added is there more often
-/// than in either text, and no line of the base is between two of its copies.
-/// @return WEFT_OK or WEFT_NO_MEMORY. Cost: O(size + lines log lines).
-WEFT_MUST_USE enum weft_status
-merge_count_doubled(struct merge *merge, const struct merge_input *input, struct span result);
 
 #define MERGE_TEXT_BYTES_MAX ((1U << 29) - 1)
 

@@ -6,13 +6,14 @@
 //   2. They are applied to the document. Another agent then corrects the text to what
 //      rich/merge/merge.h makes of the three versions. Usually there is nothing to correct.
 //
-// May include: base, weft/.
+// May include: base, rich/merge/merge_check.h, weft/.
 #ifndef WEFT_RICH_MERGE_DOC_H
 #define WEFT_RICH_MERGE_DOC_H
 
 #include <weft/doc.h>
 
 #include "base/bytes.h"
+#include "rich/merge/merge_check.h"
 
 /// Step 1 for plain text: like weft_doc_replace_text(), but a word is kept or replaced as a whole.
 /// In a rich document, the new words get the blocks and marks of the old.
@@ -30,6 +31,13 @@ WEFT_MUST_USE enum weft_status merge_doc_apply(struct weft_doc *doc, struct span
                                                struct span new_text,
                                                const struct weft_buffer *edits);
 
+/// The Markdown of a rich document, in which merge_check() also sees marks, ticks and addresses.
+struct merge_doc_markdown {
+    struct span base, remote; // borrowed; these versions are gone when step 2 begins
+    /// Writes a document into an empty buffer. Returns false if it cannot.
+    bool (*write)(struct weft_buffer *out, const struct weft_doc *doc);
+};
+
 /// Version vectors, borrowed. The document consists of the operations of `local` and `remote`.
 struct merge_doc_versions {
     struct span base;
@@ -39,18 +47,19 @@ struct merge_doc_versions {
     /// a change is the one that was there before, so both keep the one with the greater Lamport
     /// time.
     bool is_contested;
-    const struct weft_doc *sent; // the copy of step 1, which is at `local`
+    const struct weft_doc *sent;               // the copy of step 1, which is at `local`
+    const struct merge_doc_markdown *markdown; // NULL: only the plain text is checked
 };
 
 /// Step 2. Plain text becomes exactly the result of merge_texts(). Rich text becomes that of
 /// merge_blocks(), if that is needed and possible. If the sender has only written the same text
 /// again, the remote version is restored. Otherwise each part between two lines that both sides
 /// have kept is merged by itself, unless that would harm its structure. See `enum outcome`.
-/// @param conflicts_out As in struct merge.
+/// @param report Empty. Gets what merge_check() finds in the result.
 /// @param agent Makes the corrections. Not the sender's.
 /// @return As weft_doc_insert(); after an error, some corrections may have been made.
-/// Cost: O(spans + runs), and as merge_texts() and merge_blocks().
-WEFT_MUST_USE enum weft_status merge_doc_correct(uint32_t *conflicts_out, struct weft_doc *doc,
+/// Cost: O(spans + runs), and as merge_texts(), merge_blocks() and merge_check().
+WEFT_MUST_USE enum weft_status merge_doc_correct(struct merge_report *report, struct weft_doc *doc,
                                                  uint64_t agent,
                                                  const struct merge_doc_versions *versions);
 

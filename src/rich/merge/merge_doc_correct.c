@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Implements step 2 of rich/merge/merge_doc.h. It first finds facts, without changing the document.
 // choose_outcome() then picks one of four outcomes from them, and apply_outcome() makes the edits.
+// Last, check_result() reports the conflicts.
 //
 // A part is the text between two line breaks that all versions have. A plain document is one part.
 // The local side is the sender's. All positions are in bytes.
@@ -11,6 +12,7 @@
 #include <weft/history.h>
 
 #include "base/spans.h"
+#include "base/utf8.h"
 #include "doc/diff/diff_tokens.h"
 #include "doc/diff/word_boundaries.h"
 #include "doc/doc_impl.h"
@@ -37,6 +39,12 @@ struct version {
     bool failed;                // memory ran out, or the text is too large
 };
 
+/// An overlap with positions in the whole texts. The one in the result follows the corrections.
+struct rich_overlap {
+    struct merge_overlap overlap;
+    struct weft_cursor cursor;
+};
+
 struct correction {
     struct weft_doc *doc;
     const struct merge_doc_versions *input;
@@ -51,6 +59,7 @@ struct correction {
     struct weft_buffer alignment; // if contested: the edits from the local part to the result
     struct weft_buffer rows;      // for merge_rich_delete_rows()
     struct ordmap blocks;         // from merge_blocks()
+    struct weft_buffer overlaps;  // struct rich_overlap each, of all parts of rich text
 };
 
 /// What find_facts() has found out about a rich document.
@@ -500,6 +509,51 @@ static enum weft_status drops_empty_line(bool *drops_out, const struct correctio
     return merge_rich_find_empty(drops_out, correction->doc, correction->start, correction->end);
 }
 
+/// Lists an overlap of the current part.
+/// @param overlap With positions in the sides' parts, and in the whole current text.
+static enum weft_status add_overlap(struct correction *correction, struct merge_overlap overlap)
+{
+    struct rich_overlap listed = {.overlap = overlap};
+    int32_t at = overlap.at[MERGE_RESULT];
+    for (enum merge_side side = 0; side < MERGE_SIDES; side++)
+        listed.overlap.at[side] += overlap.at[side] >= 0 ? correction->versions[side].start : 0;
+    at = at < correction->end ? at : correction->start;
+    enum weft_status status =
+        weft_doc_cursor_at(&listed.cursor, correction->doc, WEFT_UTF8, (uint64_t)at, WEFT_BEFORE);
+    return status ? status : weft_buffer_append(&correction->overlaps, &listed, sizeof(listed));
+}
+
+/// Lists the overlaps that merge_part() has met. Each is where a side has its new words, if
+/// possible the remote one, whose text no correction moves.
+static enum weft_status add_merged_overlaps(struct correction *correction)
+{
+    const struct merge_overlap *all = (const void *)correction->merge.overlaps.data;
+    enum weft_status status = WEFT_OK;
+    for (size_t i = 0; i < correction->merge.overlaps.size / sizeof(*all) && !status; i++) {
+        struct merge_overlap overlap = all[i];
+        enum merge_side side = overlap.at[MERGE_REMOTE] >= 0 ? MERGE_REMOTE : MERGE_LOCAL;
+        const struct version *version = &correction->versions[side];
+        convert(&overlap.at[MERGE_RESULT], version, version->start + overlap.at[side], false);
+        status = add_overlap(correction, overlap);
+    }
+    return status;
+}
+
+/// Counts a part that cannot be corrected as an overlap, where it first differs from what it should
+/// be, and where each side has first changed it.
+static enum weft_status add_unsafe_overlap(struct correction *correction)
+{
+    struct span now =
+        tokens_part(span_of_buffer(&correction->text), correction->start, correction->end);
+    size_t equal = utf8_common_size(now, span_of_buffer(&correction->merge.text));
+    struct merge_overlap overlap = {.at[MERGE_RESULT] = correction->start + (int32_t)equal};
+    for (enum merge_side side = 0; side < MERGE_SIDES; side++)
+        overlap.at[side] =
+            (int32_t)utf8_common_size(part_of(correction, BASE), part_of(correction, side));
+    correction->merge.conflicts++;
+    return add_overlap(correction, overlap);
+}
+
 /// Adds the edits that make a part of rich text its merged text, unless they would do harm.
 static enum weft_status plan_rich_part(struct correction *correction, struct facts *facts)
 {
@@ -507,6 +561,8 @@ static enum weft_status plan_rich_part(struct correction *correction, struct fac
     size_t first = tokens_count(&correction->edits);
     int32_t inserted_before = (int32_t)correction->inserted.size;
     enum weft_status status = merge_part(correction);
+    if (status == WEFT_OK)
+        status = add_merged_overlaps(correction);
     if (status || is_merged(correction))
         return status;
 
@@ -535,9 +591,8 @@ static enum weft_status plan_rich_part(struct correction *correction, struct fac
     if (status != WEFT_CONFLICT)
         return status;
     correction->edits.size = first * sizeof(struct diff_box);
-    correction->merge.conflicts += correction->merge.conflicts == conflicts; // at least one
     facts->has_unsafe_part = true;
-    return WEFT_OK;
+    return correction->merge.conflicts > conflicts ? WEFT_OK : add_unsafe_overlap(correction);
 }
 
 // --------------------------------------------------------------------------------------- all parts
@@ -762,34 +817,77 @@ static enum weft_status check_formatting(struct correction *correction, const st
     return status == WEFT_NO_MEMORY ? status : WEFT_OK;
 }
 
-/// Counts a conflict if the sides have added lines beside each other, and one is there twice now.
-static enum weft_status check_lines(struct correction *correction, const struct facts *facts)
+// ------------------------------------------------------------------------------------------ report
+
+/// Makes `merge.overlaps` those of all parts of rich text, with positions in the corrected text.
+static enum weft_status gather_overlaps(struct correction *correction)
 {
-    if (correction->merge.conflicts > 0 ||
-        !(correction->is_rich ? facts->has_new_lines : correction->merge.has_shared_lines))
-        return WEFT_OK;
-    correction->text.size = 0;
-    if (weft_doc_text(&correction->text, correction->doc))
-        return WEFT_NO_MEMORY;
-    select_all(correction);
-    struct merge_input input = {
-        part_of(correction, BASE),
-        .texts = {part_of(correction, MERGE_LOCAL), part_of(correction, MERGE_REMOTE)}};
-    return merge_count_doubled(&correction->merge, &input, span_of_buffer(&correction->text));
+    struct rich_overlap *all = (void *)correction->overlaps.data;
+    size_t count = correction->merge.conflicts > 0 ? correction->overlaps.size / sizeof(*all) : 0;
+    correction->merge.overlaps.size = 0;
+    for (size_t i = 0; i < count; i++) {
+        uint64_t at;
+        bool is_found = !weft_doc_cursor_index(&at, correction->doc, WEFT_UTF8, all[i].cursor);
+        all[i].overlap.at[MERGE_RESULT] = is_found ? (int32_t)at : -1;
+        if (weft_buffer_append(&correction->merge.overlaps, &all[i].overlap, sizeof(all->overlap)))
+            return WEFT_NO_MEMORY;
+    }
+    return WEFT_OK;
 }
 
-enum weft_status merge_doc_correct(uint32_t *conflicts_out, struct weft_doc *doc, uint64_t agent,
-                                   const struct merge_doc_versions *versions)
+/// Reports the conflicts of the corrected document.
+static enum weft_status check_result(struct merge_report *report, struct correction *correction,
+                                     const struct facts *facts)
+{
+    const struct merge_doc_markdown *markdown = correction->input->markdown;
+    correction->text.size = 0;
+    if (weft_doc_text(&correction->text, correction->doc) ||
+        (correction->is_rich && gather_overlaps(correction)))
+        return WEFT_NO_MEMORY;
+
+    struct merge_check_input input = {
+        .texts[MERGE_RESULT] = span_of_buffer(&correction->text),
+        .texts[MERGE_BASE] = span_of_buffer(&correction->versions[BASE].text),
+        .is_rich = correction->is_rich,
+        .may_double =
+            correction->is_rich ? facts->has_new_lines : correction->merge.has_shared_lines,
+        .overlaps = span_of_buffer(&correction->merge.overlaps)};
+    for (enum merge_side side = 0; side < MERGE_SIDES; side++)
+        input.texts[side] = span_of_buffer(&correction->versions[side].text);
+    struct weft_buffer local;
+    struct weft_buffer result;
+    struct span written[MERGE_TEXTS];
+    weft_buffer_init(&local, &correction->text.allocator);
+    weft_buffer_init(&result, &correction->text.allocator);
+    if (markdown && markdown->write(&local, correction->input->sent) &&
+        markdown->write(&result, correction->doc)) {
+        written[MERGE_LOCAL] = span_of_buffer(&local);
+        written[MERGE_REMOTE] = markdown->remote;
+        written[MERGE_RESULT] = span_of_buffer(&result);
+        written[MERGE_BASE] = markdown->base;
+        input.markdown = written;
+    }
+
+    enum weft_status status = merge_check(report, &input);
+    if (report->count == 0) // check_formatting() knows no place
+        report->count = correction->merge.conflicts;
+    weft_buffer_finish(&local);
+    weft_buffer_finish(&result);
+    return status;
+}
+
+enum weft_status merge_doc_correct(struct merge_report *report, struct weft_doc *doc,
+                                   uint64_t agent, const struct merge_doc_versions *versions)
 {
     const struct weft_allocator *allocator = &doc->memory->parent;
     struct correction correction = {.doc = doc, .input = versions};
     struct facts facts = {0};
     struct version *all = correction.versions;
     struct weft_buffer *buffers[] = {
-        &all[0].text,          &all[0].matches,   &all[1].text,        &all[1].matches,
-        &all[2].text,          &all[2].matches,   &correction.kept[0], &correction.kept[1],
-        &correction.text,      &correction.edits, &correction.rows,    &correction.inserted,
-        &correction.alignment,
+        &all[0].text,          &all[0].matches,      &all[1].text,        &all[1].matches,
+        &all[2].text,          &all[2].matches,      &correction.kept[0], &correction.kept[1],
+        &correction.text,      &correction.edits,    &correction.rows,    &correction.inserted,
+        &correction.alignment, &correction.overlaps,
     };
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_init(buffers[i], allocator);
@@ -803,9 +901,7 @@ enum weft_status merge_doc_correct(uint32_t *conflicts_out, struct weft_doc *doc
     if (status == WEFT_OK)
         status = check_formatting(&correction, &facts);
     if (status == WEFT_OK)
-        status = check_lines(&correction, &facts);
-    if (status == WEFT_OK)
-        *conflicts_out = correction.merge.conflicts;
+        status = check_result(report, &correction, &facts);
     weft_rich_tree_destroy(facts.tree);
     ordmap_finish(&correction.blocks);
     merge_finish(&correction.merge);

@@ -1,0 +1,538 @@
+// SPDX-License-Identifier: MIT
+// Implements rich/merge/merge_check.h, whose clauses the comments here refer to. It counts all
+// lines first. It counts words only when it needs them, and only in lines that have changed.
+#include "rich/merge/merge_check.h"
+
+#include <string.h>
+
+#include "base/ordmap.h"
+#include "base/spans.h"
+#include "base/utf8.h"
+#include "doc/diff/word_boundaries.h"
+
+enum {
+    /// A unit is one lookup, or about 50 ns. This is enough for four texts of 1 MB in 20,000 lines.
+    /// Once it is spent, all further counts read as zero, so that nothing more is found.
+    WORK_MAX = 400000,
+    LINE_BYTES_PER_WORK = 32, // that are hashed
+    WORD_BYTES_PER_WORK = 8,  // that are split into words
+};
+
+enum unit { LINE, LETTERS, WORD, PAIR };
+
+/// How often each text has a line, a word, or a pair of neighbouring words.
+struct tally {
+    int32_t counts[MERGE_TEXTS];
+    uint32_t lines[MERGE_BASE]; // the index of a line that has this word or pair, in each text
+    // A word is followed again by one that this side has removed there.
+    bool precedes_old[MERGE_SIDES];
+    uint32_t run; // the last run of new lines in the result that has this line, from 1
+};
+
+/// A line with words, in one of the texts.
+struct line {
+    struct span text; // without what skip_prefix() skips
+    uint32_t tally;
+    bool is_dropped;  // a dropped change has been reported here
+    bool has_overlap; // so has an overlap
+};
+
+struct checker {
+    const struct merge_check_input *input;
+    const struct span *texts; // the input's Markdown, or else its texts
+    struct merge_report *report;
+    struct weft_buffer lines[MERGE_TEXTS]; // struct line each, in order
+    struct weft_buffer tallies;            // struct tally each; the first one stays zero
+    struct ordmap indexes;                 // from a hash to the index of its tally
+    int64_t work;                          // what is left of WORK_MAX
+    bool has_words;                        // they have been counted
+    bool failed;                           // memory ran out
+};
+
+static bool has_markdown(const struct checker *checker)
+{
+    return checker->input->markdown != NULL;
+}
+
+// ---------------------------------------------------------------------------------------- counting
+
+/// Returns whether the result has less of something than a side has added and the other has left.
+static bool is_missing(const struct tally *tally, enum merge_side side)
+{
+    const int32_t *n = tally->counts;
+    return n[side] > n[MERGE_BASE] && n[MERGE_RESULT] < n[side] &&
+           n[MERGE_RESULT] < n[side] + n[!side] - n[MERGE_BASE];
+}
+
+/// Returns whether the result has more of something than a side has left and the other has added.
+static bool is_back(const struct tally *tally, enum merge_side side)
+{
+    const int32_t *n = tally->counts;
+    return n[side] < n[MERGE_BASE] && n[MERGE_RESULT] > n[side] &&
+           n[MERGE_RESULT] > n[side] + n[!side] - n[MERGE_BASE];
+}
+
+/// Returns whether both sides have added something, and the result has more of it than either.
+static bool is_doubled(const struct tally *tally)
+{
+    const int32_t *n = tally->counts;
+    return n[MERGE_BASE] < n[MERGE_LOCAL] && n[MERGE_LOCAL] < n[MERGE_RESULT] &&
+           n[MERGE_BASE] < n[MERGE_REMOTE] && n[MERGE_REMOTE] < n[MERGE_RESULT];
+}
+
+static bool is_changed(const struct tally *tally)
+{
+    const int32_t *n = tally->counts;
+    return n[MERGE_LOCAL] != n[MERGE_BASE] || n[MERGE_REMOTE] != n[MERGE_BASE] ||
+           n[MERGE_RESULT] != n[MERGE_BASE];
+}
+
+static struct tally *tally_at(const struct checker *checker, uint32_t index)
+{
+    return (struct tally *)(void *)checker->tallies.data + index;
+}
+
+static struct line *line_at(const struct checker *checker, size_t text, size_t index)
+{
+    return (struct line *)(void *)checker->lines[text].data + index;
+}
+
+static uint32_t count_lines(const struct checker *checker, size_t text)
+{
+    return (uint32_t)(checker->lines[text].size / sizeof(struct line));
+}
+
+/// Returns whether the check may go on after some more work.
+static bool spend(struct checker *checker, size_t work)
+{
+    checker->work -= (int64_t)work;
+    return checker->work >= 0 && !checker->failed;
+}
+
+/// Returns the index of a tally, which it adds if needed; 0 if the check cannot go on.
+static uint32_t find_tally(struct checker *checker, enum unit unit, uint32_t first, uint32_t second)
+{
+    uint64_t key = ((uint64_t)first << 32 | second) << 2 | unit;
+    if (!spend(checker, 1))
+        return 0;
+    uint32_t index = ordmap_find(&checker->indexes, key);
+    if (index != ORDMAP_NONE)
+        return index;
+    index = (uint32_t)(checker->tallies.size / sizeof(struct tally));
+    checker->failed =
+        !ordmap_reserve(&checker->indexes, 1) ||
+        weft_buffer_append(&checker->tallies, &(struct tally){0}, sizeof(struct tally));
+    if (checker->failed)
+        return 0;
+    ordmap_put(&checker->indexes, key, index);
+    return index;
+}
+
+/// Returns a line without its indentation, its quote marks and the number of its list item.
+static struct span skip_prefix(struct span line)
+{
+    size_t start = 0;
+    while (start < line.size && (line.data[start] <= ' ' || line.data[start] == '>'))
+        start++;
+    size_t end = start;
+    while (end < line.size && words_is_digit(line.data[end]))
+        end++;
+    struct span rest = {line.data + end, line.size - end};
+    if (span_begins(rest, span_of_text(". ")) || span_begins(rest, span_of_text(") ")))
+        return rest;
+    return (struct span){line.data + start, line.size - start};
+}
+
+static bool is_letter(uint8_t byte)
+{
+    return byte >= 0x80 || words_is_digit(byte) || ((byte | 0x20) >= 'a' && (byte | 0x20) <= 'z');
+}
+
+static bool has_letter(struct span text)
+{
+    while (text.size > 0 && !is_letter(text.data[text.size - 1]))
+        text.size--;
+    return text.size > 0;
+}
+
+static void read_lines(struct checker *checker, size_t text)
+{
+    for (struct span rest = checker->texts[text]; rest.size > 0;) {
+        struct span whole = span_split(&rest, '\n');
+        if (!spend(checker, 1 + whole.size / LINE_BYTES_PER_WORK))
+            return;
+        whole.size -= span_ends(whole, span_of_text("\r"));
+        struct line line = {.text = skip_prefix(whole)};
+        if (!has_letter(line.text))
+            continue;
+        // The first byte tells whether the line is indented or quoted at all.
+        uint8_t first = words_is_digit(whole.data[0]) ? 0 : whole.data[0];
+        line.tally = find_tally(checker, LINE, (uint32_t)line.text.size << 8 | first,
+                                span_hash(SPAN_HASH_START, line.text));
+        if (line.tally == 0)
+            return;
+        tally_at(checker, line.tally)->counts[text]++;
+        checker->failed = weft_buffer_append(&checker->lines[text], &line, sizeof(line)) != WEFT_OK;
+    }
+}
+
+/// Counts all lines again, by their letters alone. Two copies of a line may differ in their markup.
+static void recount_by_letters(struct checker *checker)
+{
+    for (size_t text = 0; text < MERGE_TEXTS; text++) {
+        for (uint32_t index = 0; index < count_lines(checker, text); index++) {
+            struct line *line = line_at(checker, text, index);
+            uint32_t hash = SPAN_HASH_START;
+            for (const uint8_t *at = line->text.data; at < line->text.data + line->text.size; at++)
+                hash = span_hash(hash, (struct span){at, is_letter(*at)});
+            line->tally = find_tally(checker, LETTERS, 0, hash);
+            tally_at(checker, line->tally)->counts[text] += line->tally != 0;
+        }
+    }
+}
+
+/// Walks over the words of a line. Its end counts as one more, so that "b" is missed in "a b".
+struct walk {
+    struct span line;
+    size_t start, end;             // of the current word
+    uint32_t hash;                 // of that word
+    uint32_t word, previous, pair; // the tallies of that word, the one before it, and both
+};
+
+static struct walk walk_begin(struct checker *checker, struct span line)
+{
+    spend(checker, line.size / WORD_BYTES_PER_WORK);
+    return (struct walk){.line = line, .word = find_tally(checker, WORD, 0, 0)};
+}
+
+static bool walk_next(struct checker *checker, struct walk *walk)
+{
+    struct span line = walk->line;
+    if (walk->start == line.size || !spend(checker, 0))
+        return false;
+    for (walk->start = walk->end; walk->start < line.size && line.data[walk->start] <= ' ';)
+        walk->start++;
+    walk->end = walk->start < line.size ? words_next(line, walk->start) : line.size;
+    uint32_t before = walk->hash;
+    walk->hash =
+        span_hash(SPAN_HASH_START, (struct span){line.data + walk->start, walk->end - walk->start});
+    walk->previous = walk->word;
+    walk->word = find_tally(checker, WORD, 0, walk->hash);
+    walk->pair = find_tally(checker, PAIR, before, walk->hash);
+    return walk->pair != 0;
+}
+
+/// Counts the words and pairs in the changed lines of all texts, unless that has been done.
+static void count_words(struct checker *checker)
+{
+    // The result comes last, so that each of its pairs is known to be back as soon as it is.
+    static const size_t order[] = {MERGE_BASE, MERGE_LOCAL, MERGE_REMOTE, MERGE_RESULT};
+    for (size_t i = 0; i < MERGE_TEXTS && !checker->has_words; i++) {
+        size_t text = order[i];
+        for (uint32_t index = 0; index < count_lines(checker, text); index++) {
+            const struct line *line = line_at(checker, text, index);
+            if (!is_changed(tally_at(checker, line->tally)))
+                continue;
+            for (struct walk walk = walk_begin(checker, line->text); walk_next(checker, &walk);) {
+                struct tally *word = tally_at(checker, walk.word);
+                struct tally *pair = tally_at(checker, walk.pair);
+                word->counts[text]++;
+                pair->counts[text]++;
+                if (text != MERGE_BASE)
+                    word->lines[text] = pair->lines[text] = index;
+                for (enum merge_side side = 0; side < MERGE_SIDES && text == MERGE_RESULT; side++)
+                    tally_at(checker, walk.previous)->precedes_old[side] |= is_back(pair, side);
+            }
+        }
+    }
+    checker->has_words = true;
+}
+
+// ----------------------------------------------------------------------------------- finding lines
+
+/// Finds the changed line of a text that has most of the telling words and pairs of another line.
+/// These are the ones that the source has once, and the text at most once. The vote is that of
+/// Boyer and Moore (MJRTY, 1981): the first round finds a candidate, and the second checks it.
+/// @param source MERGE_BASE to find what has become of a line; `text` to find its Markdown.
+static struct line *find_similar(struct checker *checker, struct span line, size_t source,
+                                 size_t text)
+{
+    uint32_t candidate = ORDMAP_NONE;
+    int32_t lead = 0;
+    count_words(checker);
+    for (int round = 0; round < 2; round++) {
+        lead = 0;
+        for (struct walk walk = walk_begin(checker, line); walk_next(checker, &walk);) {
+            for (int i = 0; i < 2 && words_is_at(line, walk.start); i++) {
+                const struct tally *tally = tally_at(checker, i == 0 ? walk.word : walk.pair);
+                if (tally->counts[source] != 1 || tally->counts[text] > 1)
+                    continue;
+                uint32_t vote = tally->counts[text] == 1 ? tally->lines[text] : ORDMAP_NONE;
+                candidate = round == 0 && lead == 0 ? vote : candidate;
+                lead += vote == candidate ? 1 : -1;
+            }
+        }
+    }
+    bool is_found = candidate != ORDMAP_NONE && lead > 0 && spend(checker, 0);
+    return is_found ? line_at(checker, text, candidate) : NULL;
+}
+
+/// Finds the first line with words that ends after a byte of a text.
+static struct line *find_line(const struct checker *checker, size_t text, const uint8_t *at)
+{
+    uint32_t low = 0;
+    for (uint32_t high = count_lines(checker, text); low < high;) {
+        uint32_t middle = low + (high - low) / 2;
+        struct span line = line_at(checker, text, middle)->text;
+        if (line.data + line.size <= at)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low < count_lines(checker, text) ? line_at(checker, text, low) : NULL;
+}
+
+// --------------------------------------------------------------------------------------- reporting
+
+/// Returns the line around a byte of a text, or as much of it as fits into a quote.
+static struct span excerpt(struct span text, const uint8_t *at)
+{
+    const uint8_t *start = at;
+    const uint8_t *end = at;
+    for (ptrdiff_t size = -1; size < end - start && end - start < MERGE_QUOTE_BYTES_MAX - 1;) {
+        size = end - start;
+        start -= start > text.data && start[-1] != '\n';
+        end += end < text.data + text.size && *end != '\n';
+    }
+    while (start < end && (*start & 0xc0) == 0x80)
+        start++;
+    while (end > start && end < text.data + text.size && (*end & 0xc0) == 0x80)
+        end--;
+    return (struct span){start, (size_t)(end - start)};
+}
+
+static void append(struct merge_quote *quote, struct span text)
+{
+    memcpy(quote->bytes + quote->size, text.data, text.size);
+    quote->size += text.size;
+}
+
+static void quote_line(struct merge_quote *quote, struct span text, const uint8_t *at)
+{
+    struct span part = excerpt(text, at);
+    const uint8_t *end = part.data + part.size;
+    quote->size = 0;
+    if (part.data > text.data && part.data[-1] != '\n')
+        append(quote, span_of_text("…"));
+    part.size -= span_ends(part, span_of_text("\r"));
+    append(quote, part);
+    if (end < text.data + text.size && *end != '\n')
+        append(quote, span_of_text("…"));
+}
+
+/// Returns the number of the line with a byte of the checked result; 0 if that has no numbers.
+static uint32_t line_number(const struct checker *checker, const uint8_t *at)
+{
+    uint32_t number = 1;
+    if (checker->input->is_rich && !has_markdown(checker))
+        return 0;
+    while (at > checker->texts[MERGE_RESULT].data)
+        number += *--at == '\n';
+    return number;
+}
+
+/// Counts a place, and lists it if the report has room.
+/// @param at A byte of the checked result; NULL if it is not known.
+/// @return The listed place, or NULL.
+static struct merge_place *add_place(struct checker *checker, enum merge_place_kind kind,
+                                     enum merge_side side, const uint8_t *at)
+{
+    struct weft_buffer *places = &checker->report->places;
+    if (checker->report->count++ >= MERGE_PLACES_MAX || checker->failed)
+        return NULL;
+    struct merge_place place = {.kind = kind, .side = side};
+    if (at) {
+        place.line = line_number(checker, at);
+        quote_line(&place.text, checker->texts[MERGE_RESULT], at);
+    }
+    checker->failed = weft_buffer_append(places, &place, sizeof(place)) != WEFT_OK;
+    return checker->failed ? NULL : (struct merge_place *)(void *)(places->data + places->size) - 1;
+}
+
+// ----------------------------------------------------------------------------------------- clauses
+
+/// Clause 1.
+static bool is_line_back(const struct checker *checker, const struct line *line,
+                         enum merge_side side)
+{
+    const struct tally *tally = tally_at(checker, line->tally);
+    return tally->counts[MERGE_BASE] == 1 && is_back(tally, side);
+}
+
+/// Clauses 2 and 3, for a missing line.
+/// @return The first word at which a change is dropped, or NULL.
+static const uint8_t *find_dropped_word(struct checker *checker, struct span line,
+                                        enum merge_side side)
+{
+    for (struct walk walk = walk_begin(checker, line); walk_next(checker, &walk);)
+        if (is_missing(tally_at(checker, walk.pair), side) &&
+            (is_missing(tally_at(checker, walk.word), side) ||
+             tally_at(checker, walk.previous)->precedes_old[side]))
+            return line.data + walk.start;
+    return NULL;
+}
+
+/// Reports a line that a side has written and the result lacks, unless the other side's edits of
+/// that line explain it.
+static void check_missing_line(struct checker *checker, struct line *line, enum merge_side side)
+{
+    struct line *now = find_similar(checker, line->text, MERGE_BASE, MERGE_RESULT);
+    const uint8_t *word = find_dropped_word(checker, line->text, side);
+    if (!word && now && is_line_back(checker, now, side))
+        word = line->text.data + utf8_common_size(line->text, now->text);
+    if (!word)
+        return;
+    size_t offset = (size_t)(word - line->text.data);
+    const uint8_t *at = NULL;
+    line->is_dropped = true;
+    if (now) {
+        now->is_dropped = true;
+        at = now->text.data + (offset < now->text.size ? offset : now->text.size);
+    }
+    struct merge_place *place = add_place(checker, MERGE_DROPPED, side, at);
+    if (place)
+        quote_line(&place->written, checker->texts[side], word);
+}
+
+static void report_dropped(struct checker *checker, enum merge_side side)
+{
+    for (uint32_t i = 0; i < count_lines(checker, side); i++) {
+        const struct tally *tally = tally_at(checker, line_at(checker, side, i)->tally);
+        if (tally->counts[MERGE_BASE] == 0 && is_missing(tally, side))
+            check_missing_line(checker, line_at(checker, side, i), side);
+    }
+    for (uint32_t i = 0; i < count_lines(checker, MERGE_RESULT); i++) {
+        struct line *line = line_at(checker, MERGE_RESULT, i);
+        if (line->is_dropped || !is_line_back(checker, line, side))
+            continue;
+        line->is_dropped = true;
+        add_place(checker, MERGE_DROPPED, side, line->text.data);
+    }
+}
+
+/// Returns the first byte of an overlap in a text that is no space, or NULL.
+static const uint8_t *overlap_start(const struct checker *checker,
+                                    const struct merge_overlap *overlap, size_t text)
+{
+    struct span merged = checker->input->texts[text];
+    size_t first = overlap->at[text] < 0 ? merged.size : (size_t)overlap->at[text];
+    for (size_t at = first; at < merged.size && at < first + MERGE_QUOTE_BYTES_MAX; at++)
+        if (merged.data[at] > ' ')
+            return merged.data + at;
+    return NULL;
+}
+
+/// Finds the checked line for a byte of a text that was merged.
+/// @param at Moved to about the same place in the checked text; set to NULL if that is not found.
+static struct line *locate(struct checker *checker, size_t text, const uint8_t **at)
+{
+    if (!has_markdown(checker))
+        return find_line(checker, text, *at);
+    struct span around = excerpt(checker->input->texts[text], *at);
+    struct span next = {*at, (size_t)(around.data + around.size - *at)};
+    struct line *line = find_similar(checker, around, text, text);
+    if (!line) // what is left of a removed block may have a line of its own only in Markdown
+        line = find_similar(checker, next, text, text);
+    // Markup interrupts the words, so fewer and fewer of them are tried.
+    for (*at = NULL; line && !*at; next.size /= 2)
+        *at = spend(checker, line->text.size / WORD_BYTES_PER_WORK)
+                  ? memmem(line->text.data, line->text.size, next.data, next.size)
+                  : line->text.data;
+    return line;
+}
+
+/// Reports the overlaps, except those in a line with a dropped change or in the last one's quote.
+static void report_overlaps(struct checker *checker)
+{
+    const struct merge_overlap *all = (const void *)checker->input->overlaps.data;
+    struct span result = checker->input->texts[MERGE_RESULT];
+    const uint8_t *quoted_end = NULL;
+    for (size_t i = 0; i < checker->input->overlaps.size / sizeof(*all); i++) {
+        const uint8_t *at = overlap_start(checker, &all[i], MERGE_RESULT);
+        bool is_known = at && quoted_end && at < quoted_end;
+        struct line *line = NULL;
+        const uint8_t *checked = NULL;
+        for (size_t text = 0; text <= MERGE_RESULT && !is_known; text++) {
+            checked = overlap_start(checker, &all[i], text);
+            line = checked ? locate(checker, text, &checked) : NULL;
+            is_known = line && line->is_dropped;
+        }
+        if (is_known)
+            continue;
+
+        if (line)
+            line->has_overlap = true;
+        struct merge_place *place = add_place(checker, MERGE_OVERLAP, MERGE_LOCAL, checked);
+        if (place && at && !checked)
+            quote_line(&place->text, result, at);
+        if (at) {
+            struct span quoted = excerpt(result, at);
+            quoted_end = quoted.data + quoted.size;
+        }
+    }
+}
+
+/// Clause 4. Each run of new lines is one place, which may have been reported already.
+static void report_doubled(struct checker *checker)
+{
+    uint32_t count = count_lines(checker, MERGE_RESULT);
+    if (has_markdown(checker))
+        recount_by_letters(checker);
+    for (uint32_t first = 0, end; first < count; first = end + 1) {
+        const uint8_t *doubled = NULL;
+        bool is_known = false;
+        for (end = first; end < count; end++) {
+            const struct line *line = line_at(checker, MERGE_RESULT, end);
+            struct tally *tally = tally_at(checker, line->tally);
+            if (!is_doubled(tally) && tally->counts[MERGE_BASE] > 0)
+                break;
+            if (!doubled && is_doubled(tally) && tally->run == first + 1)
+                doubled = line->text.data;
+            tally->run = first + 1;
+            is_known |= line->is_dropped || line->has_overlap;
+        }
+        if (doubled && !is_known)
+            add_place(checker, MERGE_DOUBLED, MERGE_LOCAL, doubled);
+    }
+}
+
+enum weft_status merge_check(struct merge_report *report, const struct merge_check_input *input)
+{
+    const struct weft_allocator *allocator = &report->places.allocator;
+    struct checker checker = {.input = input, .report = report, .work = WORK_MAX};
+    checker.texts = input->markdown ? input->markdown : input->texts;
+    if (input->overlaps.size == 0 &&
+        span_equal(checker.texts[MERGE_BASE], checker.texts[MERGE_REMOTE]))
+        return WEFT_OK; // nobody else has changed anything
+    ordmap_init(&checker.indexes, allocator);
+    weft_buffer_init(&checker.tallies, allocator);
+    checker.failed = weft_buffer_append(&checker.tallies, &(struct tally){0}, sizeof(struct tally));
+    for (size_t text = 0; text < MERGE_TEXTS; text++) {
+        weft_buffer_init(&checker.lines[text], allocator);
+        read_lines(&checker, text);
+    }
+    for (size_t text = 0; text < MERGE_TEXTS && !spend(&checker, 0); text++)
+        checker.lines[text].size = 0; // their counts are incomplete
+
+    for (enum merge_side side = 0; side < MERGE_SIDES; side++)
+        report_dropped(&checker, side);
+    report_overlaps(&checker);
+    if (input->may_double)
+        report_doubled(&checker);
+
+    for (size_t text = 0; text < MERGE_TEXTS; text++)
+        weft_buffer_finish(&checker.lines[text]);
+    weft_buffer_finish(&checker.tallies);
+    ordmap_finish(&checker.indexes);
+    return checker.failed ? WEFT_NO_MEMORY : WEFT_OK;
+}

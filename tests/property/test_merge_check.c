@@ -1,0 +1,408 @@
+// SPDX-License-Identifier: MIT
+// What a merge keeps and what it reports, through the calls that a node makes for a PUT with a
+// base. The notes here have few words and repeat them, as real ones do with tags, names and dates.
+#include <criterion/criterion.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/spans.h"
+#include "base/utf8.h"
+#include "doc/doc_impl.h"
+#include "node/rooms/edit_from_version.h"
+#include "rich/formats/format.h"
+#include "rich/merge/merge_doc.h"
+#include "tests/support/allocator.h"
+#include "tests/support/documents.h"
+
+enum { TEXT_BYTES = 4096, LINE_BYTES = 80, SLOTS = 13, CORRECTOR = 500 };
+enum { RICH = 1, SENDER_IS_GREATER = 2, VARIANTS = 4 };
+
+// ----------------------------------------------------------------------------------------- merging
+
+struct texts {
+    const char *base, *local, *remote;
+};
+
+struct merged {
+    char text[TEXT_BYTES];
+    uint32_t count;
+    size_t length;
+    struct merge_place places[MERGE_PLACES_MAX];
+};
+
+static void put(const struct property *p, struct weft_doc *doc, uint64_t agent, const char *text,
+                bool is_rich)
+{
+    struct format_content content;
+    CHECK_OK(p, weft_doc_set_agent(doc, agent));
+    if (!is_rich) {
+        CHECK_OK(p, merge_doc_replace_text(doc, span_of_text(text)));
+        return;
+    }
+    CHECK_OK(p, format_read(&content, doc, DOC_FORMAT_MARKDOWN, span_of_text(text),
+                            &doc->memory->parent));
+    CHECK_OK(
+        p, weft_rich_replace(doc, content.tree, &(struct weft_rich_replace_options){content.base}));
+    format_content_finish(&content);
+}
+
+/// Checks what holds for all places: quotes are UTF-8, and a line has the text that is quoted.
+static void check_place(const struct property *p, const struct merge_place *place, struct span text)
+{
+    struct span quote = merge_quote_span(&place->text);
+    CHECK(p, utf8_is_valid(quote) && utf8_is_valid(merge_quote_span(&place->written)), "cut");
+    if (place->line == 0)
+        return;
+    struct span line = {0};
+    for (uint32_t i = 0; i < place->line; i++)
+        line = span_split(&text, '\n');
+    if (span_begins(quote, span_of_text("…")))
+        quote = (struct span){quote.data + 3, quote.size - 3};
+    quote.size -= span_ends(quote, span_of_text("…")) ? 3 : 0;
+    CHECK(p, quote.size > 0 && memmem(line.data, line.size, quote.data, quote.size), "line %u",
+          place->line);
+}
+
+static struct merged merge(const struct property *p, struct texts texts, unsigned variant)
+{
+    struct weft_doc *doc;
+    struct edit_from_version_options options = {
+        EDIT_FROM_VERSION_MERGE, variant & SENDER_IS_GREATER ? 3 : 1, .corrector = CORRECTOR};
+    CHECK_OK(p, weft_doc_create(&doc, NULL));
+    put(p, doc, 100, texts.base, variant & RICH);
+    struct weft_buffer version = document_version(p, doc);
+    put(p, doc, 2, texts.remote, variant & RICH);
+    struct edit_from_version *edit =
+        edit_from_version_create(&version.allocator, doc, span_of_buffer(&version), options);
+    edit_from_version_begin(edit, doc);
+    put(p, edit->past, options.agent, texts.local, variant & RICH);
+    edit_from_version_complete(edit, doc);
+    CHECK_OK(p, edit->status);
+
+    struct weft_buffer text;
+    struct merged merged = {.count = edit->conflicts.count,
+                            .length = merge_report_length(&edit->conflicts)};
+    weft_buffer_init(&text, NULL);
+    CHECK_OK(p, format_write(&text, doc, DOC_FORMAT_MARKDOWN, 1 << 30));
+    span_copy_text(merged.text, TEXT_BYTES, span_of_buffer(&text));
+    CHECK(p, merged.length <= merged.count && merged.length <= MERGE_PLACES_MAX, "too many");
+    for (size_t i = 0; i < merged.length; i++) {
+        merged.places[i] = *merge_report_at(&edit->conflicts, i);
+        check_place(p, &merged.places[i], span_of_buffer(&text));
+    }
+    weft_buffer_finish(&text);
+    weft_buffer_finish(&version);
+    edit_from_version_destroy(edit);
+    weft_doc_destroy(doc);
+    return merged;
+}
+
+static const char *show(struct texts texts, const struct merged *merged)
+{
+    fprintf(stderr, "--- base\n%s\n--- local\n%s\n--- remote\n%s\n--- merged, %u conflicts\n%s\n",
+            texts.base, texts.local, texts.remote, merged->count, merged->text);
+    return "see above";
+}
+
+// ---------------------------------------------------------------------------------------- examples
+
+#define REST "Lock the door at night.\n\nWater the plants on Mondays.\n"
+#define TASKS "- [ ] Call the plumber\n- [ ] Book the train\n"
+
+/// Returns the places of a merge in short.
+static const char *describe(const struct merged *merged)
+{
+    static char text[TEXT_BYTES];
+    int size = 0;
+    text[0] = '\0';
+    for (const struct merge_place *at = merged->places; at < merged->places + merged->length; at++)
+        size +=
+            snprintf(text + size, (size_t)(TEXT_BYTES - size), "%s %s %u|%.*s|%.*s",
+                     merge_place_kind_name(at), merge_place_whose(at), at->line, (int)at->text.size,
+                     at->text.bytes, (int)at->written.size, at->written.bytes);
+    return text;
+}
+
+Test(merge_check, each_place_is_reported_once_with_its_line_and_what_was_written)
+{
+    static const struct {
+        struct texts texts;
+        const char *places;
+    } examples[] = {
+        {{"Do not pay.\n\n" REST, "Do pay.\n\n" REST, REST "\nDo not pay.\n"},
+         "dropped yours 5|Do not pay.|Do pay."},
+        {{"Do not pay.\n\n" REST, REST "\nDo not pay.\n", "Do pay.\n\n" REST},
+         "dropped theirs 5|Do not pay.|Do pay."},
+        {{"Do not pay.\n\n" REST, "Do pay.\n\n" REST, REST "\nDo not pay!\n"},
+         "dropped yours 5|Do not pay!|Do pay."},
+        {{"Do not pay.\n\n" REST, REST, REST "\nDo not pay.\n"}, "dropped yours 5|Do not pay.|"},
+        {{"Pay the red bill.\n\n" REST, "Pay the blue bill.\n\n" REST,
+          REST "\nPay the red bill.\n"},
+         NULL}, // the stray word is no second place
+        {{"Pay the bill.\n\n" REST, "Pay **the** bill.\n\n" REST, REST},
+         "dropped yours 0||Pay **the** bill."},
+        {{"- [ ] Pay\n" TASKS, "- [x] Pay\n" TASKS, TASKS "- [ ] Pay\n"}, NULL},
+        {{REST "\n## At 10\n", REST "\n## At 11\n", REST "\n## At 12\n"}, NULL},
+    };
+    struct property p = property_start("examples", 1);
+    for (size_t i = 0; i < VARIANTS * sizeof(examples) / sizeof(examples[0]); i++) {
+        const char *wanted = examples[i / VARIANTS].places;
+        struct merged merged = merge(&p, examples[i / VARIANTS].texts, i % VARIANTS);
+        cr_expect(merged.count == 1 && merged.length == 1, "%zu: %s", i, describe(&merged));
+        if (wanted)
+            cr_expect_str_eq(describe(&merged), wanted, "%zu: %s", i, describe(&merged));
+        else
+            cr_expect_gt(merged.places[0].line, 0, "%zu: %s", i, describe(&merged));
+    }
+}
+
+Test(merge_check, a_second_address_and_a_doubled_line_are_reported)
+{
+    struct property p = property_start("examples", 1);
+    struct merged link = merge(&p, (struct texts){"[Map](a)\n", "[Map](b)\n", "[Map](c)\n"}, RICH);
+    cr_expect(!strcmp(describe(&link), "dropped yours 1|[Map](c)|[Map](b)") ||
+                  !strcmp(describe(&link), "dropped theirs 1|[Map](b)|[Map](c)"),
+              "%s", describe(&link));
+    struct merged tea =
+        merge(&p, (struct texts){"eggs\nbread\n", "eggs\ntea\nrolls\n", "eggs\ntea\nbread\n"}, 0);
+    cr_expect_str_eq(describe(&tea), "doubled both 3|tea|");
+}
+
+Test(merge_check, changes_that_are_all_there_are_no_conflict)
+{
+    static const struct texts examples[] = {
+        {TASKS, "- [x] Call the plumber\n- [ ] Book the train\n",
+         "- [ ] Call the plumber\n- [x] Book the train\n"},
+        {"Do not pay the bill.\n", "Do pay the bill.\n", "Do not pay the rent.\n"},
+        {"Do not pay.\n\n" REST, "Do pay.\n\n" REST, "Do pay.\n\n" REST},
+        {"Do not pay.\n\n" REST, "Do pay.\n\n" REST, REST},
+        {"- open\n- late\n", "- done\n- late\n", "- open\n- done\n"},
+        // The last item gets another number and indentation from each side.
+        {"7. a\n8. b\n9. c\n   - d\n", "7. new\n8. a\n9. b\n10. c\n    - d\n",
+         "7. a\n8. c\n   - d\n"},
+    };
+    struct property p = property_start("examples", 1);
+    for (size_t i = 0; i < VARIANTS * sizeof(examples) / sizeof(examples[0]); i++) {
+        struct texts texts = examples[i / VARIANTS];
+        if (i / VARIANTS >= 4 && !(i & RICH)) // plain text cannot tell those apart
+            continue;
+        struct merged merged = merge(&p, texts, i % VARIANTS);
+        cr_expect_eq(merged.count, 0, "%zu: %s", i, describe(&merged));
+    }
+}
+
+Test(merge_check, a_long_line_is_quoted_around_its_conflict)
+{
+    char filler[700] = "";
+    char texts[3][TEXT_BYTES];
+    for (unsigned i = 0; i < 60; i++)
+        sprintf(filler + strlen(filler), "*é%u*語 ", i);
+    for (unsigned i = 0; i < 3; i++)
+        sprintf(texts[i], "Top\n\n%scosts %u00 euros %send\n", filler, i + 1, filler);
+    struct property p = property_start("long line", 1);
+    for (unsigned variant = 0; variant < VARIANTS; variant++) {
+        struct merged merged = merge(&p, (struct texts){texts[0], texts[1], texts[2]}, variant);
+        const char *places = describe(&merged);
+        cr_expect(strstr(places, "overlap both 3|…") && strstr(places, "00 euros") &&
+                      strstr(places, "…|"),
+                  "%s", places);
+    }
+}
+
+// ------------------------------------------------------------------------------------ random notes
+
+/// The lines of the base are in the odd slots, so that each side can add one between any two.
+struct note {
+    char slots[SLOTS][LINE_BYTES];
+};
+
+struct generator {
+    struct random *random;
+    const struct layout *layout;
+    unsigned next_name;
+};
+
+static const struct layout {
+    const char *start, *end;
+} layouts[] = {{"- [ ] ", "\n"}, {"- ", "\n"}, {"", "\n\n"}, {"", ".\n\n"}, {"## ", "\n\n"}};
+
+static const char *any_tag(struct generator *generator)
+{
+    return (const char *[]){"today", "on Friday"}[random_below(generator->random, 2)];
+}
+
+/// Writes a line. Only its name tells it from the others.
+static void write_line(char line[LINE_BYTES], struct generator *generator)
+{
+    static const char *const names[] = {"rent", "milk",  "tent", "train", "shed", "bank", "roof",
+                                        "map",  "stove", "keys", "lamp",  "cake", "boots"};
+    const char *first = random_permille(generator->random, 400) ? any_tag(generator) : "";
+    const char *last = random_permille(generator->random, 500) ? any_tag(generator) : "";
+    snprintf(line, LINE_BYTES, "%s%sPay the %s%s%s", first, *first ? " " : "",
+             names[generator->next_name++], *last ? " " : "", last);
+}
+
+static struct note random_note(struct generator *generator, struct random *random)
+{
+    struct note note = {0};
+    *generator = (struct generator){
+        random, &layouts[random_below(random, sizeof(layouts) / sizeof(layouts[0]))], 0};
+    for (size_t i = 1; i < SLOTS; i += 2)
+        write_line(note.slots[i], generator);
+    return note;
+}
+
+static const char *write_note(char text[TEXT_BYTES], const struct note *note,
+                              const struct layout *layout)
+{
+    int size = sprintf(text, "# Notes\n\n");
+    for (size_t i = 0; i < SLOTS; i++)
+        if (note->slots[i][0] != '\0')
+            size += sprintf(text + size, "%s%s%s", layout->start, note->slots[i], layout->end);
+    sprintf(text + size, "%sThe end.\n", text[size - 2] == '\n' ? "" : "\n");
+    return text;
+}
+
+static unsigned count_words(const char *text, const char *word)
+{
+    unsigned count = 0;
+    for (; (text = strstr(text, word)); text++)
+        count++;
+    return count;
+}
+
+Test(merge_check, equal_words_in_different_lines_all_stay_and_raise_no_alarm)
+{
+    char strings[4][TEXT_BYTES];
+    for (struct property p = property_start("equal words", 1500); property_next(&p);) {
+        struct generator generator;
+        struct note base = random_note(&generator, &p.random);
+        struct note sides[] = {base, base};
+        struct note both = base;
+        for (size_t i = 0; i < SLOTS; i++) {
+            uint64_t side = random_below(&p.random, 4);
+            if (side >= MERGE_SIDES)
+                continue;
+            if (i % 2 == 0)
+                write_line(both.slots[i], &generator);
+            else if (random_permille(&p.random, 500))
+                sprintf(both.slots[i], "%.60s %s", base.slots[i], any_tag(&generator));
+            else
+                sprintf(both.slots[i], "%s %.60s", any_tag(&generator), base.slots[i]);
+            strcpy(sides[side].slots[i], both.slots[i]);
+        }
+
+        struct texts texts = {write_note(strings[0], &base, generator.layout),
+                              write_note(strings[1], &sides[0], generator.layout),
+                              write_note(strings[2], &sides[1], generator.layout)};
+        const char *wanted = write_note(strings[3], &both, generator.layout);
+        struct merged merged = merge(&p, texts, p.seed % VARIANTS);
+        for (const char *const *word = (const char *[]){"today", "Friday", "Pay", NULL}; *word;
+             word++)
+            CHECK(&p, count_words(merged.text, *word) == count_words(wanted, *word), "%s: %s",
+                  *word, show(texts, &merged));
+        for (size_t i = 0; i < merged.length && strcmp(merged.text, wanted) == 0; i++)
+            CHECK(&p, merged.places[i].kind == MERGE_OVERLAP, "%s", show(texts, &merged));
+    }
+}
+
+Test(merge_check, a_deletion_that_misses_a_moved_line_is_reported_to_the_later_sender)
+{
+    char strings[3][TEXT_BYTES];
+    for (struct property p = property_start("deletions", 1000); property_next(&p);) {
+        struct generator generator;
+        struct note base = random_note(&generator, &p.random);
+        size_t from = 1 + 2 * random_below(&p.random, SLOTS / 2);
+        size_t to = 2 * random_below(&p.random, SLOTS / 2 + 1);
+        enum merge_side deleter = random_below(&p.random, MERGE_SIDES);
+        struct note sides[] = {base, base};
+        char *word = strstr(sides[deleter].slots[from], "the ");
+        memmove(word, word + 4, strlen(word + 4) + 1);
+        strcpy(sides[!deleter].slots[to], base.slots[from]);
+        sides[!deleter].slots[from][0] = '\0';
+
+        struct texts texts = {write_note(strings[0], &base, generator.layout),
+                              write_note(strings[1], &sides[0], generator.layout),
+                              write_note(strings[2], &sides[1], generator.layout)};
+        struct merged merged = merge(&p, texts, p.seed % VARIANTS);
+        const char *places = describe(&merged);
+        if (strstr(merged.text, base.slots[from]))
+            CHECK(&p,
+                  merged.length > 0 && merged.places[0].kind == MERGE_DROPPED &&
+                      merged.places[0].side == deleter && strstr(places, base.slots[from]) &&
+                      strstr(places, sides[deleter].slots[from]),
+                  "%s: %s", places, show(texts, &merged));
+    }
+}
+
+Test(merge_check, any_texts_give_valid_places)
+{
+    static const char *const pieces[] = {"a",  "b",   "1", " ",  " ",  "\n", "\n\n", "\r\n",
+                                         "- ", "1. ", "ä", "語", "**", "> ", "|",    "![](c)"};
+    char strings[3][TEXT_BYTES];
+    for (struct property p = property_start("any texts", 3000); property_next(&p);) {
+        uint64_t count = random_below(&p.random, p.seed % 5 ? 30 : 400);
+        size_t kinds = sizeof(pieces) / sizeof(*pieces);
+        for (size_t i = 0; i < 3; i++)
+            strcpy(strings[i], "x");
+        while (count-- > 0) {
+            const char *piece = pieces[random_below(&p.random, kinds)];
+            piece = p.seed % 10 == 0 && strchr(piece, '\n') ? "é" : piece; // long lines
+            for (size_t i = 0; i < 3; i++)
+                strcat(strings[i], random_permille(&p.random, 100)
+                                       ? pieces[random_below(&p.random, kinds)]
+                                       : piece);
+        }
+        merge(&p, (struct texts){strings[0], strings[1], strings[2]}, p.seed % VARIANTS);
+    }
+}
+
+// ------------------------------------------------------------------------------------------ limits
+
+/// Checks texts in which a deletion is dropped, with other lines behind it.
+static enum weft_status check_padded(struct merge_report *report, size_t lines)
+{
+    struct weft_buffer texts[2];
+    for (size_t i = 0; i < 2; i++) {
+        const char *first = i == 0 ? "Do not pay\n" : "Do pay\n";
+        weft_buffer_init(&texts[i], NULL);
+        cr_assert(!weft_buffer_append(&texts[i], first, strlen(first)));
+        for (size_t j = 0; j <= lines; j++)
+            cr_assert(!weft_buffer_append(&texts[i], "line\n", 5));
+    }
+    struct span old = span_of_buffer(&texts[0]);
+    struct span shorter = {old.data, old.size - 5};
+    struct merge_check_input input = {.texts = {span_of_buffer(&texts[1]), shorter, shorter, old}};
+    enum weft_status status = merge_check(report, &input);
+    weft_buffer_finish(&texts[0]);
+    weft_buffer_finish(&texts[1]);
+    return status;
+}
+
+Test(merge_check, too_many_lines_are_not_checked)
+{
+    for (size_t lines = 30000; lines <= 60000; lines += 30000) {
+        struct merge_report report = {0};
+        weft_buffer_init(&report.places, NULL);
+        cr_assert_eq(check_padded(&report, lines), WEFT_OK);
+        cr_expect_eq(report.count, lines == 30000);
+        weft_buffer_finish(&report.places);
+    }
+}
+
+Test(merge_check, running_out_of_memory_is_an_error_and_leaks_nothing)
+{
+    enum weft_status status = WEFT_NO_MEMORY;
+    for (uint64_t call = 0; status != WEFT_OK; call++) {
+        struct test_allocator counter = test_allocator_make();
+        struct weft_allocator allocator = test_allocator_use(&counter);
+        struct merge_report report = {0};
+        counter.fail_from = call;
+        counter.fail_count = 1;
+        weft_buffer_init(&report.places, &allocator);
+        status = check_padded(&report, 3);
+        cr_assert(status == WEFT_NO_MEMORY || merge_report_length(&report) == 1);
+        weft_buffer_finish(&report.places);
+        cr_assert_eq(counter.used, 0);
+    }
+}
