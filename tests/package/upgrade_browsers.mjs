@@ -23,7 +23,14 @@ async function nextStep(done) {
 
 const stored = async (origin, name) => (await fetch(`${origin}/v1/docs/${name}`)).text();
 const shown = (page) => page.$eval(CONTENT, (content) => content.cmTile.view.state.doc.toString());
-const scriptsOf = (page) => page.evaluate(() => [...document.scripts].map(({ src, text }) => src + text).join());
+
+// The page's script names all other files by their hashes. It may be the same in two releases, so this compares it with
+// the one that the node serves now. That request bypasses the browser and its caches.
+async function runsWhatIsServed(page, origin, person) {
+  const [, served] = /<script>(.+?)<\/script>/s.exec(await (await fetch(origin)).text());
+  const running = await page.evaluate(() => [...document.scripts].map(({ src, text }) => src + text).join());
+  expect(running === served, `${person} still has the old page`);
+}
 
 const saying = (page, words) => until(`the page says ${words}`, async () => {
   const said = `${await page.textContent("#state")}. ${await page.textContent("#saved_text")}`;
@@ -75,7 +82,6 @@ async function closesHerBrowser(origin, profile) {
   let context = await launchProfile(profile), page;
   for (const name of names) page = await open(context, origin, name);
   await until("the page is cached", () => page.evaluate(() => navigator.serviceWorker.controller !== null));
-  const before = await scriptsOf(page);
   await context.close();
   context = await launchProfile(profile, NO_NETWORK);
   for (const name of names) await writeOffline(await open(context, origin, name, /^Offline/), name, line);
@@ -83,7 +89,7 @@ async function closesHerBrowser(origin, profile) {
   return async () => {
     for (const name of names) await hasNotArrived(name, line);
     page = await open(await launchProfile(profile), origin, "shared");
-    expect(await scriptsOf(page) !== before, "Ada still has the old page");
+    await runsWhatIsServed(page, origin, "Ada");
     for (const name of names) await arrives(name, line);
     return page;
   };
@@ -92,14 +98,14 @@ async function closesHerBrowser(origin, profile) {
 // Ben and Cleo choose to work offline. Ben goes online in the old page. Cleo first loads the new one, and writes on.
 async function worksOffline(browser, origin, person, { reloads }) {
   const page = await open(await browser.newContext(), origin, "shared");
-  const line = `${person} was on a train.`, before = await scriptsOf(page);
+  const line = `${person} was on a train.`;
   await workOffline(page, true);
   await writeOffline(page, "shared", line);
   return async () => {
     if (reloads) {
       await page.reload();
       await until("the edit is still there", async () => (await shown(page)).includes(line));
-      expect(await scriptsOf(page) !== before, `${person} still has the old page`);
+      await runsWhatIsServed(page, origin, person);
       await writeOffline(page, "shared", `${person} wrote on in the new page.`);
     }
     await hasNotArrived("shared", line);
