@@ -82,6 +82,14 @@ function append(doc, copy) {
   else doc.rich.replace({ type: "doc", content: [...doc.rich.toJSON().content, ...json.content] });
 }
 
+// Adds lines at the end, as a separate undo step. In a rich document, each becomes a paragraph, and none may be empty.
+function appendLines(doc, lines) {
+  if (kindOf(doc) !== "rich") return append(doc, { text: lines.join("\n") });
+  const added = lines.map((text) => ({ type: "paragraph", content: [{ type: "text", text }] }));
+  doc.undo.stop();
+  doc.rich.replace({ type: "doc", content: [...doc.rich.toJSON().content, ...added] });
+}
+
 // A renewed document has most of the copy already. This adds the rest at the end, and returns where it starts.
 function appendMissing(doc, copy) {
   if (!copy.unsent) return null;
@@ -92,11 +100,20 @@ function appendMissing(doc, copy) {
   const isMissing = (piece) => !present.includes(piece) || (piece && count(present, piece) < count(copy.text, piece));
   const missing = lines.filter((line) => isMissing(line.trim()));
   if (missing.length === 0 || present.endsWith(`\n${missing.join("\n")}`)) return 0;
-  if (kindOf(doc) === "rich") {
-    const added = missing.map((text) => ({ type: "paragraph", content: [{ type: "text", text }] }));
-    doc.undo.stop();
-    doc.rich.replace({ type: "doc", content: [...doc.rich.toJSON().content, ...added] });
-  } else append(doc, { text: missing.join("\n") });
+  appendLines(doc, missing);
+  return present.length;
+}
+
+// A copy of refused edits has only the pieces that the user wrote. Its operations make no document without the rest, so
+// only its text can be restored. This adds it at the end, and returns where it starts.
+function appendRefused(doc, copy) {
+  const present = doc.text.toString();
+  const text = copy.text.replaceAll("\ufffc", "").replace(/^[\r\n]+/, "");
+  const lines = kindOf(doc) === "rich" ? text.split("\n").flatMap((line) => line.trim() || []) : text.split("\n");
+  // Only whole lines show that it was restored before. A few words may occur in any sentence.
+  const start = `\n${present}\n`.indexOf(`\n${lines.join("\n")}\n`);
+  if (start >= 0) return start;
+  if (text.trim() !== "") appendLines(doc, lines);
   return present.length;
 }
 
@@ -107,6 +124,7 @@ function appendMissing(doc, copy) {
  * @param {Copy} copy
  */
 export async function restoreCopy(doc, copy) {
+  if (copy.reason === "refused") return appendRefused(doc, copy);
   const place = () => doc.text.toString().indexOf(copy.text);
   if (place() >= 0) return place();
   if (doc.continues(copy)) return appendMissing(doc, copy);
