@@ -3,6 +3,7 @@
 // to one tab, and ends with it. The rest is kept on the device.
 import { remember, remembered, storageKey } from "../shell/dom.js";
 
+/** @import { Copy } from "../../client/index.js" */
 /** @import { Draft } from "../rich/comment_drafts.js" */
 /** @import { Mode } from "../rich/toolbar_items.js" */
 /** @import { Place } from "../shell/server_rendered_text.js" */
@@ -12,6 +13,7 @@ import { remember, remembered, storageKey } from "../shell/dom.js";
  * @property {Mode} [mode]
  * @property {Draft[]} [drafts]
  * @property {import("./conflicts.js").SavedConflict[]} [conflicts] that the user has not dismissed yet
+ * @property {number[]} [handledCopies] the times of the copies of refused edits that need no notice any more
  * @property {boolean} [starred]
  * @property {{ stamp: string, atMs: number }} [kept] which state of a starred document was last fetched, and when
  * @property {boolean} [isNew] it was started on this device, and nobody has written in it yet
@@ -28,7 +30,8 @@ export const allMemories = () => new Map(remembered("documents", []));
 export const memoryOf = (name) => allMemories().get(name) ?? {};
 
 /**
- * Changes some of what is remembered about a document. Stars, unsent comments and conflicts are never forgotten.
+ * Changes some of what is remembered about a document. Stars, unsent comments, conflicts and handled copies are never
+ * forgotten.
  * @param {string} name
  * @param {Memory} changes
  */
@@ -37,9 +40,22 @@ export function updateMemory(name, changes) {
   const memory = { ...all.get(name), ...changes };
   all.delete(name);
   const [oldest] =
-    [...all].find(([, { starred, conflicts, drafts = [] }]) => !starred && !conflicts && drafts.length === 0) ?? [];
+    [...all].find(
+      ([, { starred, conflicts, handledCopies, drafts = [] }]) =>
+        !starred && !conflicts && !handledCopies && drafts.length === 0,
+    ) ?? [];
   if (all.size >= DOCUMENTS_MAX && oldest !== undefined) all.delete(oldest);
   remember("documents", [...all.set(name, memory)]);
+}
+
+/**
+ * Ends the notice about a recovery copy of refused edits for good. Other sorts of copies have no such notice.
+ * @param {string} name
+ * @param {Copy} copy
+ */
+export function markHandled(name, { reason, at }) {
+  const { handledCopies = [] } = memoryOf(name);
+  if (reason === "refused") updateMemory(name, { handledCopies: [...new Set([...handledCopies, at])] });
 }
 
 /**

@@ -4,6 +4,7 @@
 import { connect, IndexedDBStore } from "../../client/index.js";
 import { rememberedTitle, rememberHeading } from "../list/fetch_documents.js";
 import { recordConflicts } from "../document/conflicts.js";
+import { markHandled } from "../document/local_state.js";
 import { go, nameOf } from "./page_url.js";
 import { hasSignedOut, remember, remembered } from "./dom.js";
 import { download } from "./download.js";
@@ -161,8 +162,12 @@ function reportFailures(/** @type {WeftDocument} */ doc) {
   doc.on("error", ({ reason }) => reason === "edits_lost" && report("were damaged on this device, and some are lost."));
   doc.on("epoch", ({ recovery }) => {
     if (pending.count === 0 || !recovery) return;
+    const Download = () => {
+      download(name, recovery.text);
+      markHandled(name, recovery);
+    };
     if (recovery.text === "") report("couldn't be sent.");
-    else report("couldn't be sent. A copy is saved on this device.", { Download: () => download(name, recovery.text) });
+    else report("couldn't be sent. A copy is saved on this device.", { Download });
   });
   doc.on("conflict", () => report("collided with someone else's."));
 }

@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: MIT
+// A document points to the edits that a node has refused, until their author has dealt with them.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { EDITOR, openTab } from "./support/account.mjs";
+import { until } from "./support/cluster.mjs";
+import {
+  becomes, colleague, create, inspectBoth, leave, node, ready, request, runWithTeam, select, setOffline, TEXT, visit,
+  weft,
+} from "./support/team.mjs";
+
+const NOTICE = "[data-notice=refused_copies]";
+const READER = ["Download", "✕"], WRITER = ["Download", "Restore my copy", "✕"];
+
+const keyOf = (...words) => weft("link", ...words).split("#k=")[1];
+const addressOf = (name) => `${node.origin}/?doc=${name}`;
+const linkTo = (name, right = "write", ...more) => `${addressOf(name)}#k=${keyOf(name, right, ...more)}`;
+const textAtNode = async (name) => (await request(name)).text();
+const markdownOf = async (name) => (await request(name, "", { headers: { Accept: "text/markdown" } })).text();
+const offers = (page, labels) => becomes(() => page.locator(`${NOTICE} button`).allTextContents(), labels);
+const press = (page, name, within = NOTICE) => page.locator(within).getByRole("button", { name, exact: true }).click();
+
+async function stopSharing(pattern) {
+  const headers = { Authorization: `Bearer ${node.key}`, "Content-Type": "application/json" };
+  const body = JSON.stringify({ pattern });
+  assert((await fetch(`${node.origin}/v1/access/revoke`, { method: "POST", headers, body })).ok);
+}
+
+// A revocation also ends the links that were made within the same second.
+async function follow(page, name, ...rights) {
+  const link = await until("a new link works", async () => {
+    const made = linkTo(name, ...rights), headers = { Authorization: `Bearer ${made.split("#k=")[1]}` };
+    return (await fetch(`${node.origin}/v1/docs/${name}`, { headers })).ok && made;
+  });
+  await page.goto(`${node.origin}/v1/login`); // otherwise the page would reload by itself, at some time
+  await page.goto(link);
+}
+
+// Types after the first line. "\n" is the Enter key.
+async function writeOffline(page, words) {
+  await page.waitForSelector(`${EDITOR} >> text=price`);
+  await page.waitForSelector("#state:text-is('Saved')");
+  await setOffline(page, true);
+  if (await page.isVisible(".cm-content")) {
+    await page.focus(EDITOR);
+    for (const key of ["Control+Home", "End"]) await page.keyboard.press(key);
+  } else await select(await ready(page), "is open", true);
+  await page.keyboard.type(words);
+  await page.waitForSelector(`${EDITOR} >> text=${words.trim().split("\n").at(-1)}`);
+  await becomes(async () => /(is|are) saved on this device/.test(await page.textContent("#saved_text")), true);
+}
+
+const hasCopies = (page, count) => becomes(() => page.locator("#copies_card li").count(), count);
+
+async function loseAccess(page, words, revoke, copies = 1) {
+  await writeOffline(page, words);
+  await revoke();
+  await setOffline(page, false);
+  await page.waitForSelector(`${NOTICE} >> text=You can't edit this document any more.`);
+  await hasCopies(page, copies);
+}
+
+// A guest whose words were refused, and who has got a new link.
+async function returningGuest(name, words = " until May", right = "write") {
+  const page = await visit(linkTo(name));
+  await loseAccess(page, words, () => stopSharing(name));
+  await follow(page, name, right);
+  await offers(page, right === "write" ? WRITER : READER);
+  return page;
+}
+
+// The page lists the copies and decides about the notice in one step.
+async function staysQuiet(page, copies = 1) {
+  await offers(page, []);
+  await page.reload();
+  await page.waitForSelector(`${TEXT} >> text=price`);
+  await page.waitForSelector("#state:text-is('Saved')");
+  await hasCopies(page, copies);
+  await offers(page, []);
+}
+
+async function downloaded(page, click) {
+  const [file] = await Promise.all([page.waitForEvent("download"), click()]);
+  return readFileSync(await file.path(), "utf8");
+}
+
+async function chooseInDialog(page, name) {
+  await page.click("#menu");
+  await page.click("#copies");
+  await press(page, name, "#copies_card");
+}
+
+async function restoringAddsTheWordsAndKeepsWhatOthersWrote() {
+  await create("offer", "The price is open\n", { title: "Our offer", folder: "Sales" });
+  const page = await returningGuest("offer", "\nAsk Eve\nopen");
+  await page.reload();
+  await offers(page, WRITER);
+  await inspectBoth(page, "refused-edits");
+  assert.doesNotMatch(await textAtNode("offer"), /Eve/);
+
+  await create("offer", "The price is open\n\n- [x] **Call** Ben\n\n```\nlast\n```\n", { title: "Our offer" });
+  const comment = await request("offer", "/comments", { method: "POST", headers: { "Content-Type": "application/json" },
+    body: JSON.stringify({ from: 5, to: 10, body: "Too high" }) });
+  assert(comment.ok, await comment.text());
+  const notesOf = () => Promise.all(["/data", "/comments"].map(async (part) => (await request("offer", part)).json()));
+  const [before, notes] = [await markdownOf("offer"), await notesOf()];
+  await page.waitForSelector(`${TEXT} [aria-details]`);
+  await press(page, "Restore my copy");
+  await becomes(() => markdownOf("offer"), `${before}\nAsk Eve\n\nopen\n`);
+  assert.deepEqual(await notesOf(), notes);
+  await staysQuiet(page);
+
+  await chooseInDialog(page, "Restore"); // a second time adds nothing
+  await select(await ready(page), "is open", true);
+  await page.keyboard.type("!");
+  await becomes(() => markdownOf("offer"), `${before.replace("is open", "is open!")}\nAsk Eve\n\nopen\n`);
+  await leave(page);
+}
+
+async function oneNoticeRestoresSeveralCopiesOfAPlainDocument() {
+  await request("plain", "", { method: "PUT", body: "The price is open\nend\n" });
+  const page = await returningGuest("plain", "\nopen"); // the document has this word already
+  await loseAccess(page, " until May", () => stopSharing("plain"), 2);
+  await request("plain", "", { method: "PUT", body: "The price is open\nBen was here\n" });
+  await follow(page, "plain");
+  await press(page, "Restore my copy");
+  await becomes(() => textAtNode("plain"), "The price is open\nBen was here\nopen\n\n until May");
+  await staysQuiet(page, 2);
+  await leave(page);
+}
+
+async function eachWayToEndTheNoticeEndsItInAllTabsForGood() {
+  const hasWords = async (page, click) => assert.equal(await downloaded(page, click), " until May");
+  const ways = {
+    dismiss: (page) => press(page, "Dismiss"),
+    download: (page) => hasWords(page, () => press(page, "Download")),
+    fetch: (page) => hasWords(page, () => chooseInDialog(page, "Download")),
+    restore: async (page) => {
+      await chooseInDialog(page, "Restore");
+      await becomes(() => markdownOf("restore"), "The price is open\n\nuntil May\n");
+    },
+    delete: (page) => chooseInDialog(page, "Delete copy").then(() => hasCopies(page, 0)),
+  };
+  for (const [name, end] of Object.entries(ways)) {
+    await create(name, "The price is open\n");
+    const page = await returningGuest(name), tab = await openTab(page, addressOf(name));
+    await offers(tab, WRITER);
+    await page.bringToFront();
+    await end(page);
+    await offers(tab, []);
+    await staysQuiet(page, name === "delete" ? 0 : 1);
+    await leave(page);
+  }
+}
+
+async function aLaterRefusalBringsTheNoticeBack() {
+  await create("twice", "The price is open\n");
+  const page = await returningGuest("twice");
+  await press(page, "Dismiss");
+  await loseAccess(page, " until June", () => stopSharing("twice"), 2);
+  await page.reload(); // without a link that works
+  await page.waitForSelector("#shut");
+  await offers(page, READER);
+  assert.equal(await downloaded(page, () => press(page, "Download")), " until June");
+  await leave(page);
+}
+
+async function aReaderKeepsTheNoticeUntilTheyMayWrite() {
+  await create("read", "The price is open\n");
+  const page = await returningGuest("read", " until May", "read");
+  await page.waitForSelector(`${TEXT} >> text=price`);
+  await chooseInDialog(page, "Restore");
+  await page.waitForSelector(".notice >> text=You can't edit this document.");
+  await page.click(".bar > a");
+  await page.waitForSelector("#documents [data-name=read]");
+  await offers(page, []);
+  await follow(page, "read");
+  await offers(page, WRITER);
+  await leave(page);
+}
+
+async function removingTheDocumentFromTheListKeepsTheNotice() {
+  for (const name of ["first", "further"]) await create(name, "The price is open\n");
+  const page = await ready(await visit(linkTo("first")));
+  await follow(page, "further");
+  await loseAccess(page, " until May", () => stopSharing("further"));
+  await follow(page, "further");
+  await offers(page, WRITER);
+  await page.goto(node.origin);
+  await page.click("[data-name=further] button");
+  await page.click("dialog.menu[open] >> text=Remove from my list");
+  await page.waitForSelector(".notice >> text=was removed");
+  await follow(page, "further");
+  await offers(page, WRITER);
+  await leave(page);
+}
+
+async function aPersonWhoIsLetBackInSeesTheNotice() {
+  await create("team", "The price is open\n");
+  const page = await colleague("Hana", "write", "team");
+  await loseAccess(page, " until May", () => weft("access revoke", "Hana"));
+  await follow(page, "team", "write", "--name", "Hana");
+  await press(page, "Restore my copy");
+  await becomes(async () => (await textAtNode("team")).includes("until May"), true);
+  await leave(page);
+}
+
+async function theNextPersonInThatBrowserSeesNothing() {
+  await create("shared", "The price is open\n");
+  const page = await returningGuest("shared");
+  await follow(page, "shared", "write", "--name", "Ivo");
+  await ready(page);
+  await staysQuiet(page, 0);
+  await leave(page);
+}
+
+// Nobody is looking at the document when its edits are refused.
+async function refusedInTheList(name) {
+  await create(name, "The price is open\n");
+  const page = await visit(linkTo(name));
+  await writeOffline(page, " until May");
+  await page.click(".bar > a");
+  await page.waitForSelector(`[data-name=${name}] >> text=Not sent yet`);
+  await stopSharing(name);
+  await page.click("#list_online");
+  await page.waitForSelector(".notice >> text=couldn't be sent");
+  await becomes(() => page.evaluate(async () => {
+    const result = (asked) => new Promise((done) => (asked.onsuccess = () => done(asked.result)));
+    return result((await result(indexedDB.open("weft"))).transaction("copies").objectStore("copies").count());
+  }), 1);
+  return page;
+}
+
+async function editsThatWereRefusedInTheBackgroundGetTheNoticeUnlessTheyWereDownloaded() {
+  const page = await refusedInTheList("behind");
+  await follow(page, "behind");
+  await offers(page, WRITER);
+
+  const other = await refusedInTheList("fetched");
+  await downloaded(other, () => press(other, "Download", ".notice"));
+  await follow(other, "fetched");
+  await staysQuiet(other);
+  await leave(page, other);
+}
+
+async function theCopyOfADeletedDocumentGetsNoSuchNotice() {
+  await create("deleted", "The price is open\n");
+  const page = await ready(await colleague("Jan", "write", "deleted"));
+  await page.waitForSelector("#state:text-is('Saved')");
+  await request("deleted", "", { method: "DELETE" });
+  await hasCopies(page, 1);
+  await create("deleted", "A new price\n");
+  await staysQuiet(page);
+  await leave(page);
+}
+
+await runWithTeam([
+  restoringAddsTheWordsAndKeepsWhatOthersWrote,
+  oneNoticeRestoresSeveralCopiesOfAPlainDocument,
+  eachWayToEndTheNoticeEndsItInAllTabsForGood,
+  aLaterRefusalBringsTheNoticeBack,
+  aReaderKeepsTheNoticeUntilTheyMayWrite,
+  removingTheDocumentFromTheListKeepsTheNotice,
+  aPersonWhoIsLetBackInSeesTheNotice,
+  theNextPersonInThatBrowserSeesNothing,
+  editsThatWereRefusedInTheBackgroundGetTheNoticeUnlessTheyWereDownloaded,
+  theCopyOfADeletedDocumentGetsNoSuchNotice,
+]);
