@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { there } from "./support/browser.mjs";
 import { Cluster, until } from "./support/cluster.mjs";
+import { cannotDrag, drag } from "./support/drag.mjs";
 import { BROWSER, openPage } from "./support/fixture.mjs";
 import { run } from "./support/tap.mjs";
 
@@ -109,6 +110,150 @@ async function pastedAndDraggedContentArrives() {
   });
   await allShow(`doc(paragraph("one "), paragraph("three!"), ${table}, paragraph("z", italic("two")))`);
 }
+
+// ------------------------------------------------------------------------------------------------------------ dragging
+
+let dragCount = 0;
+
+// Opens a new document, which ends with the paragraph "end".
+const beforeADrag = (content) => twoPeople(`drag-${dragCount++}`, `<p>top</p>${content}<p>end</p>`);
+
+// What both show, in short: paragraphs end with "|", and images are their descriptions.
+const agreed = () => until("both show the same", () => page.evaluate(() => {
+  const [ada, ben] = Object.values(people).map(({ editor }) => editor.getHTML());
+  return ada === ben && ben.replace(/<img[^>]* alt="(\w+)"[^>]*>/g, "[$1]").replace(/<p>/g, "").replace(/<\/p>/g, "|");
+}));
+
+// Each edit is a word, a command of Tiptap that runs while the word is selected, and the command's arguments.
+async function adaEdits(edits) {
+  for (const edit of edits) {
+    await page.evaluate(([word, command, ...args]) =>
+      void people.ada.editor.chain().setTextSelection(rangeOf("ada", word))[command](...args).run(), edit);
+    await agreed();
+  }
+}
+
+const pointIn = (word) => page.evaluate((text) => {
+  const [x, y] = pointAt(people.ben.editor, rangeOf("ben", text).from);
+  return [x + 10, y];
+}, word);
+const behindTheEnd = () => page.evaluate(() => pointAt(people.ben.editor, rangeOf("ben", "end").to));
+
+// Ben drags from a point, while Ada edits.
+async function benDrags(start, edits, { target = behindTheEnd, key = null } = {}) {
+  await drag(page, start, async () => {
+    await page.waitForFunction(() => people.ben.editor.view.dragging);
+    await adaEdits(edits);
+  }, target, key);
+  assert.deepEqual(await page.evaluate(() => errors), []);
+  return agreed();
+}
+
+async function benDragsWords(words, edits, options) {
+  await place("ben", words, true);
+  return benDrags(await pointIn(words), edits, options);
+}
+
+const TYPES_INSIDE = ["wo w", "insertContent", "wo new w"];
+
+async function aDropMovesTheTextAsItIsThen() {
+  if (cannotDrag) return cannotDrag;
+  const scenes = [
+    [[], "top|one .|endtwo words|"],
+    [[TYPES_INSIDE, ["wo ", "deleteSelection"], ["new", "setBold"]], "top|one .|endt<strong>new</strong> words|"],
+    [[["op", "splitBlock"], ["one", "insertContent", "number one"]], "t||number one .|endtwo words|"],
+    [[["o w", "splitBlock"]], "top|one .|endtw|ords|"],
+    [[["one ", "insertContent", "one ("], [".", "insertContent", ")."]], "top|one ().|endtwo words|"],
+    [[["two words", "deleteSelection"]], "top|one .|end|"],
+    [[["two", "deleteNode", "paragraph"]], "top|end|"],
+    [[], "top|one two words.|endtwo words|", "Control"],
+    [[TYPES_INSIDE], "top|one two new words.|endtwo new words|", "Control"],
+  ];
+  const came = [];
+  for (const [edits, , key] of scenes) {
+    await beforeADrag("<p>one two words.</p>");
+    came.push(await benDragsWords("two words", edits, { key }));
+  }
+  assert.deepEqual(came, scenes.map(([, wanted]) => wanted));
+  await page.evaluate(() => void people.ben.editor.commands.undo());
+  assert.equal(await agreed(), "top|one two new words.|end|");
+}
+
+async function aDropMovesAnImageAsItIsThen() {
+  if (cannotDrag) return cannotDrag;
+  const image = (alt) => `<img alt="${alt}" width="40" height="16" src="data:image/svg+xml,${
+    encodeURIComponent(`<svg xmlns="http://www.w3.org/2000/svg" id="${alt}"/>`)}">`;
+  const scenes = [
+    [[], "top|one [dog]|end[cat]|"],
+    [[["cat", "updateAttributes", "image", { alt: "lion" }]], "top|one [dog]|end[lion]|"],
+    [[["op", "splitBlock"], ["one", "insertContent", "number one"]], "t||number one [dog]|end[cat]|"],
+    [[["ne", "splitBlock"]], "top|o| [dog]|end[cat]|"],
+    [[["cat", "deleteSelection"]], "top|one [dog]|end|"],
+  ];
+  const came = [];
+  for (const isSelected of [false, true])
+    for (const [edits] of scenes) {
+      await beforeADrag(`<p>one ${image("cat")}${image("dog")}</p>`);
+      await place("ben", "top");
+      if (isSelected)
+        await page.evaluate(() => people.ben.editor.commands.setNodeSelection(rangeOf("ben", "cat").from));
+      came.push(await benDrags(await pointIn("cat"), edits));
+    }
+  assert.deepEqual(came, [...scenes, ...scenes].map(([, wanted]) => wanted));
+}
+
+async function aDropInAnotherEditorMovesTheTextAsItIsThen() {
+  if (cannotDrag) return cannotDrag;
+  const scenes = [[[], "two words"], [[TYPES_INSIDE], "two new words"], [[["two words", "deleteSelection"]], ""]];
+  for (const [edits, wanted] of scenes) {
+    await beforeADrag("<p>one two words.</p>");
+    await page.evaluate(() => void (globalThis.other = addEditor("<p>other:</p>")));
+    await benDragsWords("two words", edits, { target: () => page.evaluate(() => pointAt(other, 7)) });
+    await allShow('doc(paragraph("top"), paragraph("one ."), paragraph("end"))');
+    assert.equal(await page.evaluate(() => other.getText()), `other:${wanted}`);
+    await page.evaluate(() => other.destroy());
+  }
+}
+
+async function aDropPassesThroughTheHooksOfTheApplication() {
+  if (cannotDrag) return cannotDrag;
+  await beforeADrag("<p>one two words.</p>");
+  await page.evaluate(() => {
+    const { view, schema } = people.ben.editor;
+    const append = (text) => (slice) => {
+      const line = slice.content.firstChild;
+      const content = slice.content.replaceChild(0, line.copy(line.content.addToEnd(schema.text(text))));
+      return new slice.constructor(content, slice.openStart, slice.openEnd);
+    };
+    const handleDrop = (_, event, { content }) => Boolean(globalThis.dropped = content.firstChild.textContent);
+    view.setProps({ transformCopied: append(" copied"), transformPasted: append(" pasted"), handleDrop });
+  });
+  assert.equal(await benDragsWords("two words", [TYPES_INSIDE]), "top|one two new words.|end|");
+  assert.equal(await page.evaluate(() => dropped), "two new words copied pasted");
+}
+
+// Both are outside the editor, and set `view.dragging` themselves.
+async function aHandleMovesItsBlockAsItIsThenAndAPaletteKeepsItsContent() {
+  if (cannotDrag) return cannotDrag;
+  const scenes = [["handle", "top|end|one two new words.|"], ["palette", "top|one two new words.|end|top|"]];
+  for (const [kind, wanted] of scenes) {
+    await beforeADrag("<p>one two words.</p>");
+    await place("ben", "two words", true);
+    const start = await page.evaluate((isHandle) => {
+      const { editor } = people.ben, handle = document.body.appendChild(document.createElement("div"));
+      Object.assign(handle, { textContent: "Drag me", draggable: true, ondragstart() {
+        if (isHandle) editor.commands.setNodeSelection(editor.state.doc.firstChild.nodeSize);
+        const { selection, doc } = editor.state;
+        editor.view.dragging = { slice: isHandle ? selection.content() : doc.slice(0, 5), move: isHandle };
+      } });
+      const { x, y } = handle.getBoundingClientRect();
+      return [x + 5, y + 5];
+    }, kind === "handle");
+    assert.equal(await benDrags(start, [TYPES_INSIDE], { key: kind === "handle" ? null : "Control" }), wanted);
+  }
+}
+
+// --------------------------------------------------------------------------------------------------------------- Enter
 
 // Ben puts his caret after "We", and Ada types on from there. The clock stands still meanwhile.
 async function behindATypist(name, content, play) {
@@ -215,6 +360,8 @@ async function selectionsHaveColorsWithoutInlineStylesEvenUnderAStrictPolicy() {
 await run([threePeopleWriteWhileOneIsOfflineAndANodeIsKilled,
   aMoveOfTheCaretSurvivesAnEditThatArrivesBeforeItIsReported, aCompositionSurvivesEditsOnItsLine,
   pastedAndDraggedContentArrives, enterBehindATypistLeavesHerSentenceWhole, soItDoesIfAKeymapComesBeforeThePlugin,
+  aDropMovesTheTextAsItIsThen, aDropMovesAnImageAsItIsThen, aDropInAnotherEditorMovesTheTextAsItIsThen,
+  aDropPassesThroughTheHooksOfTheApplication, aHandleMovesItsBlockAsItIsThenAndAPaletteKeepsItsContent,
   otherwiseKeysActAtTheCaret, selectionsHaveColorsWithoutInlineStylesEvenUnderAStrictPolicy], { skip });
 await page?.close();
 await cluster?.stop();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The page of bindings_tiptap.mjs: Tiptap editors side by side, each with its own client.
 import { Editor } from "@tiptap/core";
+import Image from "@tiptap/extension-image";
 import { TableKit } from "@tiptap/extension-table";
 import { baseKeymap } from "@tiptap/pm/commands";
 import { keymap } from "@tiptap/pm/keymap";
@@ -9,6 +10,9 @@ import { Weft } from "../../src/web/bindings/tiptap.js";
 import { connect } from "../../src/web/client/index.js";
 
 const COLORS = { ada: "teal", ben: "maroon", eve: "navy" };
+const EXTENSIONS = [
+  StarterKit.configure({ undoRedo: false }), TableKit, Image.configure({ inline: true, allowBase64: true }),
+];
 
 globalThis.people = {};
 
@@ -24,8 +28,7 @@ globalThis.begin = (name, origins, content) => {
     const element = document.body.appendChild(Object.assign(document.createElement("div"), { id }));
     doc.on("error", (error) => errors.push(String(error.stack)));
     doc.presence.set({ name: id, color: COLORS[id] });
-    const editor = new Editor({ element,
-      extensions: [StarterKit.configure({ undoRedo: false }), TableKit, Weft.configure({ document: doc, content })] });
+    const editor = new Editor({ element, extensions: [...EXTENSIONS, Weft.configure({ document: doc, content })] });
     return [id, { doc, editor }];
   }));
 };
@@ -40,6 +43,26 @@ globalThis.place = (id, word, select = false) => {
   });
   editor.view.focus();
 };
+
+/** Where a word, or the image with that description, is in a person's editor: { from, to }. */
+globalThis.rangeOf = (id, word) => {
+  let range = null;
+  people[id].editor.state.doc.descendants(({ text, attrs }, pos) => {
+    if (attrs.alt === word) range = { from: pos, to: pos + 1 };
+    if (text?.includes(word)) range = { from: pos + text.indexOf(word), to: pos + text.indexOf(word) + word.length };
+  });
+  return range;
+};
+
+/** Where a position of an editor is on the screen: [x, y]. */
+globalThis.pointAt = ({ view }, pos) => {
+  const { left, top, bottom } = view.coordsAtPos(pos);
+  return [left, (top + bottom) / 2];
+};
+
+/** Adds an editor without a document. */
+globalThis.addEditor = (content) =>
+  new Editor({ element: document.body.appendChild(document.createElement("div")), extensions: EXTENSIONS, content });
 
 /** Gives a person ProseMirror's own keymap, ahead of all other plugins. */
 globalThis.prependKeymap = (id) => void people[id].editor.registerPlugin(keymap(baseKeymap), (a, all) => [a, ...all]);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Runs in the page of a binding test. The test's module calls serve() with the kinds of editors it provides.
+import { difference } from "../../../src/web/client/text_diff.js";
 import { documents, exchange } from "./offline_document.js";
 
 let state = 1;
@@ -24,11 +25,13 @@ const plain = (doc) => ({
 /**
  * Each kind is a function that makes an editor in document.body, binds it to a document and returns
  * { shown(), edit(from, to, text), focus(), select(anchor, head), stop() }. Positions are those of the shown text.
+ * point(position) gives [x, y] on the screen, for the mouse.
  * `late: true` says that the editor may show others' edits a moment later. written: what random edits insert.
  */
 export function serve(kinds, written = PIECES) {
   const all = { plain, ...kinds };
   Object.assign(globalThis, {
+    difference,
     exchange,
     make: async (names) => {
       for (const { stop } of globalThis.editors ?? []) stop?.();

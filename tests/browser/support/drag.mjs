@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: MIT
+// Dragging with the real mouse, which tests can do only in Chromium.
+import assert from "node:assert/strict";
+import { BROWSER } from "./browser.mjs";
+
+/** Why tests cannot drag here, or undefined. */
+export const cannotDrag = BROWSER === "chromium" ? undefined : `a test cannot drag text in ${BROWSER}`;
+
+/**
+ * Presses the button at a point [x, y], and starts to drag. Then it runs meanwhile(), and drops at the point that
+ * target() resolves to afterwards, because the layout may have changed. key: held down during the drop.
+ */
+export async function drag(page, [x, y], meanwhile, target, key = null) {
+  await page.mouse.move(x, y);
+  await page.mouse.down();
+  try {
+    await page.mouse.move(x + 1, y);
+    await page.mouse.move(x + 7, y);
+    await page.mouse.move(...await target(), { steps: 3 });
+    await meanwhile();
+    if (key) await page.keyboard.down(key);
+    await page.mouse.move(...await target(), { steps: 3 });
+  } finally {
+    await page.mouse.up();
+    if (key) await page.keyboard.up(key);
+  }
+}
+
+// "two words" is dragged behind "end". Each scene has what somebody else replaces meanwhile, and the result.
+const TEXT = "top\none two words.\nend";
+const SCENES = [
+  [[], "top\none .\nendtwo words"],
+  [[["wo w", "wo new w"], ["two ", "t "]], "top\none .\nendt new words"],
+  [[["top", "new\nlines on top"], ["one", "number one"]], "new\nlines on top\nnumber one .\nendtwo words"],
+  [[["two ", "two\n"]], "top\none .\nendtwo\nwords"],
+  [[["one ", "one <"], ["words", "words>"]], "top\none <>.\nendtwo words"],
+  [[["two words", ""]], "top\none .\nend"],
+  [[["one two words.", "ALL"]], "top\nALL\nend"],
+  [[], "top\none two words.\nendtwo words", "Control"],
+  [[["two ", "two new "]], "top\none two new words.\nendtwo new words", "Control"],
+];
+
+function replaceElsewhere(edits) {
+  for (const [before, after] of edits) {
+    const text = docs[1].text.toString();
+    const [{ index, deleted, text: inserted }] = difference(text, text.replace(before, after));
+    docs[1].text.replace(index, deleted, inserted);
+    exchange(docs);
+  }
+}
+
+/** A drop in an editor of plain text moves the text as it is then, and so many undo steps revert it. */
+export async function dropsCurrentText(page, kind, undoStepCount = 1) {
+  if (cannotDrag) return cannotDrag;
+  const came = [];
+  for (const [edits, , key] of SCENES) {
+    await page.evaluate(async ([name, text]) => {
+      await make([name, "plain"]);
+      docs[1].text.replace(0, 0, text);
+      exchange(docs);
+    }, [kind, TEXT]);
+    await page.waitForFunction(() => editors.every(isEqual));
+    const start = await page.evaluate((from) => {
+      editors[0].focus();
+      editors[0].select(from, from + "two words".length);
+      return editors[0].point(from + 2);
+    }, TEXT.indexOf("two"));
+    const meanwhile = async () => {
+      await page.evaluate(replaceElsewhere, edits);
+      await page.waitForFunction(() => editors.every(isEqual));
+    };
+    await drag(page, start, meanwhile, () => page.evaluate(() => editors[0].point(editors[0].shown().length)), key);
+    await page.waitForFunction(() => editors.every(isEqual));
+    came.push(await page.evaluate((count) => {
+      const dropped = docs[0].text.toString();
+      for (let i = 0; i < count; i++) docs[0].undo.undo();
+      return [dropped, docs[0].text.toString() === docs[1].text.toString()];
+    }, undoStepCount));
+  }
+  assert.deepEqual(came, SCENES.map(([, wanted]) => [wanted, true]));
+  return undefined;
+}
