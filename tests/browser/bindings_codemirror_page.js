@@ -16,6 +16,10 @@ function codemirror(doc, options = { apart: 0 }) {
     view, stop: () => view.destroy(), shown: () => view.state.sliceDoc(), focus: () => view.focus(),
     select: (anchor, head) => view.dispatch({ selection: { anchor, head } }),
     edit: (from, to, insert) => view.dispatch({ changes: { from, to, insert } }),
+    point(at) {
+      const { left, top, bottom } = view.coordsAtPos(at);
+      return [left, (top + bottom) / 2];
+    },
     extend: (extension) => view.dispatch({ effects: ofApp.reconfigure(extension) }),
   };
 }

@@ -19,6 +19,7 @@ import { mayWrite } from "./read_only.js";
 import { batchOf } from "./batch.js";
 import { peopleOf } from "./remote_caret.js";
 import { Carets, theme } from "./codemirror_carets.js";
+import { dropCurrentText } from "./codemirror_drag.js";
 import { enterBehindTypist } from "./codemirror_enter_key.js";
 import { LineEnds, shown } from "./line_ends.js";
 
@@ -429,6 +430,7 @@ export function weft(doc, options = {}) {
   const extensions = [
     plugin,
     enterBehindTypist(catchUp, (view) => view.plugin(plugin)?.isLastEditRemote ?? false),
+    dropCurrentText(catchUp),
     Prec.highest(settings.access.of(mayWrite(doc) ? [] : READ_ONLY)),
     // Pasted text has the line ends of its source, and may contain half a surrogate pair.
     EditorView.clipboardInputFilter.of((text) => text.replace(/\r\n?/g, "\n").replace(LONE_SURROGATE, "\ufffd")),
