@@ -2,6 +2,7 @@
 // The Monaco binding, tested on documents without a connection.
 import { caret, composition, halfACharacter, lineEnds, randomEdits, testBinding, undoKeys } from
   "./support/bindings.mjs";
+import { dropsCurrentText } from "./support/drag.mjs";
 import { expect } from "./support/tap.mjs";
 
 const equal = (came, wanted) =>
@@ -313,6 +314,9 @@ await testBinding("bindings_monaco_page.js", [
     return caret(page, "monaco");
   },
   remoteTextAtACaretOrSelectionStaysOutsideIt,
+  function aDropMovesTheTextAsItIsThen(page) {
+    return dropsCurrentText(page, "monaco");
+  },
   function remoteLineEndingsArePreservedAndCounted(page) {
     return lineEnds(page, "monaco");
   },

@@ -68,6 +68,12 @@ serve({
     return {
       editor, unbind, stop, shown: () => editor.getValue(), focus: () => editor.focus(),
       select: (anchor, head = anchor) => editor.setSelection(range(anchor, head)),
+      point(at) {
+        editor.render();
+        const { left, top, height } = editor.getScrolledVisiblePosition(editor.getModel().getPositionAt(at));
+        const { x, y } = parent.getBoundingClientRect();
+        return [x + left, y + top + height / 2];
+      },
       edit: (from, to, text) => editor.executeEdits("test", [{ range: range(from, to), text, forceMoveMarkers: true }]),
     };
   },

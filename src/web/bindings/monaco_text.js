@@ -301,6 +301,10 @@ export class ModelText {
       const start = from === to ? end : Math.min(positionAfter(batch, from, true), end);
       return { start, end, direction: selection.getDirection() };
     });
+    // A drop moves whatever is at the lines and columns where the drag began. Monaco has no public way to correct them.
+    const drag = editor.getContribution("editor.contrib.dragAndDrop");
+    const dragged = drag?._dragSelection;
+    const draggedIndex = dragged ? editor.getSelections().findIndex((each) => each.equalsSelection(dragged)) : -1;
     const scrolled = editor.getScrollTop();
     const first = editor.getVisibleRanges()[0]?.getStartPosition();
     const top =
@@ -314,6 +318,7 @@ export class ModelText {
       });
       if (now.length > 0 && !this.monaco.Selection.selectionsArrEqual(now, editor.getSelections()))
         editor.setSelections(now);
+      if (draggedIndex >= 0) drag._dragSelection = now[draggedIndex];
       const scroll = top && this.topOf(editor, this.position(top.place)) + top.hidden;
       if (top && scroll !== editor.getScrollTop()) editor.setScrollTop(scroll, IMMEDIATE);
     };
