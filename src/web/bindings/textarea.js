@@ -48,6 +48,10 @@ class Binding {
   #putting = false; // we are setting the area's text
   /** @type {number | null} */
   #scripted = null; // where a script changed the text since it was last compared
+  /** @type {string | null} */
+  #dragged = null; // the selected text when a drag began
+  /** @type {string | null} */
+  #dropped = null; // the selected text at the drop, if it has changed since
   /** @type {number | undefined} */
   #pause;
   /** @type {number | undefined} */
@@ -112,6 +116,10 @@ class Binding {
     on(area, "blur", settle); // the only event if the area is removed during a composition
     on(area, "beforeinput", (event) => undo(event, undoOfInput(event)));
     on(area, "keydown", (event) => undo(event, undoOfKey(event)));
+    on(area, "dragstart", () => (this.#dragged = this.#selected));
+    on(area, "dragend", () => (this.#dragged = this.#dropped = null));
+    on(area, "drop", (event) => this.#beforeDrop(event));
+    on(area, "input", ({ inputType }) => inputType === "insertFromDrop" && this.#afterDrop());
     on(area, "input", (event) => undo(event, undoOfInput(event)) || this.#edited());
     for (const root of new Set([area.ownerDocument, area.getRootNode()]))
       // a shadow root keeps the event to itself
@@ -169,6 +177,26 @@ class Binding {
     if (event.type === "input") this.#put(this.#seen); // it could not be prevented
     if (this.#writable) this.#doc.undo[name]();
     return true;
+  }
+
+  get #selected() {
+    const { value, selectionStart, selectionEnd } = this.#area;
+    return value.slice(selectionStart, selectionEnd);
+  }
+
+  // The browser inserts what it captured when the drag began, and deletes what is selected at the drop. That would
+  // delete whatever others have typed in it meanwhile.
+  #beforeDrop(event) {
+    if (this.#dragged === null || this.#selected === this.#dragged) return;
+    if (this.#selected === "") event.preventDefault();
+    else this.#dropped = this.#selected;
+  }
+
+  // Only the browser knows where the text lands. It leaves that text selected.
+  #afterDrop() {
+    const area = this.#area;
+    if (this.#dropped !== null && this.#selected === this.#dragged)
+      area.setRangeText(this.#dropped, area.selectionStart, area.selectionEnd, "select");
   }
 
   // ---------------------------------------------------------------------------------------- from the area to everybody
