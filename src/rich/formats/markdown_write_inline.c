@@ -173,6 +173,16 @@ static void put_raw(struct writer *writer, struct span text, bool may_wrap)
     }
 }
 
+/// Returns where the ASCII letters, digits and spaces from a position on end. Behind the start of a
+/// line they need no escape, except for a space at the end of the text.
+static size_t skip_plain(struct span text, size_t at)
+{
+    while (at + 1 < text.size &&
+           (text.data[at] == ' ' || (text.data[at] < 0x80 && is_letter(text.data[at]))))
+        at++;
+    return at;
+}
+
 static void put_text(struct writer *writer, const struct piece *piece, struct span text)
 {
     bool keeps_math = piece->type == TYPE_IMAGE; // in a description, it has no mark
@@ -198,6 +208,7 @@ static void put_text(struct writer *writer, const struct piece *piece, struct sp
             bool is_escaped = needs_escape(writer, rest, has_mark(piece, MARK_UNESCAPED));
             writer->has_escaped_bracket |= is_escaped && c == '[';
             print(writer, is_escaped ? "\\" : "");
+            size = skip_plain(rest, size);
             sink_put(writer->sink, (struct span){rest.data, size});
         }
         writer->needs_boundary = false;
