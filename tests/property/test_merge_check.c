@@ -168,6 +168,15 @@ Test(merge_check, a_second_address_and_a_doubled_line_are_reported)
     cr_expect_str_eq(describe(&tea), "doubled both 3|tea|");
 }
 
+Test(merge_check, a_tick_that_stays_is_not_blamed_for_one_that_is_dropped)
+{
+    struct property p = property_start("examples", 1);
+    struct texts texts = {"- [ ] Pay\n- [ ] Call the bank\n", "- [x] Pay\n- [x] Call the bank\n",
+                          "- [ ] Call the bank now\n"};
+    struct merged merged = merge(&p, texts, RICH);
+    cr_expect_str_eq(describe(&merged), "dropped yours 0||- [x] Pay");
+}
+
 Test(merge_check, changes_that_are_all_there_are_no_conflict)
 {
     static const struct texts examples[] = {
@@ -176,6 +185,10 @@ Test(merge_check, changes_that_are_all_there_are_no_conflict)
         {"Do not pay the bill.\n", "Do pay the bill.\n", "Do not pay the rent.\n"},
         {"Do not pay.\n\n" REST, "Do pay.\n\n" REST, "Do pay.\n\n" REST},
         {"Do not pay.\n\n" REST, "Do pay.\n\n" REST, REST},
+        {"one two three\nfour\n\n" REST, "one\ntwo three\nfour\n\n" REST, REST},
+        {"- Call the bank\n", "- Call **the** bank\n- Visit the bank\n", "- Call the [bank](a)\n"},
+        {"Pay the rent today.\n", "Pay **the rent** today.\n", "Pay the **rent today**.\n"},
+        {"- a\n\ntext\n\n- b\n", "- a\n\n* b\n", "- a\n\ntext\n\n- b\n- c\n"},
         {"- open\n- late\n", "- done\n- late\n", "- open\n- done\n"},
         // The last item gets another number and indentation from each side.
         {"7. a\n8. b\n9. c\n   - d\n", "7. new\n8. a\n9. b\n10. c\n    - d\n",
@@ -184,7 +197,7 @@ Test(merge_check, changes_that_are_all_there_are_no_conflict)
     struct property p = property_start("examples", 1);
     for (size_t i = 0; i < VARIANTS * sizeof(examples) / sizeof(examples[0]); i++) {
         struct texts texts = examples[i / VARIANTS];
-        if (i / VARIANTS >= 4 && !(i & RICH)) // plain text cannot tell those apart
+        if (i / VARIANTS >= 6 && !(i & RICH)) // plain text cannot tell those apart
             continue;
         struct merged merged = merge(&p, texts, i % VARIANTS);
         cr_expect_eq(merged.count, 0, "%zu: %s", i, describe(&merged));
@@ -388,6 +401,22 @@ Test(merge_check, too_many_lines_are_not_checked)
         cr_expect_eq(report.count, lines == 30000);
         weft_buffer_finish(&report.places);
     }
+}
+
+Test(merge_check, a_large_rich_document_is_checked_as_plain_text_without_line_numbers)
+{
+    enum { LINES = 11000 };
+    static const char *const starts[] = {"Do not pay.\n\n" REST, "Do pay.\n\n" REST,
+                                         REST "\nDo not pay.\n"};
+    static char texts[3][4 * LINES + TEXT_BYTES];
+    for (size_t i = 0; i < 3; i++) {
+        char *end = stpcpy(texts[i], starts[i]);
+        for (size_t j = 0; j < LINES; j++)
+            end = stpcpy(end, "\na\n");
+    }
+    struct property p = property_start("large", 1);
+    struct merged merged = merge(&p, (struct texts){texts[0], texts[1], texts[2]}, RICH);
+    cr_expect_str_eq(describe(&merged), "dropped yours 0|Do not pay.|Do pay.");
 }
 
 Test(merge_check, running_out_of_memory_is_an_error_and_leaks_nothing)

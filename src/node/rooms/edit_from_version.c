@@ -11,9 +11,13 @@
 #include "rich/merge/merge_doc.h"
 #include "rich/merge/merge_rich_check.h"
 
-// A merge writes four versions as Markdown, perhaps in the event loop. That takes up to about 25 ms
-// within these limits. Beyond them, only the plain text is checked.
-enum { MARKDOWN_BYTES_MAX = 256 << 10, MARKDOWN_LINES_MAX = 5000 };
+// A merge writes four versions as Markdown, perhaps in the event loop. Within these limits, that
+// takes up to about 50 ms. Beyond them, only the plain text is checked.
+enum {
+    MARKDOWN_BYTES_MAX = 256 << 10,
+    MARKDOWN_PIECES_MAX = 24000, // stretches of text with equal marks
+    MARKDOWN_LINE_PIECES = 8,    // a line or an embed takes as long as this many
+};
 
 struct edit_from_version *edit_from_version_create(const struct weft_allocator *allocator,
                                                    const struct weft_doc *doc, struct span version,
@@ -64,10 +68,20 @@ static enum weft_status measure(struct edit_from_version *edit, const struct wef
     return status;
 }
 
+static bool count_piece(void *context, const struct weft_rich_stretch *stretch)
+{
+    (void)stretch;
+    return ++*(uint64_t *)context <= MARKDOWN_PIECES_MAX;
+}
+
 static bool write_markdown(struct weft_buffer *out, const struct weft_doc *doc)
 {
-    return weft_doc_length(doc, WEFT_UTF8) <= MARKDOWN_BYTES_MAX &&
-           export_count_document_lines(doc) <= MARKDOWN_LINES_MAX &&
+    uint64_t size = weft_doc_length(doc, WEFT_UTF8);
+    if (size > MARKDOWN_BYTES_MAX)
+        return false;
+    uint64_t pieces = MARKDOWN_LINE_PIECES * export_count_document_lines(doc);
+    return weft_rich_marks(doc, WEFT_UTF8, 0, size, count_piece, &pieces) == WEFT_OK &&
+           pieces <= MARKDOWN_PIECES_MAX &&
            format_write(out, doc, DOC_FORMAT_MARKDOWN, MARKDOWN_BYTES_MAX) == WEFT_OK;
 }
 

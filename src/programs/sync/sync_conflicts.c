@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/spans.h"
+#include "base/utf8.h"
 #include "programs/cli/output.h"
 #include "programs/sync/sync_merge.h"
 
@@ -93,6 +94,24 @@ static const char *describe(const json_t *place, bool has_written)
                   : "somebody else's change was dropped; they had removed or replaced this line";
 }
 
+/// Copies a quote as a C string. Controls for bidirectional text could reorder the whole line.
+static void copy_quote(char out[SYNC_MESSAGE_BYTES], struct span quote)
+{
+    size_t size = 0;
+    for (size_t at = 0, step; at < quote.size && size + 4 < SYNC_MESSAGE_BYTES; at += step) {
+        uint32_t c = utf8_decode(quote.data + at);
+        step = utf8_lead_size(quote.data[at]);
+        if (c == '\0' || c == '\t' || (c >= 0x202a && c <= 0x202e) ||
+            (c >= 0x2066 && c <= 0x2069)) {
+            out[size++] = c == '\t' ? ' ' : '?';
+        } else {
+            memcpy(out + size, quote.data + at, step);
+            size += step;
+        }
+    }
+    out[size] = '\0';
+}
+
 /// Prints a line that begins with the file's path, so that terminals and editors can open it.
 /// @param line 0: it is not known.
 /// @param quote May be empty. Others may have written it, so control characters are replaced.
@@ -106,9 +125,7 @@ static void print_place(const struct sync_job *job, json_int_t line, const char 
     bool needs_slash = folder[0] != '\0' && folder[strlen(folder) - 1] != '/';
     if (line > 0)
         snprintf(number, sizeof(number), ":%" JSON_INTEGER_FORMAT, line);
-    span_copy_text(quoted, sizeof(quoted), quote);
-    for (size_t i = 0; i < quote.size && i < sizeof(quoted) - 1; i++)
-        quoted[i] = (char)(quoted[i] == '\t' ? ' ' : quoted[i] == '\0' ? '?' : quoted[i]);
+    copy_quote(quoted, quote);
     snprintf(text, sizeof(text), "%s%s%s%s: %s%s%s", folder, needs_slash ? "/" : "",
              job->pair->path, number, message, quote.size > 0 ? ": " : "", quoted);
     sanitize_text(text, '?');

@@ -20,21 +20,23 @@ enum {
 
 enum unit { LINE, LETTERS, WORD, PAIR };
 
+/// A line with words, in one of the texts.
+struct line {
+    struct span text; // after remove_prefix()
+    uint32_t tally;
+    bool is_dropped;  // a dropped change has been reported here
+    bool has_overlap; // so has an overlap
+};
+
 /// How often each text has a line, a word, or a pair of neighbouring words.
 struct tally {
     int32_t counts[MERGE_TEXTS];
     uint32_t lines[MERGE_BASE]; // the index of a line that has this word or pair, in each text
     // A word is followed again by one that this side has removed there.
     bool precedes_old[MERGE_SIDES];
+    const struct line
+        *owner;   // of a pair: the last line of the result that was searched, if it has it
     uint32_t run; // the last run of new lines in the result that has this line, from 1
-};
-
-/// A line with words, in one of the texts.
-struct line {
-    struct span text; // without what skip_prefix() skips
-    uint32_t tally;
-    bool is_dropped;  // a dropped change has been reported here
-    bool has_overlap; // so has an overlap
 };
 
 struct checker {
@@ -128,19 +130,23 @@ static uint32_t find_tally(struct checker *checker, enum unit unit, uint32_t fir
     return index;
 }
 
-/// Returns a line without its indentation, its quote marks and the number of its list item.
-static struct span skip_prefix(struct span line)
+/// Removes a line's indentation, its quote marks and its list marker, whose spelling depends on
+/// other lines.
+/// @return A byte that tells whether the line has any of these, and which comes first.
+static uint8_t remove_prefix(struct span *line)
 {
+    const uint8_t *text = line->data;
     size_t start = 0;
-    while (start < line.size && (line.data[start] <= ' ' || line.data[start] == '>'))
+    while (start < line->size && (text[start] <= ' ' || text[start] == '>'))
         start++;
     size_t end = start;
-    while (end < line.size && words_is_digit(line.data[end]))
+    while (end < line->size && words_is_digit(text[end]))
         end++;
-    struct span rest = {line.data + end, line.size - end};
-    if (span_begins(rest, span_of_text(". ")) || span_begins(rest, span_of_text(") ")))
-        return rest;
-    return (struct span){line.data + start, line.size - start};
+    bool has_marker = end + 1 < line->size && text[end + 1] == ' ' &&
+                      (end > start ? memchr(".)", text[end], 2) : memchr("-*+", text[end], 3));
+    size_t size = has_marker ? end + 2 : start;
+    *line = (struct span){text + size, line->size - size};
+    return start > 0 ? text[0] : !has_marker ? 'a' : end > 0 ? '1' : '-';
 }
 
 static bool is_letter(uint8_t byte)
@@ -158,16 +164,14 @@ static bool has_letter(struct span text)
 static void read_lines(struct checker *checker, size_t text)
 {
     for (struct span rest = checker->texts[text]; rest.size > 0;) {
-        struct span whole = span_split(&rest, '\n');
-        if (!spend(checker, 1 + whole.size / LINE_BYTES_PER_WORK))
+        struct line line = {.text = span_split(&rest, '\n')};
+        if (!spend(checker, 1 + line.text.size / LINE_BYTES_PER_WORK))
             return;
-        whole.size -= span_ends(whole, span_of_text("\r"));
-        struct line line = {.text = skip_prefix(whole)};
+        line.text.size -= span_ends(line.text, span_of_text("\r"));
+        uint8_t prefix = remove_prefix(&line.text);
         if (!has_letter(line.text))
             continue;
-        // The first byte tells whether the line is indented or quoted at all.
-        uint8_t first = words_is_digit(whole.data[0]) ? 0 : whole.data[0];
-        line.tally = find_tally(checker, LINE, (uint32_t)line.text.size << 8 | first,
+        line.tally = find_tally(checker, LINE, (uint32_t)line.text.size << 8 | prefix,
                                 span_hash(SPAN_HASH_START, line.text));
         if (line.tally == 0)
             return;
@@ -225,10 +229,10 @@ static bool walk_next(struct checker *checker, struct walk *walk)
 /// Counts the words and pairs in the changed lines of all texts, unless that has been done.
 static void count_words(struct checker *checker)
 {
-    // The result comes last, so that each of its pairs is known to be back as soon as it is.
-    static const size_t order[] = {MERGE_BASE, MERGE_LOCAL, MERGE_REMOTE, MERGE_RESULT};
-    for (size_t i = 0; i < MERGE_TEXTS && !checker->has_words; i++) {
-        size_t text = order[i];
+    if (checker->has_words)
+        return;
+    checker->has_words = true;
+    for (size_t text = 0; text < MERGE_TEXTS; text++) {
         for (uint32_t index = 0; index < count_lines(checker, text); index++) {
             const struct line *line = line_at(checker, text, index);
             if (!is_changed(tally_at(checker, line->tally)))
@@ -240,12 +244,20 @@ static void count_words(struct checker *checker)
                 pair->counts[text]++;
                 if (text != MERGE_BASE)
                     word->lines[text] = pair->lines[text] = index;
-                for (enum merge_side side = 0; side < MERGE_SIDES && text == MERGE_RESULT; side++)
-                    tally_at(checker, walk.previous)->precedes_old[side] |= is_back(pair, side);
             }
         }
     }
-    checker->has_words = true;
+
+    for (uint32_t index = 0; index < count_lines(checker, MERGE_RESULT); index++) {
+        const struct line *line = line_at(checker, MERGE_RESULT, index);
+        if (!is_changed(tally_at(checker, line->tally)))
+            continue;
+        for (struct walk walk = walk_begin(checker, line->text); walk_next(checker, &walk);)
+            for (enum merge_side side = 0; side < MERGE_SIDES; side++)
+                if (is_back(tally_at(checker, walk.word), side) &&
+                    is_back(tally_at(checker, walk.pair), side))
+                    tally_at(checker, walk.previous)->precedes_old[side] = true;
+    }
 }
 
 // ----------------------------------------------------------------------------------- finding lines
@@ -370,15 +382,22 @@ static bool is_line_back(const struct checker *checker, const struct line *line,
 }
 
 /// Clauses 2 and 3, for a missing line.
+/// @param now What has become of it, or NULL. If that has a pair, another line must have lost it.
 /// @return The first word at which a change is dropped, or NULL.
 static const uint8_t *find_dropped_word(struct checker *checker, struct span line,
-                                        enum merge_side side)
+                                        const struct line *now, enum merge_side side)
 {
-    for (struct walk walk = walk_begin(checker, line); walk_next(checker, &walk);)
-        if (is_missing(tally_at(checker, walk.pair), side) &&
-            (is_missing(tally_at(checker, walk.word), side) ||
-             tally_at(checker, walk.previous)->precedes_old[side]))
+    if (now)
+        for (struct walk walk = walk_begin(checker, now->text); walk_next(checker, &walk);)
+            tally_at(checker, walk.pair)->owner = now;
+    for (struct walk walk = walk_begin(checker, line); walk_next(checker, &walk);) {
+        const struct tally *pair = tally_at(checker, walk.pair);
+        if (!is_missing(pair, side) || (now && pair->owner == now))
+            continue;
+        if ((walk.start < line.size && is_missing(tally_at(checker, walk.word), side)) ||
+            tally_at(checker, walk.previous)->precedes_old[side])
             return line.data + walk.start;
+    }
     return NULL;
 }
 
@@ -387,14 +406,15 @@ static const uint8_t *find_dropped_word(struct checker *checker, struct span lin
 static void check_missing_line(struct checker *checker, struct line *line, enum merge_side side)
 {
     struct line *now = find_similar(checker, line->text, MERGE_BASE, MERGE_RESULT);
-    const uint8_t *word = find_dropped_word(checker, line->text, side);
+    const uint8_t *word = find_dropped_word(checker, line->text, now, side);
     if (!word && now && is_line_back(checker, now, side))
         word = line->text.data + utf8_common_size(line->text, now->text);
-    if (!word)
+    line->is_dropped = word != NULL;
+    if (!word || (now && now->is_dropped))
         return;
+
     size_t offset = (size_t)(word - line->text.data);
     const uint8_t *at = NULL;
-    line->is_dropped = true;
     if (now) {
         now->is_dropped = true;
         at = now->text.data + (offset < now->text.size ? offset : now->text.size);

@@ -21,7 +21,7 @@
 //
 // The merge adds the overlaps that it has met. A place that fits several of these is listed once.
 // Punctuation counts as words, so Markdown shows marks, ticks and addresses to the check. It
-// ignores lines without words, and what other items change in a list: numbers, and the width of
+// ignores lines without words, and what other items change in a list: markers, and the width of
 // indentation. Clause 1 ignores lines that the base repeats, because nobody knows which is which.
 //
 // May include: base, rich/merge/merge.h, weft/.
