@@ -169,8 +169,8 @@ def conflicts_are_listed():
         base = "".join(f"Item {number} costs 10 euros.\n\n" for number in range(30)) + "The end of it all.\n" * 30000
         token = put(node, "large", base)
         response = [send(node, "large", base.replace("costs 10", f"costs {price}"), token) for price in (20, 30)][-1]
-        same((response.headers["X-Weft-Conflicts"], [place["line"] for place in json.loads(response.body)["conflicts"]]),
-             ("30", list(range(1, 41, 2))))
+        lines = [place["line"] for place in json.loads(response.body)["conflicts"]]
+        same((response.headers["X-Weft-Conflicts"], lines), ("30", list(range(1, 41, 2))))
 
 
 def replacements_merge_by_words():
