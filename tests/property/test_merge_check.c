@@ -177,6 +177,14 @@ Test(merge_check, a_tick_that_stays_is_not_blamed_for_one_that_is_dropped)
     cr_expect_str_eq(describe(&merged), "dropped yours 0||- [x] Pay");
 }
 
+Test(merge_check, the_fences_of_different_new_blocks_are_no_doubled_line)
+{
+    struct property p = property_start("examples", 1);
+    struct texts texts = {"a b\n", "```c\nx\n```\n\na c\n", "d b\n\n```c\ny\n```\n"};
+    struct merged merged = merge(&p, texts, RICH);
+    cr_expect_eq(merged.count, 0, "%s", describe(&merged));
+}
+
 Test(merge_check, changes_that_are_all_there_are_no_conflict)
 {
     static const struct texts examples[] = {

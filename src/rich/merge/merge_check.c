@@ -32,11 +32,11 @@ struct line {
 struct tally {
     int32_t counts[MERGE_TEXTS];
     uint32_t lines[MERGE_BASE]; // the index of a line that has this word or pair, in each text
-    // A word is followed again by one that this side has removed there.
-    bool precedes_old[MERGE_SIDES];
-    const struct line
-        *owner;   // of a pair: the last line of the result that was searched, if it has it
     uint32_t run; // the last run of new lines in the result that has this line, from 1
+    // The last missing line whose counterpart in the result has this word or pair, and the last
+    // one in whose counterpart this word precedes an old one that is back.
+    const struct line *stays_in;
+    const struct line *precedes_old_in;
 };
 
 struct checker {
@@ -168,7 +168,11 @@ static void read_lines(struct checker *checker, size_t text)
         if (!spend(checker, 1 + line.text.size / LINE_BYTES_PER_WORK))
             return;
         line.text.size -= span_ends(line.text, span_of_text("\r"));
-        uint8_t prefix = remove_prefix(&line.text);
+        size_t indentation = 0; // in Markdown, it depends on the numbers of lists
+        while (!has_markdown(checker) && indentation < line.text.size &&
+               line.text.data[indentation] <= ' ')
+            indentation++;
+        uint8_t prefix = (uint8_t)(remove_prefix(&line.text) + indentation);
         if (!has_letter(line.text))
             continue;
         line.tally = find_tally(checker, LINE, (uint32_t)line.text.size << 8 | prefix,
@@ -187,6 +191,10 @@ static void recount_by_letters(struct checker *checker)
         for (uint32_t index = 0; index < count_lines(checker, text); index++) {
             struct line *line = line_at(checker, text, index);
             uint32_t hash = SPAN_HASH_START;
+            if (span_begins(line->text, span_of_text("```"))) {
+                line->tally = 0; // different blocks of code have equal fences
+                continue;
+            }
             for (const uint8_t *at = line->text.data; at < line->text.data + line->text.size; at++)
                 hash = span_hash(hash, (struct span){at, is_letter(*at)});
             line->tally = find_tally(checker, LETTERS, 0, hash);
@@ -246,17 +254,6 @@ static void count_words(struct checker *checker)
                     word->lines[text] = pair->lines[text] = index;
             }
         }
-    }
-
-    for (uint32_t index = 0; index < count_lines(checker, MERGE_RESULT); index++) {
-        const struct line *line = line_at(checker, MERGE_RESULT, index);
-        if (!is_changed(tally_at(checker, line->tally)))
-            continue;
-        for (struct walk walk = walk_begin(checker, line->text); walk_next(checker, &walk);)
-            for (enum merge_side side = 0; side < MERGE_SIDES; side++)
-                if (is_back(tally_at(checker, walk.word), side) &&
-                    is_back(tally_at(checker, walk.pair), side))
-                    tally_at(checker, walk.previous)->precedes_old[side] = true;
     }
 }
 
@@ -382,21 +379,30 @@ static bool is_line_back(const struct checker *checker, const struct line *line,
 }
 
 /// Clauses 2 and 3, for a missing line.
-/// @param now What has become of it, or NULL. If that has a pair, another line must have lost it.
+/// @param now What has become of it, or NULL. If that has a word, another line must have lost it.
 /// @return The first word at which a change is dropped, or NULL.
-static const uint8_t *find_dropped_word(struct checker *checker, struct span line,
+static const uint8_t *find_dropped_word(struct checker *checker, const struct line *line,
                                         const struct line *now, enum merge_side side)
 {
-    if (now)
-        for (struct walk walk = walk_begin(checker, now->text); walk_next(checker, &walk);)
-            tally_at(checker, walk.pair)->owner = now;
-    for (struct walk walk = walk_begin(checker, line); walk_next(checker, &walk);) {
+    struct walk walk = walk_begin(checker, now ? now->text : (struct span){0});
+    while (walk_next(checker, &walk)) {
+        struct tally *word = tally_at(checker, walk.word);
+        struct tally *pair = tally_at(checker, walk.pair);
+        pair->stays_in = line;
+        if (words_is_at(walk.line, walk.start)) // a line may well have some "*" and lack others
+            word->stays_in = line;
+        if (is_back(word, side) && is_back(pair, side))
+            tally_at(checker, walk.previous)->precedes_old_in = line;
+    }
+
+    for (walk = walk_begin(checker, line->text); walk_next(checker, &walk);) {
+        const struct tally *word = tally_at(checker, walk.word);
         const struct tally *pair = tally_at(checker, walk.pair);
-        if (!is_missing(pair, side) || (now && pair->owner == now))
+        if (!is_missing(pair, side) || pair->stays_in == line)
             continue;
-        if ((walk.start < line.size && is_missing(tally_at(checker, walk.word), side)) ||
-            tally_at(checker, walk.previous)->precedes_old[side])
-            return line.data + walk.start;
+        if ((walk.start < line->text.size && is_missing(word, side) && word->stays_in != line) ||
+            tally_at(checker, walk.previous)->precedes_old_in == line)
+            return line->text.data + walk.start;
     }
     return NULL;
 }
@@ -406,7 +412,7 @@ static const uint8_t *find_dropped_word(struct checker *checker, struct span lin
 static void check_missing_line(struct checker *checker, struct line *line, enum merge_side side)
 {
     struct line *now = find_similar(checker, line->text, MERGE_BASE, MERGE_RESULT);
-    const uint8_t *word = find_dropped_word(checker, line->text, now, side);
+    const uint8_t *word = find_dropped_word(checker, line, now, side);
     if (!word && now && is_line_back(checker, now, side))
         word = line->text.data + utf8_common_size(line->text, now->text);
     line->is_dropped = word != NULL;
