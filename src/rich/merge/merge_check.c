@@ -114,7 +114,7 @@ static bool spend(struct checker *checker, size_t work)
 /// Returns the index of a tally, which it adds if needed; 0 if the check cannot go on.
 static uint32_t find_tally(struct checker *checker, enum unit unit, uint32_t first, uint32_t second)
 {
-    uint64_t key = ((uint64_t)first << 32 | second) << 2 | unit;
+    uint64_t key = (first * (UINT64_C(1) << 32) + second) << 2 | unit;
     if (!spend(checker, 1))
         return 0;
     uint32_t index = ordmap_find(&checker->indexes, key);
