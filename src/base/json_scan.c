@@ -184,12 +184,36 @@ struct span json_scan_trim(struct span json)
     return json;
 }
 
+// Returns the size of the valid string, array or object with which a text begins. Only quotes and
+// brackets matter for that, so it is several times as fast as take_value().
+static size_t measure_enclosed(struct span text)
+{
+    size_t at = 0;
+    size_t depth = 0;
+    do {
+        uint8_t byte = text.data[at++];
+        if (byte == '"') {
+            for (; at < text.size && text.data[at] != '"'; at++)
+                if (text.data[at] == '\\')
+                    at++;
+            at++;
+        } else if (byte >= '[') {
+            depth += byte == '[' || byte == '{';
+            depth -= byte == ']' || byte == '}';
+        }
+    } while (depth > 0 && at < text.size);
+    return at < text.size ? at : text.size;
+}
+
 // Takes a value that is known to be valid, and the spaces around it.
 static struct span take_valid(struct span *text)
 {
     skip_spaces(text);
     const uint8_t *start = text->data;
-    take_value(text, JSON_SCAN_DEPTH_MAX);
+    if (peek(*text) == '"' || peek(*text) == '[' || peek(*text) == '{')
+        skip(text, measure_enclosed(*text));
+    else
+        take_scalar(text);
     struct span value = {start, (size_t)(text->data - start)};
     skip_spaces(text);
     return value;
