@@ -20,7 +20,7 @@ struct piece {
     enum node_type type;
     uint32_t marks;           // a bit for each type
     uint8_t outer[MARK_CODE]; // the marks' attribute
-    struct range link;        // the mark's JSON
+    struct span link;         // the mark's JSON, borrowed from the document
     struct range src, title;  // of an image, as JSON
     struct range text; // with "\n" for soft breaks; an image's description; a hard break's source
 };
@@ -297,20 +297,18 @@ static struct piece *pieces_end(const struct writer *writer)
     return (void *)(start ? start + writer->pieces.size : NULL);
 }
 
-/// Sets the marks of a piece, and returns the JSON of its link.
-static struct span read_marks(struct piece *piece, struct weft_rich_values marks)
+static void read_marks(struct piece *piece, struct weft_rich_values marks)
 {
-    struct span link = {0};
     for (const struct weft_rich_value *mark = marks.all; marks.count-- > 0; mark++) {
         enum mark_type type = vocabulary_mark(mark);
-        struct span outer = vocabulary_mark_attribute(mark, "\"outer\"");
+        struct span outer =
+            type < MARK_CODE ? vocabulary_mark_attribute(mark, "\"outer\"") : (struct span){0};
         piece->marks |= type != MARK_OTHER ? 1U << type : 0;
-        if (type < MARK_CODE && outer.size == 1)
+        if (outer.size == 1)
             piece->outer[type] = outer.data[0];
         if (type == MARK_LINK)
-            link = (struct span){mark->json, mark->json_size};
+            piece->link = (struct span){mark->json, mark->json_size};
     }
-    return link;
 }
 
 void markdown_collect(struct writer *writer, const struct weft_rich_node *node)
@@ -321,7 +319,7 @@ void markdown_collect(struct writer *writer, const struct weft_rich_node *node)
                            ? (struct span){node->text, node->text_size}
                            : decode(writer, vocabulary_attribute(node, key));
     struct piece piece = {.type = type};
-    struct span link = read_marks(&piece, node->marks);
+    read_marks(&piece, node->marks);
     if (text.size == 0 && placeholder_is_needed(node) && !writer->sink->omits_placeholders &&
         writer->line != TYPE_CODE_BLOCK) {
         writer->scratch.size = 0;
@@ -346,8 +344,7 @@ void markdown_collect(struct writer *writer, const struct weft_rich_node *node)
     if (writer->line == TYPE_CODE_BLOCK)
         piece.marks |= 1U << (writer->is_verbatim ? MARK_VERBATIM : MARK_CODE);
     struct piece *last = writer->pieces.size > 0 ? pieces_end(writer) - 1 : NULL;
-    bool same_link = last && span_equal(link, bytes_of(writer, last->link));
-    piece.link = same_link ? last->link : save(writer, link);
+    bool same_link = last && span_equal(piece.link, last->link);
     if (type == TYPE_IMAGE) {
         piece.src = save(writer, vocabulary_attribute(node, "src"));
         piece.title = save(writer, vocabulary_attribute(node, "title"));
@@ -416,18 +413,16 @@ static void put_delimiter(struct writer *writer, enum mark_type type, bool close
 
 /// Returns whether a piece continues a mark.
 /// @param link The JSON of the link that would continue.
-static bool continues(const struct writer *writer, const struct piece *piece, enum mark_type type,
-                      struct span link)
+static bool continues(const struct piece *piece, enum mark_type type, struct span link)
 {
-    return has_mark(piece, type) &&
-           (type != MARK_LINK || span_equal(bytes_of(writer, piece->link), link));
+    return has_mark(piece, type) && (type != MARK_LINK || span_equal(piece->link, link));
 }
 
 /// Ends the marks that do not continue, and those inside them.
 static void close_marks(struct writer *writer, const struct piece *next)
 {
     uint32_t count = 0;
-    while (count < writer->open_count && continues(writer, next, writer->open[count], writer->link))
+    while (count < writer->open_count && continues(next, writer->open[count], writer->link))
         count++;
     bool after_letter = is_letter(last_scalar(writer, NULL));
     while (writer->open_count > count) {
@@ -445,10 +440,9 @@ static void close_marks(struct writer *writer, const struct piece *next)
 static uint64_t weigh_mark(const struct writer *writer, const struct piece *piece,
                            enum mark_type type)
 {
-    struct span link = bytes_of(writer, piece->link);
     uint64_t length = 0;
     for (const struct piece *next = piece;
-         next != pieces_end(writer) && continues(writer, next, type, link); next++)
+         next != pieces_end(writer) && continues(next, type, piece->link); next++)
         length++;
     return length << 16 | (uint64_t)piece->outer[type] << 8 |
            (uint64_t)(MARK_OTHER - markdown_mark_rank(type));
@@ -477,7 +471,7 @@ static void push_marks(struct writer *writer, const struct piece *piece)
             writer->uses_underscore = i > first && writer->open[i - 1] == MARK_BOLD &&
                                       weights[MARK_BOLD] >> 16 == weights[MARK_ITALIC] >> 16;
     if (missing & 1U << MARK_LINK)
-        writer->link = bytes_of(writer, piece->link);
+        writer->link = piece->link;
 }
 
 /// Begins the marks that are not open yet.
