@@ -109,6 +109,7 @@ static enum weft_status sign(struct copy *copy, struct weft_rich_value *value)
         weft_buffer_finish(&json);
         return WEFT_NO_MEMORY;
     }
+    copy->paint.work += json.size;
     value->json = json.data;
     value->json_size = json.size;
     return WEFT_OK;
@@ -302,6 +303,10 @@ static enum weft_status write_subject(struct copy *copy, uint64_t subject)
 static enum weft_status write_stretch(void *context, const struct rich_stretch *stretch)
 {
     struct copy *copy = context;
+    // An interrupted mark is written once for each part, so the copy could outgrow its original.
+    if (copy->paint.work > RICH_WORK_EDIT_MAX &&
+        copy->paint.work > copy->index->rga->log.payload_bytes.size)
+        copy->budget = 0;
     copy->values.size = 0;
     for (uint32_t i = 0; i < stretch->count; i++) {
         struct weft_rich_value mark = rich_index_value(copy->index, stretch->pairs[i]);

@@ -6,6 +6,10 @@
 
 #include "rich/rich_align_lines.h"
 
+/// Returns the work that reading a document may take, to make it equal to `wanted`. A large tree
+/// is worth as much as it has cost itself.
+uint64_t rich_edit_work_max(const struct weft_doc *doc, const struct weft_rich_tree *wanted);
+
 /// Makes the text of a document equal to that of `wanted`. Gives `writer` the notes that say which
 /// lines were removed, joined and moved; the caller commits them.
 /// @param writer Has no notes yet.

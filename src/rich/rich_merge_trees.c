@@ -39,6 +39,7 @@ struct merge {
     const struct weft_rich_tree *trees[TREES];
     struct rich_side sides[TREES]; // of those trees
     struct weft_rich_tree *result;
+    size_t result_bytes_max;   // of structure: each new piece of text can repeat a large lost mark
     struct pairing losses;     // with `current`
     struct pairing edits;      // with `wanted`
     uint32_t *wraps;           // by node of `wanted`: the lost box of `current` around it, or NONE
@@ -319,6 +320,8 @@ static enum weft_status add(struct merge *merge, struct versions versions, struc
         .text = text.data,
         .text_size = text.size,
     };
+    if (weft_rich_tree_stats(merge->result).structure_bytes > merge->result_bytes_max)
+        return WEFT_LIMIT;
     return rich_tree_add_shaped(merge->result, &node);
 }
 
@@ -832,17 +835,20 @@ enum weft_status rich_merge(struct weft_rich_tree **tree_out, const struct weft_
                             const struct weft_rich_tree *base, const struct weft_rich_tree *wanted)
 {
     const struct weft_allocator *allocator = &current->nodes.allocator;
-    struct merge merge = {.trees = {current, base, wanted}};
+    struct merge merge = {.trees = {current, base, wanted}, .result_bytes_max = RICH_WORK_SMALL};
     struct weft_buffer *buffers[] = {&merge.losses.edits, &merge.edits.edits, &merge.memory,
                                      &merge.values,       &merge.marks,       &merge.changes};
     enum weft_status status = weft_rich_tree_create(&merge.result, allocator);
     if (status != WEFT_OK)
         return status;
+    merge.result->takes_canonical = true;
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_init(buffers[i], allocator);
-    for (int tree = 0; tree < TREES; tree++)
+    for (int tree = 0; tree < TREES; tree++) {
         merge.sides[tree] =
             (struct rich_side){merge.trees[tree], .text = span_of_buffer(&merge.trees[tree]->text)};
+        merge.result_bytes_max += weft_rich_tree_stats(merge.trees[tree]).structure_bytes;
+    }
     status = rich_targets_find(merge.sides, TREES) ? WEFT_NO_MEMORY : run(&merge);
     rich_targets_finish(merge.sides, TREES);
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)

@@ -564,7 +564,8 @@ static enum weft_status run(struct parse *parse, const struct weft_doc *doc, str
         return refuse(parse, WEFT_MALFORMED,
                       "the outermost node must be the document, such as doc");
     // A document that is too expensive to read can still be replaced.
-    if (doc && weft_rich_visit(doc, WEFT_UTF8, 0, UINT64_MAX, &visitor) == WEFT_NO_MEMORY)
+    uint64_t work = RICH_WORK_EDIT_MAX + json.size;
+    if (doc && rich_work_visit(&work, doc, &visitor) == WEFT_NO_MEMORY)
         return WEFT_NO_MEMORY;
     for (uint32_t at = 0; at < item_at(parse, 0)->end && status == WEFT_OK; at++)
         status = learn_from_item(parse, at);

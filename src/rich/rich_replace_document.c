@@ -691,19 +691,29 @@ static enum weft_status paint_stretch(void *context, const struct rich_stretch *
     return WEFT_OK;
 }
 
-static enum weft_status refuse_full(void *context, const struct rich_stretch *stretch)
+struct mark_count {
+    const struct rich_index *index;
+    uint64_t work; // that is left
+};
+
+static enum weft_status count_marks(void *context, const struct rich_stretch *stretch)
 {
-    (void)context;
-    return stretch->count < WEFT_RICH_MARKS_MAX ? WEFT_OK : WEFT_LIMIT;
+    struct mark_count *count = context;
+    for (uint32_t i = 0; i < stretch->count; i++) {
+        struct weft_rich_value mark = rich_index_value(count->index, stretch->pairs[i]);
+        rich_index_spend(&count->work, rich_values_cost((struct weft_rich_values){&mark, 1}));
+    }
+    return stretch->count < WEFT_RICH_MARKS_MAX && count->work > 0 ? WEFT_OK : WEFT_LIMIT;
 }
 
-// Removes all marks if some may be hidden behind the limit. Otherwise they would appear when those
-// in front of them are removed.
-static enum weft_status clear_hidden_marks(struct replace *replace)
+// Removes all marks if comparing them with the tree's is too expensive, or if some may be hidden
+// behind the limit. Those would appear when the ones in front of them are removed.
+static enum weft_status clear_excess_marks(struct replace *replace)
 {
     const struct rich_index *index = replace->index;
-    enum weft_status status =
-        rich_marks_visit(replace->doc, WEFT_UTF8, 0, replace->text.size, false, refuse_full, NULL);
+    struct mark_count count = {index, rich_edit_work_max(replace->doc, replace->tree)};
+    enum weft_status status = rich_marks_visit(replace->doc, WEFT_UTF8, 0, replace->text.size,
+                                               false, count_marks, &count);
     if (status != WEFT_LIMIT)
         return status;
     status = reset_numbers(&replace->scratch, NOTES_WORD_COUNT + index->keys.count);
@@ -742,7 +752,7 @@ static enum weft_status write_notes(struct replace *replace)
     enum weft_status status = rich_index_open(&replace->index, replace->doc);
     if (status != WEFT_OK)
         return status;
-    status = clear_hidden_marks(replace);
+    status = clear_excess_marks(replace);
     if (status != WEFT_OK)
         return status;
     status = choose_boxes(replace);
@@ -839,7 +849,8 @@ enum weft_status weft_rich_replace(struct weft_doc *doc, const struct weft_rich_
         rich_values_equal(rich_tree_at(base, 0)->values, rich_tree_at(tree, 0)->values))
         return WEFT_OK;
     if (status == WEFT_OK && (rich || base))
-        status = rich_tree_read(&current, doc, &doc_rga(doc)->allocator);
+        status =
+            rich_tree_read(&current, doc, rich_edit_work_max(doc, tree), &doc_rga(doc)->allocator);
     if (status == WEFT_LIMIT && !base)
         status = WEFT_OK; // a document that is too expensive to read can still be replaced
     if (status == WEFT_OK && base)

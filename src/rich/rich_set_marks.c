@@ -60,16 +60,22 @@ static enum weft_status close_runs(struct rich_paint *paint, uint64_t end)
     return WEFT_OK;
 }
 
-static enum weft_status add_run(struct rich_paint *paint, const struct run *run)
+// Extends the open run with the same mark, or opens one.
+// @param next Where the search begins: runs that continue come in the same order each time.
+static enum weft_status add_run(struct rich_paint *paint, size_t *next, const struct run *run)
 {
     struct run *runs = (void *)paint->open.data;
-    for (size_t i = 0; i < paint->open.size / sizeof(*runs); i++) {
-        if (span_equal(rich_values_key(&runs[i].mark), rich_values_key(&run->mark)) &&
+    size_t count = paint->open.size / sizeof(*runs);
+    for (size_t tried = 0; tried < count; tried++) {
+        size_t i = (*next + tried) % count;
+        if (rich_values_same_key(&runs[i].mark, &run->mark) &&
             rich_values_same(&runs[i].mark, &run->mark)) {
             runs[i].end = run->end;
+            *next = i + 1;
             return WEFT_OK;
         }
     }
+    paint->work += rich_values_cost((struct weft_rich_values){&run->mark, 1});
     return weft_buffer_append(&paint->open, run, sizeof(*run));
 }
 
@@ -79,8 +85,8 @@ enum weft_status rich_paint_range(struct rich_paint *paint, uint64_t start, uint
     paint->scratch.size = 0;
     enum weft_status status = rich_values_changes(&paint->scratch, have, wanted);
     struct weft_rich_values changes = rich_values_of(&paint->scratch);
-    for (size_t i = 0; i < changes.count && status == WEFT_OK; i++)
-        status = add_run(paint, &(struct run){changes.all[i], start, end});
+    for (size_t i = 0, next = 0; i < changes.count && status == WEFT_OK; i++)
+        status = add_run(paint, &next, &(struct run){changes.all[i], start, end});
     if (status != WEFT_OK)
         return status;
     return close_runs(paint, end);

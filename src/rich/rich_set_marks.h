@@ -11,6 +11,7 @@ struct rich_paint {
     struct weft_rich_writer *writer;
     struct weft_buffer open;    // the runs that may still grow
     struct weft_buffer scratch; // working memory
+    uint64_t work;              // of the marks that it has begun to write; see rich/rich_work.h
 };
 
 /// Starts to paint. Allocates nothing.

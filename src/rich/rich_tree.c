@@ -58,7 +58,7 @@ enum weft_status weft_rich_tree_create(struct weft_rich_tree **tree_out,
     struct weft_rich_tree *tree = memory_alloc(&empty.allocator, sizeof(*tree));
     if (!tree)
         return WEFT_NO_MEMORY;
-    *tree = (struct weft_rich_tree){empty, empty, empty, empty, empty, 0, false};
+    *tree = (struct weft_rich_tree){empty, empty, empty, empty, empty, 0, false, false};
     *tree_out = tree;
     return WEFT_OK;
 }
@@ -114,13 +114,16 @@ static bool is_content(const struct weft_rich_value *value, enum weft_rich_node_
 
 static enum weft_status store_value(struct weft_rich_tree *tree, struct weft_rich_value *value)
 {
-    tree->written.size = 0;
-    if (value->type == WEFT_RICH_JSON &&
-        json_scan_canonical(&tree->written, rich_values_json(value)) != WEFT_OK)
-        return WEFT_NO_MEMORY;
+    struct span json = value->type == WEFT_RICH_JSON ? rich_values_json(value) : (struct span){0};
+    if (json.data && !tree->takes_canonical) {
+        tree->written.size = 0;
+        if (json_scan_canonical(&tree->written, json) != WEFT_OK)
+            return WEFT_NO_MEMORY;
+        json = span_of_buffer(&tree->written);
+    }
     value->key = store(tree, value->key, value->key_size);
-    value->json = store(tree, tree->written.data, tree->written.size);
-    value->json_size = tree->written.size;
+    value->json = store(tree, json.data, json.size);
+    value->json_size = json.size;
     if (!value->key || !value->json)
         return WEFT_NO_MEMORY;
     return rich_values_fit((struct weft_rich_values){value, 1}) ? WEFT_OK : WEFT_LIMIT;
@@ -309,18 +312,19 @@ struct weft_rich_tree_stats weft_rich_tree_stats(const struct weft_rich_tree *tr
 
 static enum weft_status add_visited(void *context, const struct weft_rich_node *node)
 {
-    return rich_tree_add_shaped(context, node);
+    struct weft_rich_node root = {.kind = WEFT_NODE_ROOT};
+    return rich_tree_add_shaped(context, node->kind == WEFT_NODE_ROOT ? &root : node);
 }
 
 enum weft_status rich_tree_read(struct weft_rich_tree **tree_out, const struct weft_doc *doc,
-                                const struct weft_allocator *allocator)
+                                uint64_t work_max, const struct weft_allocator *allocator)
 {
     struct weft_rich_tree *tree;
     enum weft_status status = weft_rich_tree_create(&tree, allocator);
     if (status != WEFT_OK)
         return status;
     struct weft_rich_visitor visitor = {.enter = add_visited, .context = tree};
-    status = weft_rich_visit(doc, WEFT_UTF8, 0, UINT64_MAX, &visitor);
+    status = rich_work_visit(&work_max, doc, &visitor);
     if (status != WEFT_OK) {
         weft_rich_tree_destroy(tree);
         return status;

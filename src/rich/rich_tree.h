@@ -36,6 +36,7 @@ struct weft_rich_tree {
     struct weft_buffer written; // working memory: JSON
     size_t stored_bytes;        // in all chunks
     bool filler;                // the last node is the paragraph of a box that has no children yet
+    bool takes_canonical;       // new values come from other trees, so they are canonical already
 };
 
 static inline uint32_t rich_tree_count(const struct weft_rich_tree *tree)
@@ -83,10 +84,11 @@ bool rich_tree_same_type(struct span a, struct span b);
 enum weft_status rich_tree_add_shaped(struct weft_rich_tree *tree,
                                       const struct weft_rich_node *node);
 
-/// Creates the tree of a document. The caller owns it.
-/// @return As weft_rich_visit() and weft_rich_tree_add().
+/// Creates the tree of a document, without the values of its root. The caller owns it.
+/// @param work_max See rich/rich_work.h.
+/// @return As rich_work_visit() and weft_rich_tree_add().
 enum weft_status rich_tree_read(struct weft_rich_tree **tree_out, const struct weft_doc *doc,
-                                const struct weft_allocator *allocator);
+                                uint64_t work_max, const struct weft_allocator *allocator);
 
 /// Returns whether two trees have the same content. The values of their roots do not count.
 bool rich_tree_equal(const struct weft_rich_tree *a, const struct weft_rich_tree *b);

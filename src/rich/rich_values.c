@@ -78,13 +78,24 @@ void rich_values_sort(struct weft_buffer *buffer, size_t start)
         qsort(buffer->data + start, count, sizeof(struct weft_rich_value), compare_keys);
 }
 
+// The pieces of a marked text borrow the very same bytes, which then need not be read each time.
+static bool same_bytes(struct span a, struct span b)
+{
+    return (a.data == b.data && a.size == b.size) || span_equal(a, b);
+}
+
+bool rich_values_same_key(const struct weft_rich_value *a, const struct weft_rich_value *b)
+{
+    return same_bytes(rich_values_key(a), rich_values_key(b));
+}
+
 bool rich_values_same(const struct weft_rich_value *a, const struct weft_rich_value *b)
 {
     if (a->type != b->type)
         return false;
     if (a->type == WEFT_RICH_REF)
         return payload_refs_equal(a->ref, b->ref);
-    return a->type == WEFT_RICH_NONE || span_equal(rich_values_json(a), rich_values_json(b));
+    return a->type == WEFT_RICH_NONE || same_bytes(rich_values_json(a), rich_values_json(b));
 }
 
 bool rich_values_equal(struct weft_rich_values a, struct weft_rich_values b)
@@ -92,7 +103,7 @@ bool rich_values_equal(struct weft_rich_values a, struct weft_rich_values b)
     if (a.count != b.count)
         return false;
     for (size_t i = 0; i < a.count; i++)
-        if (compare_keys(&a.all[i], &b.all[i]) != 0 || !rich_values_same(&a.all[i], &b.all[i]))
+        if (!rich_values_same_key(&a.all[i], &b.all[i]) || !rich_values_same(&a.all[i], &b.all[i]))
             return false;
     return true;
 }

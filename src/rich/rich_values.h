@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: MIT
-// Small operations on the keys and values of rich text. May include: base, codec/rich_notes.h.
+// Small operations on the keys and values of rich text.
+// May include: base, codec/rich_notes.h, rich/rich_work.h.
 #ifndef WEFT_RICH_VALUES_H
 #define WEFT_RICH_VALUES_H
 
 #include "base/spans.h"
 #include "codec/rich_notes.h"
+#include "rich/rich_work.h"
 
 static inline struct span rich_values_key(const struct weft_rich_value *value)
 {
@@ -23,12 +25,12 @@ static inline struct weft_rich_values rich_values_of(const struct weft_buffer *b
                                      buffer->size / sizeof(struct weft_rich_value)};
 }
 
-/// Returns the bytes that values take from a rich_index_budget().
+/// Returns the work of handling values once.
 static inline uint64_t rich_values_cost(struct weft_rich_values values)
 {
     uint64_t size = 0;
     for (size_t i = 0; i < values.count; i++)
-        size += 16 + values.all[i].key_size + values.all[i].json_size;
+        size += RICH_WORK_VALUE + values.all[i].key_size + values.all[i].json_size;
     return size;
 }
 
@@ -57,6 +59,8 @@ const struct weft_rich_value *rich_values_find_mark(struct weft_rich_values mark
 /// Sorts the values of a buffer by key, from the one at byte `start` on.
 void rich_values_sort(struct weft_buffer *buffer, size_t start);
 
+/// Returns whether two values have the same key.
+bool rich_values_same_key(const struct weft_rich_value *a, const struct weft_rich_value *b);
 /// Returns whether two values are equal, whatever their keys.
 bool rich_values_same(const struct weft_rich_value *a, const struct weft_rich_value *b);
 /// Returns whether two sorted arrays have the same keys and values.

@@ -10,10 +10,12 @@
 #include "rich/rich_index.h"
 #include "rich/rich_tree.h"
 #include "rich/rich_values.h"
+#include "rich/rich_work.h"
 
 enum {
     BUDGET_NODE_BYTES = 16, // charged for each node
     BUDGET_STEP_BYTES = 32, // charged for each box in the path of a line
+    EDIT_WORK_FACTOR = 64,  // what each byte of the text and the notes adds to an edit's limit
     ROOT_BLOCK = 0,
 };
 
@@ -56,8 +58,9 @@ struct visit {
     uint64_t first; // the requested range, in bytes
     uint64_t last;
     const struct weft_rich_visitor *visitor;
-    enum weft_status status; // of placing lines
-    uint64_t budget;
+    enum weft_status status;      // of placing lines
+    uint64_t budget;              // what is left of rich_index_budget(), which binds every reader
+    uint64_t work;                // what is left of the caller's limit
     struct weft_buffer blocks;    // struct block each
     struct weft_buffer placed;    // uint32_t for each note: see placed_at()
     struct weft_buffer text;      // of the document
@@ -87,12 +90,17 @@ static uint64_t atom_of(const struct visit *visit, uint32_t box)
     return rich_note_at(visit->index, box)->atom;
 }
 
+static bool spend(uint64_t *left, uint64_t cost)
+{
+    if (cost > *left)
+        return false;
+    *left -= cost;
+    return true;
+}
+
 static bool charge(struct visit *visit, uint64_t bytes)
 {
-    if (bytes > visit->budget)
-        return false;
-    visit->budget -= bytes;
-    return true;
+    return spend(&visit->budget, bytes) && spend(&visit->work, bytes);
 }
 
 static void adopt(const struct visit *visit, uint32_t parent, uint32_t child)
@@ -472,8 +480,11 @@ static const struct marked *find_stretch(const struct visit *visit, uint64_t pos
 
 static enum weft_status enter(struct visit *visit, const struct weft_rich_node *node)
 {
-    if (!charge(visit,
-                BUDGET_NODE_BYTES + rich_values_cost(node->values) + rich_values_cost(node->marks)))
+    uint64_t cost = rich_values_cost(node->values) + rich_values_cost(node->marks);
+    // The root has the small data. That is there only once, and edits of the content skip it.
+    uint64_t work = node->kind == WEFT_NODE_ROOT ? RICH_WORK_VALUE * node->values.count : cost;
+    if (!spend(&visit->budget, BUDGET_NODE_BYTES + cost) ||
+        !spend(&visit->work, RICH_WORK_NODE + work))
         return WEFT_LIMIT;
     return visit->visitor->enter(visit->visitor->context, node);
 }
@@ -691,8 +702,9 @@ static enum weft_status run(struct visit *visit)
     return visit_block(visit, block_at(visit, ROOT_BLOCK), 0);
 }
 
-enum weft_status weft_rich_visit(const struct weft_doc *doc, enum weft_unit unit, uint64_t index,
-                                 uint64_t length, const struct weft_rich_visitor *visitor)
+static enum weft_status visit_range(uint64_t *work, const struct weft_doc *doc, enum weft_unit unit,
+                                    uint64_t index, uint64_t length,
+                                    const struct weft_rich_visitor *visitor)
 {
     struct visit visit = {.doc = doc, .unit = unit, .last = UINT64_MAX, .visitor = visitor};
     struct weft_buffer *buffers[] = {&visit.blocks, &visit.placed, &visit.text,  &visit.stretches,
@@ -706,8 +718,29 @@ enum weft_status weft_rich_visit(const struct weft_doc *doc, enum weft_unit unit
         return status;
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_init(buffers[i], &visit.index->rga->allocator);
+    visit.work = *work;
     status = run(&visit);
+    *work = visit.work;
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_finish(buffers[i]);
     return status;
+}
+
+enum weft_status weft_rich_visit(const struct weft_doc *doc, enum weft_unit unit, uint64_t index,
+                                 uint64_t length, const struct weft_rich_visitor *visitor)
+{
+    return visit_range(&(uint64_t){UINT64_MAX}, doc, unit, index, length, visitor);
+}
+
+enum weft_status rich_work_visit(uint64_t *work, const struct weft_doc *doc,
+                                 const struct weft_rich_visitor *visitor)
+{
+    return visit_range(work, doc, WEFT_UTF8, 0, UINT64_MAX, visitor);
+}
+
+uint64_t rich_work_edit_max(const struct weft_doc *doc)
+{
+    uint64_t size = weft_doc_length(doc, WEFT_UTF8) + doc_rga(doc)->log.payload_bytes.size;
+    uint64_t work = RICH_WORK_SMALL + EDIT_WORK_FACTOR * size;
+    return work < RICH_WORK_EDIT_MAX ? work : RICH_WORK_EDIT_MAX;
 }

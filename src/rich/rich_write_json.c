@@ -5,6 +5,7 @@
 
 struct writing {
     struct weft_buffer *out;
+    size_t size_max;       // of `out`
     bool failed;           // memory ran out
     bool empty;            // the node that was opened last has no content yet
     uint32_t inline_depth; // inline nodes that are open
@@ -107,6 +108,8 @@ static enum weft_status enter(void *context, const struct weft_rich_node *node)
     struct writing *writing = context;
     struct span content = rich_values_get(node->values, NOTES_CONTENT);
     bool embed = node->kind == WEFT_NODE_EMBED;
+    if (writing->out->size > writing->size_max)
+        return WEFT_LIMIT;
     if (embed && span_is(type_of(node), WEFT_RICH_END_TYPE)) {
         close_inline(writing, writing->inline_depth - 1);
         return WEFT_OK;
@@ -149,13 +152,19 @@ static enum weft_status leave(void *context, const struct weft_rich_node *node)
     return writing->failed ? WEFT_NO_MEMORY : WEFT_OK;
 }
 
-enum weft_status weft_rich_json(struct weft_buffer *out, const struct weft_doc *doc)
+enum weft_status rich_work_write_json(struct weft_buffer *out, const struct weft_doc *doc,
+                                      uint64_t work_max, size_t size_max)
 {
-    struct writing writing = {.out = out};
+    struct writing writing = {.out = out, .size_max = size_max};
     struct weft_rich_visitor visitor = {enter, leave, &writing};
     size_t size = out->size;
-    enum weft_status status = weft_rich_visit(doc, WEFT_UTF8, 0, UINT64_MAX, &visitor);
+    enum weft_status status = rich_work_visit(&work_max, doc, &visitor);
     if (status != WEFT_OK)
         out->size = size;
     return status;
+}
+
+enum weft_status weft_rich_json(struct weft_buffer *out, const struct weft_doc *doc)
+{
+    return rich_work_write_json(out, doc, UINT64_MAX, SIZE_MAX);
 }

@@ -10,14 +10,11 @@
 #include "rich/formats/export.h"
 #include "rich/merge/merge_doc.h"
 #include "rich/merge/merge_rich_check.h"
+#include "rich/rich_work.h"
 
-// A merge writes four versions as Markdown, perhaps in the event loop. Within these limits, that
-// takes up to about 50 ms. Beyond them, only the plain text is checked.
-enum {
-    MARKDOWN_BYTES_MAX = 256 << 10,
-    MARKDOWN_PIECES_MAX = 24000, // stretches of text with equal marks
-    MARKDOWN_LINE_PIECES = 8,    // a line or an embed takes as long as this many
-};
+// A merge writes four versions as Markdown. If one is larger than this, or takes more work than an
+// edit may, only the plain text is checked.
+enum { MARKDOWN_BYTES_MAX = 256 << 10 };
 
 struct edit_from_version *edit_from_version_create(const struct weft_allocator *allocator,
                                                    const struct weft_doc *doc, struct span version,
@@ -68,21 +65,11 @@ static enum weft_status measure(struct edit_from_version *edit, const struct wef
     return status;
 }
 
-static bool count_piece(void *context, const struct weft_rich_stretch *stretch)
-{
-    (void)stretch;
-    return ++*(uint64_t *)context <= MARKDOWN_PIECES_MAX;
-}
-
 static bool write_markdown(struct weft_buffer *out, const struct weft_doc *doc)
 {
-    uint64_t size = weft_doc_length(doc, WEFT_UTF8);
-    if (size > MARKDOWN_BYTES_MAX)
-        return false;
-    uint64_t pieces = MARKDOWN_LINE_PIECES * export_count_document_lines(doc);
-    return weft_rich_marks(doc, WEFT_UTF8, 0, size, count_piece, &pieces) == WEFT_OK &&
-           pieces <= MARKDOWN_PIECES_MAX &&
-           format_write(out, doc, DOC_FORMAT_MARKDOWN, MARKDOWN_BYTES_MAX) == WEFT_OK;
+    return weft_doc_length(doc, WEFT_UTF8) <= MARKDOWN_BYTES_MAX &&
+           format_write_response(out, doc, (struct span){0}, DOC_FORMAT_MARKDOWN,
+                                 MARKDOWN_BYTES_MAX, rich_work_edit_max(doc)) == WEFT_OK;
 }
 
 /// Keeps the Markdown of the two versions that a merge into a rich document is about to change.

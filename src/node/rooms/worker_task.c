@@ -8,6 +8,7 @@
 #include "base/spans.h"
 #include "node/basics/basics.h"
 #include "node/rooms/edit_from_version.h"
+#include "node/rooms/quota.h"
 #include "node/rooms/room.h"
 #include "node/storage/documents_in_memory.h"
 #include "node/storage/listing_summary.h"
@@ -32,7 +33,8 @@ static enum weft_status use_copy(struct task *task, struct span name)
     if (task->kind == TASK_EDIT)
         edit_from_version_begin(task->edit, task->doc);
     else
-        task->export_status = export_write(&task->body, task->doc, name, &task->options);
+        task->export_status =
+            export_write(&task->body, task->doc, name, &task->options, UINT64_MAX);
     return WEFT_OK;
 }
 
@@ -73,6 +75,12 @@ static size_t size_of_task(uint32_t number_count)
 bool task_suits(const struct node *node, uint64_t bytes)
 {
     return node->worker && bytes >= node->task_bytes_min;
+}
+
+uint64_t task_estimate_export(const struct node *node, struct room *room)
+{
+    // A note is one atom, however large it is.
+    return (weft_doc_stats(room->doc).atoms + quota_note_bytes(node, room)) * TASK_WEIGHT;
 }
 
 struct task *task_create(struct node *node, enum task_kind kind, struct span name, uint64_t through)

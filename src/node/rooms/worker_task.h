@@ -61,6 +61,8 @@ struct task {
 /// not, and `bytes` is at least node->task_bytes_min.
 bool task_suits(const struct node *node, uint64_t bytes);
 
+/// Estimates the work of converting a room's loaded document, in bytes as for task_suits().
+uint64_t task_estimate_export(const struct node *node, struct room *room);
 /// Estimates the work of loading a document, in bytes as for task_suits().
 /// @param document From documents_find(); may be NULL.
 /// @return 0 if its records cannot be read.

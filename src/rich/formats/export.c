@@ -46,23 +46,29 @@ bool export_fits(const struct weft_doc *doc, enum doc_format format)
 }
 
 static enum weft_status write_content(struct weft_buffer *out, const struct weft_doc *doc,
-                                      struct span name, const struct export_options *options)
+                                      struct span name, const struct export_options *options,
+                                      uint64_t work_max)
 {
     struct weft_doc *copy = NULL;
     if (!export_fits(doc, options->format))
         return WEFT_RANGE;
+    bool is_json = options->format == DOC_FORMAT_RICH_JSON;
+    size_t size_max = is_json && options->json_bytes_max > EXPORT_BYTES_MAX
+                          ? options->json_bytes_max
+                          : EXPORT_BYTES_MAX;
     enum weft_status status = WEFT_OK;
-    if (options->format == DOC_FORMAT_RICH_JSON && options->hides_suggestions)
-        status = format_reject_suggestions(&copy, doc, &out->allocator);
+    if (is_json && options->hides_suggestions)
+        status = format_reject_suggestions(&copy, doc, work_max, &out->allocator);
     if (status == WEFT_OK)
-        status =
-            format_write_response(out, copy ? copy : doc, name, options->format, EXPORT_BYTES_MAX);
+        status = format_write_response(out, copy ? copy : doc, name, options->format, size_max,
+                                       work_max);
     weft_doc_destroy(copy);
     return status;
 }
 
 static enum weft_status write_past(struct weft_buffer *out, const struct weft_doc *doc,
-                                   struct span name, const struct export_options *options)
+                                   struct span name, const struct export_options *options,
+                                   uint64_t work_max)
 {
     struct span version = options->version;
     struct weft_doc *past = NULL;
@@ -70,18 +76,19 @@ static enum weft_status write_past(struct weft_buffer *out, const struct weft_do
         return weft_doc_text_at(out, doc, version.data, version.size);
     enum weft_status status = weft_doc_checkout(&past, doc, version.data, version.size);
     if (status == WEFT_OK)
-        status = write_content(out, past, name, options);
+        status = write_content(out, past, name, options, work_max);
     weft_doc_destroy(past);
     return status;
 }
 
 enum weft_status export_write(struct weft_buffer *out, const struct weft_doc *doc, struct span name,
-                              const struct export_options *options)
+                              const struct export_options *options, uint64_t work_max)
 {
     if (options->kind == EXPORT_HISTORY)
         return weft_doc_delta_since(out, doc, options->version.data, options->version.size);
     if (options->kind == EXPORT_CONTENT)
-        return (options->version.size > 0 ? write_past : write_content)(out, doc, name, options);
+        return (options->version.size > 0 ? write_past : write_content)(out, doc, name, options,
+                                                                        work_max);
     if (!export_fits(doc, DOC_FORMAT_HTML) ||
         format_write_beginning(out, doc, options->length, BEGINNING_BYTES_MAX))
         out->size = 0;

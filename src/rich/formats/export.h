@@ -22,8 +22,9 @@ struct export_options {
     // One that the document has, or empty. EXPORT_CONTENT shows it instead of the latest, and
     // EXPORT_HISTORY has only what came after it.
     struct span version;
-    enum doc_format format; // EXPORT_CONTENT, as the next one
+    enum doc_format format; // EXPORT_CONTENT, as the next two
     bool hides_suggestions; // also in JSON
+    size_t json_bytes_max;  // if this is more than EXPORT_BYTES_MAX
     uint32_t length;        // EXPORT_BEGINNING: in characters
 };
 
@@ -37,9 +38,11 @@ uint64_t export_count_document_lines(const struct weft_doc *doc);
 bool export_fits(const struct weft_doc *doc, enum doc_format format);
 
 /// Writes the response to GET /v1/docs/NAME into an empty buffer.
-/// @return WEFT_OK; WEFT_RANGE: see export_fits(); WEFT_LIMIT: the result would be too large;
-/// WEFT_NO_MEMORY.
+/// @param work_max For EXPORT_CONTENT, as in rich/rich_work.h; UINT64_MAX: as weft_rich_visit().
+/// @return WEFT_OK; WEFT_RANGE: see export_fits(); WEFT_LIMIT: the result would be too large, or
+/// take too much work; WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status export_write(struct weft_buffer *out, const struct weft_doc *doc,
-                                            struct span name, const struct export_options *options);
+                                            struct span name, const struct export_options *options,
+                                            uint64_t work_max);
 
 #endif

@@ -17,6 +17,7 @@
 #include "base/memory.h"
 #include "base/spans.h"
 #include "rich/formats/impl.h"
+#include "rich/rich_work.h"
 
 enum {
     MARKS_MAX = 64,
@@ -27,6 +28,7 @@ enum {
     // Anybody who may write can store a schema. Bytes that may be scanned or written:
     BUDGET_BYTES = 1 << 20,
     BUDGET_FACTOR = 32, // plus this multiple of the JSON
+    BUDGET_BYTES_MAX = 1 << 30,
 };
 
 enum type_flag {
@@ -587,6 +589,7 @@ static enum weft_status refit(struct weft_buffer *out, size_t start, struct span
     weft_buffer_init(&fit->stack, &out->allocator);
     fit->sink = (struct sink){.out = &fitted, .end = 2 * json.size + BUDGET_BYTES};
     fit->budget = BUDGET_BYTES + (uint64_t)BUDGET_FACTOR * json.size;
+    fit->budget = fit->budget < BUDGET_BYTES_MAX ? fit->budget : BUDGET_BYTES_MAX;
     bool ok = read_schema(&fit->schema, schema) && put_top(fit, read_source(fit, json));
     enum weft_status status = fit->sink.status == WEFT_NO_MEMORY ? WEFT_NO_MEMORY : WEFT_OK;
     if (ok && fit->sink.status == WEFT_OK && fit->stack.size == 0) {
@@ -599,12 +602,13 @@ static enum weft_status refit(struct weft_buffer *out, size_t start, struct span
     return status;
 }
 
-enum weft_status schema_write_json(struct weft_buffer *out, const struct weft_doc *doc)
+enum weft_status schema_write_json(struct sink *sink, const struct weft_doc *doc, uint64_t work_max)
 {
+    struct weft_buffer *out = sink->out;
     struct weft_buffer found;
     size_t start = out->size;
     weft_buffer_init(&found, &out->allocator);
-    enum weft_status status = weft_rich_json(out, doc);
+    enum weft_status status = rich_work_write_json(out, doc, work_max, sink->end);
     if (status == WEFT_OK)
         status = weft_rich_get(&found, doc, WEFT_ID_ROOT);
     struct weft_rich_values values = {(const void *)found.data, found.size / sizeof(*values.all)};

@@ -5,6 +5,7 @@
 #include <assert.h>
 
 #include "rich/formats/impl.h"
+#include "rich/rich_work.h"
 
 #define RICH_JSON_TYPE "application/vnd.weft.rich+json"
 #define JSON_BYTES_MAX (8U << 20) // so that parsing takes a small fraction of a second
@@ -18,10 +19,11 @@ const struct format_names format_names[DOC_FORMAT_COUNT] = {
 
 /// Writes Markdown or HTML, in which open suggestions count as rejected.
 static enum weft_status write_markup(struct sink *sink, const struct weft_doc *doc,
-                                     enum doc_format format)
+                                     enum doc_format format, uint64_t work_max)
 {
     struct weft_doc *copy;
-    enum weft_status status = format_reject_suggestions(&copy, doc, &sink->out->allocator);
+    enum weft_status status =
+        format_reject_suggestions(&copy, doc, work_max, &sink->out->allocator);
     if (status)
         return status;
     status = (format == DOC_FORMAT_HTML ? html_write : markdown_write)(sink, copy ? copy : doc);
@@ -32,21 +34,22 @@ static enum weft_status write_markup(struct sink *sink, const struct weft_doc *d
 enum weft_status format_write(struct weft_buffer *out, const struct weft_doc *doc,
                               enum doc_format format, size_t size_max)
 {
-    return format_write_response(out, doc, (struct span){0}, format, size_max);
+    return format_write_response(out, doc, (struct span){0}, format, size_max, UINT64_MAX);
 }
 
 enum weft_status format_write_response(struct weft_buffer *out, const struct weft_doc *doc,
-                                       struct span name, enum doc_format format, size_t size_max)
+                                       struct span name, enum doc_format format, size_t size_max,
+                                       uint64_t work_max)
 {
     struct sink sink = {.out = out, .end = out->size + size_max, .document = name};
     bool rich = false;
     if (format == DOC_FORMAT_RICH_JSON)
-        return schema_write_json(out, doc);
+        return schema_write_json(&sink, doc, work_max);
     if (format == DOC_FORMAT_MARKDOWN && weft_rich_is_rich(&rich, doc))
         return WEFT_NO_MEMORY;
     if (format != DOC_FORMAT_HTML && !rich)
         return weft_doc_text(out, doc);
-    return write_markup(&sink, doc, format);
+    return write_markup(&sink, doc, format, work_max);
 }
 
 enum weft_status format_write_beginning(struct weft_buffer *out, const struct weft_doc *doc,
@@ -71,7 +74,7 @@ static enum weft_status read_base(struct format_content *content, const struct w
     enum weft_status status = weft_rich_tree_create(&content->base, allocator);
     if (status)
         goto out;
-    status = write_markup(&sink, doc, DOC_FORMAT_MARKDOWN);
+    status = write_markup(&sink, doc, DOC_FORMAT_MARKDOWN, rich_work_edit_max(doc));
     if (status)
         goto out;
     status = markdown_read(&problem, content->base, span_of_buffer(&markdown), allocator);

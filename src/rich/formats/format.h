@@ -42,15 +42,19 @@ WEFT_MUST_USE enum weft_status format_write_beginning(struct weft_buffer *out,
 
 /// Like format_write(), for a response to GET /v1/docs/NAME. An image that is a file of the
 /// document has the address files/HASH. It becomes NAME/files/HASH, relative to the request.
+/// @param work_max See rich/rich_work.h. Beyond it, the result is WEFT_LIMIT.
 WEFT_MUST_USE enum weft_status format_write_response(struct weft_buffer *out,
                                                      const struct weft_doc *doc, struct span name,
-                                                     enum doc_format format, size_t size_max);
+                                                     enum doc_format format, size_t size_max,
+                                                     uint64_t work_max);
 
 /// Copies the content of a document, with its open suggestions rejected.
 /// @param copy_out Owned by the caller; NULL if the document has no suggestions.
+/// @param work_max For each pass over the document, of which the copy is one: see rich/rich_work.h.
 /// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY. Cost: O(text + notes).
 WEFT_MUST_USE enum weft_status format_reject_suggestions(struct weft_doc **copy_out,
                                                          const struct weft_doc *doc,
+                                                         uint64_t work_max,
                                                          const struct weft_allocator *allocator);
 
 /// Returns whether some text is only suggested; also true if memory runs out.

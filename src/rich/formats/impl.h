@@ -36,7 +36,9 @@ static inline void sink_print(struct sink *sink, const char *text)
 // fit_schema.c
 
 /// Like weft_rich_json(), but fits the result to the schema that an editor has stored, if any.
-enum weft_status schema_write_json(struct weft_buffer *out, const struct weft_doc *doc);
+/// @param work_max See rich/rich_work.h.
+enum weft_status schema_write_json(struct sink *sink, const struct weft_doc *doc,
+                                   uint64_t work_max);
 
 // ------------------------------------------------------------------------------------ vocabulary.c
 

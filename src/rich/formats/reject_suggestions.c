@@ -5,8 +5,11 @@
 // if the break before it is suggested. Deleting that break joins the line to the one before.
 #include <stdlib.h>
 
+#include <weft/history.h>
+
 #include "base/spans.h"
 #include "rich/formats/format.h"
+#include "rich/rich_values.h"
 
 #define SCRATCH_AGENT 1U // nobody ever sees the operations of the copy
 
@@ -19,6 +22,7 @@ struct suggested {
 
 struct search {
     struct weft_buffer found; // struct suggested each
+    uint64_t data_work;       // of the root's values, which a copy handles too
     bool can_join;            // the next line may be joined to the last one
 };
 
@@ -36,7 +40,9 @@ static enum weft_status enter(void *context, const struct weft_rich_node *node)
     struct weft_rich_values values = is_line ? node->values : node->marks;
     bool inserted = is_set(values, "insertion");
     struct suggested part = {node->index, node->length, inserted};
-    if (is_line) {
+    if (node->kind == WEFT_NODE_ROOT) {
+        search->data_work = rich_values_cost(node->values);
+    } else if (is_line) {
         bool is_plain = node->shape == WEFT_SHAPE_PLAIN;
         part = (struct suggested){node->index - 1, 1, inserted && is_plain && search->can_join};
         search->can_join = is_plain;
@@ -96,28 +102,53 @@ out:
     return status;
 }
 
-static enum weft_status find_all(struct search *search, const struct weft_doc *doc)
+static enum weft_status find_all(struct search *search, const struct weft_doc *doc, uint64_t *work)
 {
     search->found.size = 0;
     search->can_join = false;
-    return weft_rich_visit(doc, WEFT_UTF8, 0, UINT64_MAX,
-                           &(struct weft_rich_visitor){enter, leave, search});
+    return rich_work_visit(work, doc, &(struct weft_rich_visitor){enter, leave, search});
+}
+
+/// Copies a document with its history, in which each mark is stored only once.
+static enum weft_status copy_history(struct weft_doc **copy_out, const struct weft_doc *doc,
+                                     const struct weft_allocator *allocator)
+{
+    struct weft_buffer version;
+    weft_buffer_init(&version, allocator);
+    enum weft_status status = weft_doc_version(&version, doc);
+    if (status == WEFT_OK)
+        status = weft_doc_checkout(copy_out, doc, version.data, version.size);
+    weft_buffer_finish(&version);
+    if (status == WEFT_OK)
+        status = weft_doc_set_agent(*copy_out, SCRATCH_AGENT);
+    return status ? status : weft_rich_mend(*copy_out);
+}
+
+/// Copies what a document shows now. The caller destroys the copy, also after an error.
+static enum weft_status copy_content(struct weft_doc **copy_out, const struct weft_doc *doc,
+                                     const struct weft_allocator *allocator)
+{
+    uint32_t left_out = 0;
+    enum weft_status status =
+        weft_doc_create(copy_out, &(struct weft_doc_options){.allocator = allocator});
+    if (status == WEFT_OK)
+        status = weft_rich_copy_trimmed(&left_out, *copy_out, doc);
+    if (!(left_out & 1U << WEFT_RUN_NOTES))
+        return status;
+
+    weft_doc_destroy(*copy_out); // suggested text might have lost its mark
+    *copy_out = NULL;
+    return copy_history(copy_out, doc, allocator);
 }
 
 static enum weft_status reject(struct weft_doc *copy, const struct weft_doc *doc,
                                struct search *search)
 {
-    uint32_t left_out = 0;
-    enum weft_status status = weft_rich_copy_trimmed(&left_out, copy, doc);
-    if (left_out & 1U << WEFT_RUN_NOTES)
-        return WEFT_LIMIT; // suggested text might have lost its mark
-    if (status)
-        return status;
-    status = weft_doc_set_agent(copy, SCRATCH_AGENT);
+    enum weft_status status = weft_doc_set_agent(copy, SCRATCH_AGENT);
     if (status)
         return status;
     if (weft_doc_length(copy, WEFT_UTF8) != weft_doc_length(doc, WEFT_UTF8))
-        status = find_all(search, copy); // lines have got their "\n" back
+        status = find_all(search, copy, &(uint64_t){UINT64_MAX}); // lines have got their "\n" back
     if (status)
         return status;
     struct suggested *parts = (void *)search->found.data;
@@ -131,6 +162,7 @@ static enum weft_status reject(struct weft_doc *copy, const struct weft_doc *doc
 }
 
 enum weft_status format_reject_suggestions(struct weft_doc **copy_out, const struct weft_doc *doc,
+                                           uint64_t work_max,
                                            const struct weft_allocator *allocator)
 {
     struct search search = {.can_join = false};
@@ -139,10 +171,10 @@ enum weft_status format_reject_suggestions(struct weft_doc **copy_out, const str
     weft_buffer_init(&search.found, allocator);
     enum weft_status status = weft_rich_is_rich(&rich, doc);
     if (status == WEFT_OK && rich)
-        status = find_all(&search, doc);
+        status = find_all(&search, doc, &work_max);
     if (status || search.found.size == 0)
         goto out;
-    status = weft_doc_create(&copy, &(struct weft_doc_options){.allocator = allocator});
+    status = search.data_work > work_max ? WEFT_LIMIT : copy_content(&copy, doc, allocator);
     if (status)
         goto out;
     status = reject(copy, doc, &search);

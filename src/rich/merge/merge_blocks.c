@@ -177,7 +177,8 @@ enum weft_status merge_blocks(struct weft_rich_tree **tree_out, struct ordmap *k
         if (i != MERGE_LOCAL)
             status = weft_doc_checkout(&past, doc, version.data, version.size);
         if (status == WEFT_OK)
-            status = rich_tree_read(&trees[i], past ? past : versions->sent, &doc->memory->parent);
+            status = rich_tree_read(&trees[i], past ? past : versions->sent,
+                                    rich_work_edit_max(doc), &doc->memory->parent);
         weft_doc_destroy(past);
     }
 
@@ -185,7 +186,6 @@ enum weft_status merge_blocks(struct weft_rich_tree **tree_out, struct ordmap *k
                               rich_tree_equal(trees[MERGE_REMOTE], trees[BASE]))) {
         tree = trees[MERGE_LOCAL]; // this also covers moved blocks, which build() refuses
         trees[MERGE_LOCAL] = NULL;
-        rich_tree_at(tree, 0)->values.count = 0; // or they would overwrite a newer title
     } else if (status == WEFT_OK) {
         status = weft_rich_tree_create(&tree, &doc->memory->parent);
         status = status ? status : merge_trees(tree, known, trees, *order, shares_change);
@@ -202,7 +202,8 @@ enum weft_status merge_blocks(struct weft_rich_tree **tree_out, struct ordmap *k
 enum weft_status merge_blocks_check(const struct weft_doc *doc, const struct ordmap *known)
 {
     struct weft_rich_tree *tree = NULL;
-    enum weft_status status = rich_tree_read(&tree, doc, &doc->memory->parent);
+    enum weft_status status =
+        rich_tree_read(&tree, doc, rich_work_edit_max(doc), &doc->memory->parent);
     for (struct block block = {tree, .end = 1}; status == WEFT_OK && next_block(&block);) {
         struct ordmap_at same_text = ordmap_seek_from(known, block.hash >> 32 << 32);
         if (same_text.node != ORDMAP_NONE &&

@@ -461,3 +461,56 @@ Test(worker, requesters_may_leave_and_the_node_may_end_during_a_merge)
     put_from(rig, base, "1 and two");
     rig_run_task(rig);
 }
+
+// --------------------------------------------------------------------------------------- rich text
+
+/// Makes the document a link with this many bytes in its address, whose label has `count` pieces.
+static void put_link(struct rig *rig, size_t size, size_t count)
+{
+    char *end = stpcpy(text, "Pay [");
+    for (size_t i = 0; i < count; i += 2)
+        end = stpcpy(end, "a`b`");
+    end = stpcpy(end, "](");
+    strcpy((char *)memset(end, 'x', size) + size, ")\n");
+    struct request_params params = {.endpoint = &endpoint_put_text,
+                                    .document = rig_text(document),
+                                    .format = DOC_FORMAT_MARKDOWN,
+                                    .rich = true,
+                                    .body = rig_text(text)};
+    cr_assert_lt(submit_as(rig, "", params), 300);
+}
+
+Test(worker, it_exports_a_small_document_only_if_that_repeats_large_marks)
+{
+    for (enum doc_format format = DOC_FORMAT_MARKDOWN; format < DOC_FORMAT_COUNT; format++) {
+        struct request_params get = {
+            .endpoint = &endpoint_get_text, .document = rig_text(document), .format = format};
+        for (size_t count = 4; count <= 400; count *= 100) {
+            struct rig *rig = rig_start("a", NULL, NULL);
+            put_link(rig, 14000, count);
+            rig->task_count = 0;
+            cr_assert_eq(submit_as(rig, "", get), 200);
+            cr_assert_eq(rig->task_count, count == 400);
+            rig_finish_all();
+        }
+    }
+}
+
+Test(worker, it_merges_into_rich_text_that_it_would_export)
+{
+    char base[NODE_VERSION_BYTES_MAX + 1];
+    struct rig *rig = rig_start("a", NULL, NULL);
+    for (size_t size = 14000; size < 14003; size++) { // the notes grow, and the text does not
+        put_link(rig, size, 2);
+        strcpy(base, rig->response.version);
+        rig_put(rig, document, "\nPay ab now");
+        rig->task_count = 0;
+        struct request_params params = {.endpoint = &endpoint_put_text,
+                                        .document = rig_text(document),
+                                        .base = rig_text(base),
+                                        .body = rig_text("\nDo pay ab")};
+        cr_assert_eq(submit_as(rig, "", params), 200);
+        cr_assert_eq(rig->task_count > 0, size == 14002);
+        cr_assert(rig_shows(rig, document, "\nDo pay ab now"), "%s", rig->response.body);
+    }
+}
