@@ -113,7 +113,7 @@ def growing_and_shrinking():
             reason = "400 slots to copy, 0 to drain; shard a: shard b does not answer at"
             wait_until(lambda: reason in move.printed(), 30, move.printed)
         b.start()
-        says("shard", "move", a.url, "0-399", "--to", "b", words="done")
+        says("shard", "move", a.url, "0-399", "--to", "b", "--yes", words="done")
         before = owned()
         says("shard", "move", a.data, "--even", words="moving 341 slots to shard c")
         after = owned()
@@ -124,7 +124,7 @@ def growing_and_shrinking():
              [f"{number} {name}" for number in range(1024) for name in "abc" if number in after[name]])
 
         says("shard", "rm", a.url, "c", code=4, words="still has slots")
-        says("shard", "move", a.url, "--even", "--without", "c")
+        says("shard", "move", a.url, "--even", "--without", "c", "-y")
         for source in (a.url, a.data):
             says("shard", "rm", source, "c", code=4, words=f"shard c still answers at {c.url}")
         c.kill()
@@ -133,7 +133,7 @@ def growing_and_shrinking():
         same(listed("ls", a.url), NAMES)
         says("shard", "move", a.url, "1", "--to", "c", code=1, words="no shard")
         for wrong in (("1024", "--to", "b"), ("1",), ("--even", "--to", "b"), ("1", "--to", "b", "--without", "a"),
-                      ("--even", "--without", "a", "--without", "b")):
+                      ("--even", "--without", "a", "--without", "b"), ("1", "--to", "a", "--to", "b", "--yes")):
             says("shard", "move", a.url, *wrong, code=2)
 
 

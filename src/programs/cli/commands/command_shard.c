@@ -302,7 +302,7 @@ static int run_move(const struct arguments *arguments)
     if (even == (text != NULL) || even == arguments_has(arguments, "to") ||
         (!even && arguments_has(arguments, "without")))
         return print_error(EXIT_USAGE, "give either SLOTS --to NAME, or --even [--without NAME]");
-    if (arguments->given_count > 1U + even)
+    if (arguments_count(arguments, even ? "without" : "to") > 1)
         return print_error(EXIT_USAGE, "name only one shard with --to or --without");
     if (text && (!slot_set_parse(&slots, span_of_text(text)) || slot_set_is_empty(slots)))
         return print_error(EXIT_USAGE, "\"%.60s\" is not a list of slots like 0-99,512,1023", text);
