@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "base/spans.h"
-#include "base/utf8.h"
 #include "programs/cli/output.h"
 #include "programs/sync/sync_merge.h"
 
@@ -94,20 +93,13 @@ static const char *describe(const json_t *place, bool has_written)
                   : "somebody else's change was dropped; they had removed or replaced this line";
 }
 
-/// Copies a quote as a C string. Controls for bidirectional text could reorder the whole line.
+/// Copies a quote as a C string.
 static void copy_quote(char out[SYNC_MESSAGE_BYTES], struct span quote)
 {
     size_t size = 0;
-    for (size_t at = 0, step; at < quote.size && size + 4 < SYNC_MESSAGE_BYTES; at += step) {
-        uint32_t c = utf8_decode(quote.data + at);
-        step = utf8_lead_size(quote.data[at]);
-        if (c == '\0' || c == '\t' || (c >= 0x202a && c <= 0x202e) ||
-            (c >= 0x2066 && c <= 0x2069)) {
-            out[size++] = c == '\t' ? ' ' : '?';
-        } else {
-            memcpy(out + size, quote.data + at, step);
-            size += step;
-        }
+    for (; size < quote.size && size + 1 < SYNC_MESSAGE_BYTES; size++) {
+        char byte = (char)quote.data[size];
+        out[size] = (char)(byte == '\t' ? ' ' : byte == '\0' ? '?' : byte);
     }
     out[size] = '\0';
 }
@@ -128,7 +120,7 @@ static void print_place(const struct sync_job *job, json_int_t line, const char 
     copy_quote(quoted, quote);
     snprintf(text, sizeof(text), "%s%s%s%s: %s%s%s", folder, needs_slash ? "/" : "",
              job->pair->path, number, message, quote.size > 0 ? ": " : "", quoted);
-    sanitize_text(text, '?');
+    sync_sanitize(text);
     print_notice("%s", text);
 }
 
