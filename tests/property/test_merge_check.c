@@ -89,6 +89,7 @@ static struct merged merge(const struct property *p, struct texts texts, unsigne
     for (size_t i = 0; i < merged.length; i++) {
         merged.places[i] = *merge_report_at(&edit->conflicts, i);
         check_place(p, &merged.places[i], span_of_buffer(&text));
+        CHECK(p, i == 0 || merged.places[i - 1].kind <= merged.places[i].kind, "order of kinds");
     }
     weft_buffer_finish(&text);
     weft_buffer_finish(&version);
@@ -230,6 +231,31 @@ Test(merge_check, a_long_line_is_quoted_around_its_conflict)
     }
 }
 
+#define WALK "Then we walk along the river, past the mill and over the bridge, and rest a while. "
+#define LONG(start, end) "We meet at " start ". " WALK WALK WALK WALK "Children " end ".\n\n"
+#define OTHERS "a " WALK WALK "\n\nb " WALK WALK "\n\nc " WALK WALK "\n\n"
+
+Test(merge_check, a_conflict_beyond_the_quote_of_a_dropped_change_is_another_place)
+{
+    struct property p = property_start("long line", 1);
+    for (unsigned variant = 0; variant < VARIANTS; variant++) {
+        struct texts texts = {LONG("the north gate", "must not swim") OTHERS,
+                              LONG("the gate", "must swim") OTHERS,
+                              OTHERS LONG("the north gate", "must not swim")};
+        struct merged merged = merge(&p, texts, variant);
+        const char *places = describe(&merged);
+        cr_expect(merged.count == 2 && strstr(places, "at the gate") && strstr(places, "must swim"),
+                  "%s", places);
+
+        texts.local = LONG("gate", "must not swim") OTHERS;
+        cr_expect_eq(merge(&p, texts, variant).count, 1);
+    }
+    struct texts texts = {LONG("[the gate](a)", "pay 10"), LONG("[the gate](b)", "pay 20"),
+                          LONG("[the gate](c)", "pay 30")};
+    struct merged merged = merge(&p, texts, RICH);
+    cr_expect(merged.count == 2 && merged.places[1].kind == MERGE_OVERLAP, "%s", describe(&merged));
+}
+
 // ------------------------------------------------------------------------------------ random notes
 
 /// The lines of the base are in the odd slots, so that each side can add one between any two.
@@ -353,6 +379,39 @@ Test(merge_check, a_deletion_that_misses_a_moved_line_is_reported_to_the_later_s
                       merged.places[0].side == deleter && strstr(places, base.slots[from]) &&
                       strstr(places, sides[deleter].slots[from]),
                   "%s: %s", places, show(texts, &merged));
+    }
+}
+
+Test(merge_check, each_change_that_misses_a_long_moved_line_is_quoted)
+{
+    enum { SENTENCES = 12 };
+    static const char *const changes[] = {"must", "must not ever", "must never", "must not today"};
+    for (struct property p = property_start("long lines", 300); property_next(&p);) {
+        char old[TEXT_BYTES] = "";
+        char texts[3][TEXT_BYTES] = {""};
+        char wanted[SENTENCES][LINE_BYTES];
+        size_t count = 0;
+        for (unsigned i = 0; i < SENTENCES; i++) {
+            static const char sentence[] = "Guest%u %s swim today, or walk along the river. ";
+            const char *words = "must not";
+            sprintf(old + strlen(old), sentence, i, words);
+            if (random_permille(&p.random, 200)) {
+                words = changes[random_below(&p.random, 4)];
+                sprintf(wanted[count++], "%s swim", words);
+            }
+            sprintf(texts[1] + strlen(texts[1]), sentence, i, words);
+        }
+        sprintf(texts[0], "%.999sBye.\n\n%s", old, OTHERS OTHERS);
+        strcat(texts[1], "Bye.\n\n" OTHERS OTHERS);
+        sprintf(texts[2], "%s%.999sBye.\n\n", OTHERS OTHERS, old);
+
+        struct texts all = {texts[0], texts[1], texts[2]};
+        struct merged merged = merge(&p, all, p.seed % VARIANTS);
+        const char *places = describe(&merged);
+        for (size_t i = 0; i < count; i++)
+            CHECK(&p, count_words(places, wanted[i]) >= count_words(texts[1], wanted[i]), "%s: %s",
+                  places, show(all, &merged));
+        CHECK(&p, merged.count <= count, "%s: %s", places, show(all, &merged));
     }
 }
 

@@ -16,6 +16,8 @@ enum {
     WORK_MAX = 400000,
     LINE_BYTES_PER_WORK = 32, // that are hashed
     WORD_BYTES_PER_WORK = 8,  // that are split into words
+    /// Nobody can read a change that is nearer than this to where a quote was cut.
+    CONTEXT_BYTES = 16,
 };
 
 enum unit { LINE, LETTERS, WORD, PAIR };
@@ -33,9 +35,10 @@ struct tally {
     int32_t counts[MERGE_TEXTS];
     uint32_t lines[MERGE_BASE]; // the index of a line that has this word or pair, in each text
     uint32_t run; // the last run of new lines in the result that has this line, from 1
-    // The last missing line whose counterpart in the result has this word or pair, and the last
-    // one in whose counterpart this word precedes an old one that is back.
+    // The last missing line whose counterpart in the result has this word or pair; the last one in
+    // whose counterpart this word begins an old pair that is back; and precedes such a word too.
     const struct line *stays_in;
+    const struct line *begins_old_in;
     const struct line *precedes_old_in;
 };
 
@@ -49,6 +52,8 @@ struct checker {
     int64_t work;                          // what is left of WORK_MAX
     bool has_words;                        // they have been counted
     bool failed;                           // memory ran out
+    // What the quotes of each listed dropped change show of a side's text and of the result.
+    struct span shown[MERGE_PLACES_MAX][MERGE_BASE];
 };
 
 static bool has_markdown(const struct checker *checker)
@@ -320,6 +325,21 @@ static struct span excerpt(struct span text, const uint8_t *at)
     return (struct span){start, (size_t)(end - start)};
 }
 
+/// Returns the part of a quote around a byte in which a change can be read.
+static struct span readable_part(struct span text, const uint8_t *at)
+{
+    struct span part = excerpt(text, at);
+    const uint8_t *end = part.data + part.size;
+    size_t before = part.data > text.data && part.data[-1] != '\n' ? CONTEXT_BYTES : 0;
+    size_t after = end < text.data + text.size && *end != '\n' ? CONTEXT_BYTES : 0;
+    return (struct span){part.data + before, part.size - before - after};
+}
+
+static bool shows(struct span part, const uint8_t *start, const uint8_t *end)
+{
+    return part.data && part.data <= start && end <= part.data + part.size;
+}
+
 static void append(struct merge_quote *quote, struct span text)
 {
     memcpy(quote->bytes + quote->size, text.data, text.size);
@@ -368,6 +388,37 @@ static struct merge_place *add_place(struct checker *checker, enum merge_place_k
     return checker->failed ? NULL : (struct merge_place *)(void *)(places->data + places->size) - 1;
 }
 
+/// Reports a dropped change.
+/// @param at, written A byte of the result and one of the side's text; NULL if it is not known.
+static void add_dropped(struct checker *checker, enum merge_side side, const uint8_t *at,
+                        const uint8_t *written)
+{
+    struct merge_place *place = add_place(checker, MERGE_DROPPED, side, at);
+    if (!place)
+        return;
+    struct span *shown = checker->shown[merge_report_length(checker->report) - 1];
+    if (at)
+        shown[MERGE_RESULT] = readable_part(checker->texts[MERGE_RESULT], at);
+    if (written) {
+        shown[side] = readable_part(checker->texts[side], written);
+        quote_line(&place->written, checker->texts[side], written);
+    }
+}
+
+/// Returns whether a byte is in the quote of a dropped change, or in a line with one if it is not
+/// known what the quotes would show.
+static bool is_in_dropped(const struct checker *checker, size_t text, const struct line *line,
+                          const uint8_t *at)
+{
+    if (!line || !line->is_dropped)
+        return false;
+    at = at < line->text.data ? line->text.data : at;
+    for (size_t i = 0; i < MERGE_PLACES_MAX; i++)
+        if (shows(checker->shown[i][text], at, at))
+            return true;
+    return checker->report->count > MERGE_PLACES_MAX;
+}
+
 // ----------------------------------------------------------------------------------------- clauses
 
 /// Clause 1.
@@ -378,56 +429,86 @@ static bool is_line_back(const struct checker *checker, const struct line *line,
     return tally->counts[MERGE_BASE] == 1 && is_back(tally, side);
 }
 
-/// Clauses 2 and 3, for a missing line.
-/// @param now What has become of it, or NULL. If that has a word, another line must have lost it.
-/// @return The first word at which a change is dropped, or NULL.
-static const uint8_t *find_dropped_word(struct checker *checker, const struct line *line,
-                                        const struct line *now, enum merge_side side)
+/// Notes which words and pairs are in what has become of a missing line.
+static void read_counterpart(struct checker *checker, const struct line *line,
+                             const struct line *now, enum merge_side side)
 {
-    struct walk walk = walk_begin(checker, now ? now->text : (struct span){0});
-    while (walk_next(checker, &walk)) {
+    for (struct walk walk = walk_begin(checker, now->text); walk_next(checker, &walk);) {
         struct tally *word = tally_at(checker, walk.word);
         struct tally *pair = tally_at(checker, walk.pair);
         pair->stays_in = line;
         if (words_is_at(walk.line, walk.start)) // a line may well have some "*" and lack others
             word->stays_in = line;
+        if (is_back(pair, side))
+            tally_at(checker, walk.previous)->begins_old_in = line;
         if (is_back(word, side) && is_back(pair, side))
             tally_at(checker, walk.previous)->precedes_old_in = line;
     }
+}
 
-    for (walk = walk_begin(checker, line->text); walk_next(checker, &walk);) {
-        const struct tally *word = tally_at(checker, walk.word);
-        const struct tally *pair = tally_at(checker, walk.pair);
+/// Clauses 2 and 3: walks to the next word of a missing line at which a change is dropped. If its
+/// counterpart has a word, another line must have lost it. Once the line is known to have lost a
+/// change, an old pair that is back is enough. That finds new words that were left elsewhere.
+static bool walk_to_dropped(struct checker *checker, struct walk *walk, const struct line *line,
+                            enum merge_side side)
+{
+    while (walk_next(checker, walk)) {
+        const struct tally *word = tally_at(checker, walk->word);
+        const struct tally *pair = tally_at(checker, walk->pair);
+        const struct tally *previous = tally_at(checker, walk->previous);
         if (!is_missing(pair, side) || pair->stays_in == line)
             continue;
-        if ((walk.start < line->text.size && is_missing(word, side) && word->stays_in != line) ||
-            tally_at(checker, walk.previous)->precedes_old_in == line)
-            return line->text.data + walk.start;
+        if ((walk->start < line->text.size && is_missing(word, side) && word->stays_in != line) ||
+            (line->is_dropped ? previous->begins_old_in : previous->precedes_old_in) == line)
+            return true;
     }
-    return NULL;
+    return false;
+}
+
+/// Reports a dropped change in a missing line, with a quote around an offset.
+/// @return What its quote shows of that line.
+static struct span add_dropped_word(struct checker *checker, const struct line *line,
+                                    const struct line *now, enum merge_side side, size_t offset)
+{
+    const uint8_t *at =
+        now ? now->text.data + (offset < now->text.size ? offset : now->text.size) : NULL;
+    add_dropped(checker, side, at, line->text.data + offset);
+    return readable_part(checker->texts[side], line->text.data + offset);
 }
 
 /// Reports a line that a side has written and the result lacks, unless the other side's edits of
-/// that line explain it.
+/// that line explain it. Each dropped change beyond the quotes so far is another place.
 static void check_missing_line(struct checker *checker, struct line *line, enum merge_side side)
 {
     struct line *now = find_similar(checker, line->text, MERGE_BASE, MERGE_RESULT);
-    const uint8_t *word = find_dropped_word(checker, line, now, side);
-    if (!word && now && is_line_back(checker, now, side))
-        word = line->text.data + utf8_common_size(line->text, now->text);
-    line->is_dropped = word != NULL;
-    if (!word || (now && now->is_dropped))
+    if (now)
+        read_counterpart(checker, line, now, side);
+    struct walk walk = walk_begin(checker, line->text);
+    bool has_word = walk_to_dropped(checker, &walk, line, side);
+    if (!has_word && !(now && is_line_back(checker, now, side)))
         return;
 
-    size_t offset = (size_t)(word - line->text.data);
-    const uint8_t *at = NULL;
-    if (now) {
+    line->is_dropped = true;
+    if (now && now->is_dropped && tally_at(checker, line->tally)->counts[!side] > 0)
+        return; // both have written this line, and it has been reported for the other
+    if (now)
         now->is_dropped = true;
-        at = now->text.data + (offset < now->text.size ? offset : now->text.size);
+    size_t offset = has_word ? walk.start : utf8_common_size(line->text, now->text);
+    struct span first = add_dropped_word(checker, line, now, side, offset);
+    if (shows(first, line->text.data, line->text.data + line->text.size))
+        return;
+
+    struct span last = first;
+    for (walk = walk_begin(checker, line->text); walk_to_dropped(checker, &walk, line, side);) {
+        const uint8_t *start = line->text.data + walk.start;
+        const uint8_t *end = line->text.data + walk.end;
+        if (walk.start == offset || shows(first, start, end) || shows(last, start, end))
+            continue;
+        // This quote begins shortly before the change, so that it repeats little of the last one.
+        size_t middle = walk.start + MERGE_QUOTE_BYTES_MAX / 2 - (size_t)2 * CONTEXT_BYTES;
+        last = add_dropped_word(checker, line, now, side,
+                                middle < line->text.size ? middle : line->text.size);
     }
-    struct merge_place *place = add_place(checker, MERGE_DROPPED, side, at);
-    if (place)
-        quote_line(&place->written, checker->texts[side], word);
 }
 
 static void report_dropped(struct checker *checker, enum merge_side side)
@@ -442,7 +523,7 @@ static void report_dropped(struct checker *checker, enum merge_side side)
         if (line->is_dropped || !is_line_back(checker, line, side))
             continue;
         line->is_dropped = true;
-        add_place(checker, MERGE_DROPPED, side, line->text.data);
+        add_dropped(checker, side, line->text.data, NULL);
     }
 }
 
@@ -477,7 +558,7 @@ static struct line *locate(struct checker *checker, size_t text, const uint8_t *
     return line;
 }
 
-/// Reports the overlaps, except those in a line with a dropped change or in the last one's quote.
+/// Reports the overlaps, except those in the quote of a dropped change or of the last overlap.
 static void report_overlaps(struct checker *checker)
 {
     const struct merge_overlap *all = (const void *)checker->input->overlaps.data;
@@ -491,7 +572,7 @@ static void report_overlaps(struct checker *checker)
         for (size_t text = 0; text <= MERGE_RESULT && !is_known; text++) {
             checked = overlap_start(checker, &all[i], text);
             line = checked ? locate(checker, text, &checked) : NULL;
-            is_known = line && line->is_dropped;
+            is_known = is_in_dropped(checker, text, line, checked);
         }
         if (is_known)
             continue;

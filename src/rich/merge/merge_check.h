@@ -20,6 +20,7 @@
 //      between the copies.
 //
 // The merge adds the overlaps that it has met. A place that fits several of these is listed once.
+// It ends with its quote, so a long line can have several places.
 // Punctuation counts as words, so Markdown shows marks, ticks and addresses to the check. It
 // ignores lines without words, and what other items change in a list: markers, and the width of
 // indentation. Clause 1 ignores lines that the base repeats, because nobody knows which is which.
