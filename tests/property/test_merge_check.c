@@ -256,6 +256,58 @@ Test(merge_check, a_conflict_beyond_the_quote_of_a_dropped_change_is_another_pla
     cr_expect(merged.count == 2 && merged.places[1].kind == MERGE_OVERLAP, "%s", describe(&merged));
 }
 
+Test(merge_check, only_whole_new_lines_are_called_added)
+{
+    static const struct {
+        struct texts texts;
+        enum merge_place_kind kind;
+    } examples[] = {
+        {{TASKS, TASKS "- [ ] Wash up\n", TASKS "- [ ] Feed the cat\n"}, MERGE_ADDED},
+        {{TASKS, "- [ ] Wash up\n" TASKS, "- [ ] Feed the cat\n" TASKS}, MERGE_ADDED},
+        {{"1. a\n2. b\n", "1. a\n2. c\n3. b\n", "1. a\n2. d\n3. b\n"}, MERGE_ADDED},
+        {{"- a", "- a\n- b", "- a\n- c"}, MERGE_ADDED},
+        {{"- a\r\n", "- a\r\n- b\r\n", "- a\r\n- c\r\n"}, MERGE_ADDED},
+        {{"- Buy milk\n", "- Buy milk today\n", "- Buy milk again\n"}, MERGE_OVERLAP},
+        {{"- a\n- b\n", "- a\n- c\n", "- a\n- d\n"}, MERGE_OVERLAP},
+        {{"- a\n", "- a b\n- c\n", "- a d\n- e\n"}, MERGE_OVERLAP},
+        {{"a b\n", "a c\n\nd b\n", "a e\n\nf b\n"}, MERGE_OVERLAP},
+        // To a rich document, a cell is a line.
+        {{"| a | b |\n| - | - |\n| c | |\n", "| a | b |\n| - | - |\n| c | d |\n",
+          "| a | b |\n| - | - |\n| c | e |\n"},
+         MERGE_OVERLAP},
+    };
+    struct property p = property_start("examples", 1);
+    for (size_t i = 0; i < VARIANTS * sizeof(examples) / sizeof(examples[0]); i++) {
+        struct merged merged = merge(&p, examples[i / VARIANTS].texts, i % VARIANTS);
+        cr_expect_gt(merged.length, 0, "%zu", i);
+        for (size_t j = 0; j < merged.length; j++)
+            cr_expect_eq(merged.places[j].kind, examples[i / VARIANTS].kind, "%zu: %s", i,
+                         describe(&merged));
+    }
+}
+
+Test(merge_check, added_lines_push_no_other_place_out_of_the_list)
+{
+    char texts[3][TEXT_BYTES];
+    for (unsigned i = 0; i < 3; i++) {
+        int size = 0;
+        for (unsigned list = 0; list < MERGE_PLACES_MAX + 5; list++) {
+            size += sprintf(texts[i] + size, "- old%u\n", list);
+            size += i > 0 ? sprintf(texts[i] + size, "- new%ux%u\n", list, i) : 0;
+        }
+        sprintf(texts[i] + size, "\nThe end.\n\nPay %u0 now.\n", i + 1);
+    }
+    struct property p = property_start("many", 1);
+    for (unsigned variant = 0; variant < VARIANTS; variant++) {
+        struct merged merged = merge(&p, (struct texts){texts[0], texts[1], texts[2]}, variant);
+        cr_expect_eq(merged.count, MERGE_PLACES_MAX + 6);
+        cr_expect_eq(merged.length, MERGE_PLACES_MAX);
+        cr_expect(merged.places[0].kind == MERGE_OVERLAP && merged.places[1].kind == MERGE_ADDED &&
+                      merged.places[1].line <= 3,
+                  "%s", describe(&merged));
+    }
+}
+
 // ------------------------------------------------------------------------------------ random notes
 
 /// The lines of the base are in the odd slots, so that each side can add one between any two.
@@ -349,7 +401,9 @@ Test(merge_check, equal_words_in_different_lines_all_stay_and_raise_no_alarm)
             CHECK(&p, count_words(merged.text, *word) == count_words(wanted, *word), "%s: %s",
                   *word, show(texts, &merged));
         for (size_t i = 0; i < merged.length && strcmp(merged.text, wanted) == 0; i++)
-            CHECK(&p, merged.places[i].kind == MERGE_OVERLAP, "%s", show(texts, &merged));
+            CHECK(&p,
+                  merged.places[i].kind == MERGE_OVERLAP || merged.places[i].kind == MERGE_ADDED,
+                  "%s", show(texts, &merged));
     }
 }
 
@@ -412,6 +466,55 @@ Test(merge_check, each_change_that_misses_a_long_moved_line_is_quoted)
             CHECK(&p, count_words(places, wanted[i]) >= count_words(texts[1], wanted[i]), "%s: %s",
                   places, show(all, &merged));
         CHECK(&p, merged.count <= count, "%s: %s", places, show(all, &merged));
+    }
+}
+
+/// Returns how often a text has a whole line, which is not its first.
+static unsigned count_lines(const char *text, const char *line)
+{
+    char whole[LINE_BYTES + 2];
+    sprintf(whole, "\n%s\n", line);
+    return count_words(text, whole);
+}
+
+Test(merge_check, lines_are_called_added_only_if_all_are_kept)
+{
+    static const char *const heads[] = {"List\n\n", "| Day | Who | What |\n| --- | --- | --- |\n"};
+    static const char *const words[][3] = {
+        {"Tue", "Wed", "Thu"}, {"Ada", "Ben", "Cy"}, {"door", "bins", "mail"}};
+    enum { OLD = 3, LINES = OLD + 4 };
+    for (struct property p = property_start("added lines", 1500); property_next(&p);) {
+        char lines[LINES][LINE_BYTES];
+        char texts[3][TEXT_BYTES];
+        bool is_table = random_permille(&p.random, 500);
+        bool has_equal = false;
+        for (size_t i = 0; i < LINES; i++) {
+            uint64_t n = random_below(&p.random, 27);
+            sprintf(lines[i], is_table ? "| %s | %s | %s |" : "- %s %s %s", words[0][n % 3],
+                    words[1][n / 3 % 3], words[2][n / 9]);
+            for (size_t j = 0; j < i; j++)
+                has_equal |= strcmp(lines[i], lines[j]) == 0;
+        }
+        size_t place = random_below(&p.random, OLD + 1);
+        for (size_t text = 0; text < 3; text++) {
+            int size = sprintf(texts[text], "%s", heads[is_table]);
+            for (size_t i = 0; i <= OLD; i++) {
+                for (size_t n = i == place && text > 0 ? 1 + random_below(&p.random, 2) : 0; n; n--)
+                    size += sprintf(texts[text] + size, "%s\n", lines[OLD + 2 * text - n]);
+                size += i < OLD ? sprintf(texts[text] + size, "%s\n", lines[i]) : 0;
+            }
+        }
+
+        struct texts all = {texts[0], texts[1], texts[2]};
+        struct merged merged = merge(&p, all, p.seed % VARIANTS);
+        bool is_added = merged.length == 1 && merged.places[0].kind == MERGE_ADDED;
+        for (size_t i = 0; i < 2 * LINES && is_added; i++) {
+            const char *line = lines[i / 2];
+            CHECK(&p, count_lines(merged.text, line) >= count_lines(texts[1 + i % 2], line), "%s",
+                  show(all, &merged));
+        }
+        if (!has_equal && !(p.seed % VARIANTS & RICH))
+            CHECK(&p, is_added, "%s: %s", describe(&merged), show(all, &merged));
     }
 }
 

@@ -84,6 +84,8 @@ static const char *describe(const json_t *place, bool has_written)
     bool is_own = has_value(place, "whose", "yours");
     if (has_value(place, "kind", "doubled"))
         return "both added this line, and it is there twice";
+    if (has_value(place, "kind", "added"))
+        return "both added lines here, and all were kept";
     if (!has_value(place, "kind", "dropped"))
         return "both changed this";
     if (has_written)
@@ -133,8 +135,14 @@ void sync_conflicts_print(const struct sync_job *job)
     job->sync->conflicts += job->conflict_count;
 
     pthread_mutex_lock(&job->sync->lock);
-    for (; printed < json_array_size(job->conflicts) && printed < PLACES_MAX; printed++) {
-        const json_t *place = json_array_get(job->conflicts, printed);
+    // A file may have been merged more than once. Added lines wait for a second round, so that they
+    // take no room from a loss in a later merge.
+    size_t count = json_array_size(job->conflicts);
+    for (size_t i = 0; i < 2 * count && printed < PLACES_MAX; i++) {
+        const json_t *place = json_array_get(job->conflicts, i < count ? i : i - count);
+        if (has_value(place, "kind", "added") != (i >= count))
+            continue;
+        printed++;
         struct span written = span_of_json(json_object_get(place, "written"));
         snprintf(message, sizeof(message), "conflict: %s", describe(place, written.size > 0));
         print_place(job, find_line(job, place), message,

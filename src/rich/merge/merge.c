@@ -692,6 +692,15 @@ static int32_t find_new_words(const struct merger *merger, const struct group *g
     return -1;
 }
 
+/// Returns whether a side has more lines in a group of words, and has replaced no word there. Its
+/// part need not begin a line: a new second item of a list is "2. [jam\n3. ]tea".
+static bool adds_lines(const struct merger *merger, const struct group *group, enum merge_side side)
+{
+    struct part part = group->parts[side];
+    return is_blank(merger, group->start, group->end) &&
+           (has_break(text_of(merger, part)) || is_whole_lines(merger, part));
+}
+
 /// Like put_group(), and lists the group if it has a conflict.
 static void put_overlap(struct merger *merger, const struct group *group, bool is_phrase)
 {
@@ -703,6 +712,8 @@ static void put_overlap(struct merger *merger, const struct group *group, bool i
         return;
     for (enum merge_side side = 0; side < MERGE_SIDES; side++)
         overlap.at[side] = find_new_words(merger, group, side);
+    overlap.adds_lines =
+        adds_lines(merger, group, MERGE_LOCAL) && adds_lines(merger, group, MERGE_REMOTE);
     merger->failed |= weft_buffer_append(&result->overlaps, &overlap, sizeof(overlap)) != WEFT_OK;
 }
 

@@ -49,6 +49,7 @@ struct merge_piece {
 /// A place that both sides have changed in different ways.
 struct merge_overlap {
     int32_t at[MERGE_BASE]; // bytes into each side's text and the result; -1: it has no new words
+    bool adds_lines;        // each side has inserted lines here, and has replaced no word
 };
 
 /// The result of a merge. It owns its buffers.

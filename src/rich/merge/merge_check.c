@@ -35,11 +35,10 @@ struct tally {
     int32_t counts[MERGE_TEXTS];
     uint32_t lines[MERGE_BASE]; // the index of a line that has this word or pair, in each text
     uint32_t run; // the last run of new lines in the result that has this line, from 1
-    // The last missing line whose counterpart in the result has this word or pair; the last one in
-    // whose counterpart this word begins an old pair that is back; and precedes such a word too.
-    const struct line *stays_in;
-    const struct line *begins_old_in;
-    const struct line *precedes_old_in;
+    // The last missing line in whose counterpart in the result...
+    const struct line *stays_in;        // this word or pair occurs
+    const struct line *begins_old_in;   // this word begins an old pair that is back
+    const struct line *precedes_old_in; // the second word of that pair is back too
 };
 
 struct checker {
@@ -50,6 +49,7 @@ struct checker {
     struct weft_buffer tallies;            // struct tally each; the first one stays zero
     struct ordmap indexes;                 // from a hash to the index of its tally
     int64_t work;                          // what is left of WORK_MAX
+    bool lacks_line[MERGE_SIDES];          // the result lacks some line that this side has added
     bool has_words;                        // they have been counted
     bool failed;                           // memory ran out
     // What the quotes of each listed dropped change show of a side's text and of the result.
@@ -370,22 +370,30 @@ static uint32_t line_number(const struct checker *checker, const uint8_t *at)
     return number;
 }
 
-/// Counts a place, and lists it if the report has room.
+/// Counts a place, and lists it if the report has room, or has a place of a later kind to give up.
 /// @param at A byte of the checked result; NULL if it is not known.
 /// @return The listed place, or NULL.
 static struct merge_place *add_place(struct checker *checker, enum merge_place_kind kind,
                                      enum merge_side side, const uint8_t *at)
 {
-    struct weft_buffer *places = &checker->report->places;
-    if (checker->report->count++ >= MERGE_PLACES_MAX || checker->failed)
-        return NULL;
+    struct merge_report *report = checker->report;
     struct merge_place place = {.kind = kind, .side = side};
+    size_t index = merge_report_length(report);
+    while (index > 0 && merge_report_at(report, index - 1)->kind > kind)
+        index--;
+    if (report->count++ < MERGE_PLACES_MAX && !checker->failed)
+        checker->failed = weft_buffer_append(&report->places, &place, sizeof(place)) != WEFT_OK;
+    if (index == MERGE_PLACES_MAX || checker->failed)
+        return NULL;
+
     if (at) {
         place.line = line_number(checker, at);
         quote_line(&place.text, checker->texts[MERGE_RESULT], at);
     }
-    checker->failed = weft_buffer_append(places, &place, sizeof(place)) != WEFT_OK;
-    return checker->failed ? NULL : (struct merge_place *)(void *)(places->data + places->size) - 1;
+    struct merge_place *listed = (struct merge_place *)(void *)report->places.data + index;
+    memmove(listed + 1, listed, (merge_report_length(report) - 1 - index) * sizeof(place));
+    *listed = place;
+    return listed;
 }
 
 /// Reports a dropped change.
@@ -405,8 +413,8 @@ static void add_dropped(struct checker *checker, enum merge_side side, const uin
     }
 }
 
-/// Returns whether a byte is in the quote of a dropped change, or in a line with one if it is not
-/// known what the quotes would show.
+/// Returns whether a byte of a line is in the quote of a dropped change. Once the report is full,
+/// there are no more quotes, so the whole line counts.
 static bool is_in_dropped(const struct checker *checker, size_t text, const struct line *line,
                           const uint8_t *at)
 {
@@ -515,6 +523,7 @@ static void report_dropped(struct checker *checker, enum merge_side side)
 {
     for (uint32_t i = 0; i < count_lines(checker, side); i++) {
         const struct tally *tally = tally_at(checker, line_at(checker, side, i)->tally);
+        checker->lacks_line[side] |= is_missing(tally, side);
         if (tally->counts[MERGE_BASE] == 0 && is_missing(tally, side))
             check_missing_line(checker, line_at(checker, side, i), side);
     }
@@ -558,6 +567,28 @@ static struct line *locate(struct checker *checker, size_t text, const uint8_t *
     return line;
 }
 
+/// Returns whether the result is known to have the lines that a side has added at an overlap.
+/// @param line One of them; NULL if it was not found. The changed lines around it count too.
+static bool keeps_lines(struct checker *checker, const struct line *line, enum merge_side side)
+{
+    if (count_lines(checker, side) == 0 || (checker->input->is_rich && !has_markdown(checker)))
+        return false; // nothing was counted, or the rows of tables cannot be seen
+    if (!checker->lacks_line[side] || !line)
+        return !checker->lacks_line[side];
+    uint32_t index = (uint32_t)(line - line_at(checker, side, 0));
+    while (index > 0 && spend(checker, 1) &&
+           is_changed(tally_at(checker, line_at(checker, side, index - 1)->tally)))
+        index--;
+    for (; index < count_lines(checker, side) && spend(checker, 1); index++) {
+        const struct tally *tally = tally_at(checker, line_at(checker, side, index)->tally);
+        if (!is_changed(tally) && line_at(checker, side, index) > line)
+            break;
+        if (is_missing(tally, side))
+            return false;
+    }
+    return spend(checker, 0);
+}
+
 /// Reports the overlaps, except those in the quote of a dropped change or of the last overlap.
 static void report_overlaps(struct checker *checker)
 {
@@ -567,22 +598,25 @@ static void report_overlaps(struct checker *checker)
     for (size_t i = 0; i < checker->input->overlaps.size / sizeof(*all); i++) {
         const uint8_t *at = overlap_start(checker, &all[i], MERGE_RESULT);
         bool is_known = at && quoted_end && at < quoted_end;
+        bool is_added = all[i].adds_lines;
         struct line *line = NULL;
         const uint8_t *checked = NULL;
         for (size_t text = 0; text <= MERGE_RESULT && !is_known; text++) {
             checked = overlap_start(checker, &all[i], text);
             line = checked ? locate(checker, text, &checked) : NULL;
             is_known = is_in_dropped(checker, text, line, checked);
+            is_added = is_added && (text == MERGE_RESULT || keeps_lines(checker, line, text));
         }
         if (is_known)
             continue;
 
-        if (line)
+        if (line && !is_added) // added lines must not hide that one of them is doubled
             line->has_overlap = true;
-        struct merge_place *place = add_place(checker, MERGE_OVERLAP, MERGE_LOCAL, checked);
+        struct merge_place *place =
+            add_place(checker, is_added ? MERGE_ADDED : MERGE_OVERLAP, MERGE_LOCAL, checked);
         if (place && at && !checked)
             quote_line(&place->text, result, at);
-        if (at) {
+        if (at && !is_added) {
             struct span quoted = excerpt(result, at);
             quoted_end = quoted.data + quoted.size;
         }

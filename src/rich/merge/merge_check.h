@@ -19,8 +19,10 @@
 //      has it, with no old line                     rolls        bread        rolls
 //      between the copies.
 //
-// The merge adds the overlaps that it has met. A place that fits several of these is listed once.
-// It ends with its quote, so a long line can have several places.
+// The merge adds the overlaps that it has met. If both sides have only added lines at one, and
+// each of those is there, whole, its kind is MERGE_ADDED. A place that fits several of these rules
+// is listed once. It ends with its quote, so a long line can have several places.
+//
 // Punctuation counts as words, so Markdown shows marks, ticks and addresses to the check. It
 // ignores lines without words, and what other items change in a list: markers, and the width of
 // indentation. Clause 1 ignores lines that the base repeats, because nobody knows which is which.
@@ -42,7 +44,7 @@ struct merge_quote {
     size_t size; // 0: there is no such line, or it is not known
 };
 
-enum merge_place_kind { MERGE_DROPPED, MERGE_OVERLAP, MERGE_DOUBLED };
+enum merge_place_kind { MERGE_DROPPED, MERGE_OVERLAP, MERGE_DOUBLED, MERGE_ADDED };
 
 /// Where the result has a conflict.
 struct merge_place {
@@ -56,7 +58,7 @@ struct merge_place {
 /// The conflicts of a merge. Initialize `places` with weft_buffer_init(), and finish it.
 struct merge_report {
     uint32_t count;
-    struct weft_buffer places; // struct merge_place each: the first ones, dropped changes first
+    struct weft_buffer places; // struct merge_place each: the first ones, in the order of kinds
 };
 
 /// What to check. Everything is borrowed, and valid UTF-8.
@@ -92,7 +94,7 @@ static inline struct span merge_quote_span(const struct merge_quote *quote)
 /// Returns the API's word for what has happened at a place.
 static inline const char *merge_place_kind_name(const struct merge_place *place)
 {
-    static const char *const names[] = {"dropped", "overlap", "doubled"};
+    static const char *const names[] = {"dropped", "overlap", "doubled", "added"};
     return names[place->kind];
 }
 
