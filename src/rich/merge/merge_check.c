@@ -3,6 +3,7 @@
 // lines first. It counts words only when it needs them, and only in lines that have changed.
 #include "rich/merge/merge_check.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "base/ordmap.h"
@@ -542,6 +543,7 @@ static const uint8_t *overlap_start(const struct checker *checker,
 {
     struct span merged = checker->input->texts[text];
     size_t first = overlap->at[text] < 0 ? merged.size : (size_t)overlap->at[text];
+    assert(first >= merged.size || (merged.data[first] & 0xc0) != 0x80);
     for (size_t at = first; at < merged.size && at < first + MERGE_QUOTE_BYTES_MAX; at++)
         if (merged.data[at] > ' ')
             return merged.data + at;

@@ -67,7 +67,7 @@ struct merge_check_input {
     const struct span *markdown;    // the same four of a rich document, to check instead; or NULL
     bool is_rich;                   // without `markdown`, the lines then have no numbers
     bool may_double;      // the sides have added lines beside each other, so clause 4 applies
-    struct span overlaps; // struct merge_overlap each, with positions in `texts`
+    struct span overlaps; // struct merge_overlap each: positions in `texts`, not inside characters
 };
 
 /// Fills an empty report. If there is too much to count, it lists only overlaps: see WORK_MAX.
