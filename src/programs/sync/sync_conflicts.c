@@ -91,8 +91,8 @@ static const char *describe(const json_t *place, bool has_written)
     if (has_written)
         return is_own ? "your change was dropped; you had written"
                       : "somebody else's change was dropped; they had written";
-    return is_own ? "your change was dropped; you had removed or replaced this line"
-                  : "somebody else's change was dropped; they had removed or replaced this line";
+    return is_own ? "your change was dropped; you had changed or removed this line"
+                  : "somebody else's change was dropped; they had changed or removed this line";
 }
 
 /// Copies a quote as a C string.
