@@ -10,6 +10,7 @@ import {
 } from "./support/team.mjs";
 
 const NOTICE = "[data-notice=refused_copies]";
+const DIALOG = "dialog[aria-label='Restore your edits']", FIELD = `${DIALOG} textarea`;
 const READER = ["Download", "✕"], WRITER = ["Download", "Restore my copy", "✕"];
 
 const keyOf = (...words) => weft("link", ...words).split("#k=")[1];
@@ -19,6 +20,9 @@ const textAtNode = async (name) => (await request(name)).text();
 const markdownOf = async (name) => (await request(name, "", { headers: { Accept: "text/markdown" } })).text();
 const offers = (page, labels) => becomes(() => page.locator(`${NOTICE} button`).allTextContents(), labels);
 const press = (page, name, within = NOTICE) => page.locator(within).getByRole("button", { name, exact: true }).click();
+const confirm = (page) => press(page, "Add to document", DIALOG);
+const hasFocus = (page, selector) => page.$eval(selector, (element) => element === document.activeElement);
+const linesOf = (page) => page.$eval(TEXT, ({ editor }) => editor.state.doc.children.map((line) => line.textContent));
 
 async function stopSharing(pattern) {
   const headers = { Authorization: `Bearer ${node.key}`, "Content-Type": "application/json" };
@@ -27,14 +31,16 @@ async function stopSharing(pattern) {
 }
 
 // A revocation also ends the links that were made within the same second.
-async function follow(page, name, ...rights) {
+async function followNewLink(page, name, make) {
   const link = await until("a new link works", async () => {
-    const made = linkTo(name, ...rights), headers = { Authorization: `Bearer ${made.split("#k=")[1]}` };
+    const made = make(), headers = { Authorization: `Bearer ${made.split("#k=")[1]}` };
     return (await fetch(`${node.origin}/v1/docs/${name}`, { headers })).ok && made;
   });
   await page.goto(`${node.origin}/v1/login`); // otherwise the page would reload by itself, at some time
   await page.goto(link);
 }
+
+const follow = (page, name, ...rights) => followNewLink(page, name, () => linkTo(name, ...rights));
 
 // Types after the first line. "\n" is the Enter key.
 async function writeOffline(page, words) {
@@ -66,6 +72,14 @@ async function returningGuest(name, words = " until May", right = "write") {
   await loseAccess(page, words, () => stopSharing(name));
   await follow(page, name, right);
   await offers(page, right === "write" ? WRITER : READER);
+  return page;
+}
+
+// The same for somebody with a right to all documents, which outlasts a deletion. They have the document's name.
+async function returningColleague(name) {
+  const page = await colleague(name, "write", name);
+  await loseAccess(page, " until May", () => weft("access revoke", name));
+  await followNewLink(page, name, () => `${addressOf(name)}#k=${keyOf("*", "write", "--name", name)}`);
   return page;
 }
 
@@ -106,11 +120,13 @@ async function restoringAddsTheWordsAndKeepsWhatOthersWrote() {
   const [before, notes] = [await markdownOf("offer"), await notesOf()];
   await page.waitForSelector(`${TEXT} [aria-details]`);
   await press(page, "Restore my copy");
+  await confirm(page);
   await becomes(() => markdownOf("offer"), `${before}\nAsk Eve\n\nopen\n`);
   assert.deepEqual(await notesOf(), notes);
   await staysQuiet(page);
 
-  await chooseInDialog(page, "Restore"); // a second time adds nothing
+  await chooseInDialog(page, "Restore"); // a second time asks again
+  await press(page, "Cancel", DIALOG);
   await select(await ready(page), "is open", true);
   await page.keyboard.type("!");
   await becomes(() => markdownOf("offer"), `${before.replace("is open", "is open!")}\nAsk Eve\n\nopen\n`);
@@ -124,8 +140,111 @@ async function oneNoticeRestoresSeveralCopiesOfAPlainDocument() {
   await request("plain", "", { method: "PUT", body: "The price is open\nBen was here\n" });
   await follow(page, "plain");
   await press(page, "Restore my copy");
+  await confirm(page);
   await becomes(() => textAtNode("plain"), "The price is open\nBen was here\nopen\n\n until May");
   await staysQuiet(page, 2);
+  await leave(page);
+}
+
+async function onlyTheConfirmedTextIsPublished() {
+  await create("secret", "The price is open\n\nMilk\n");
+  const page = await visit(linkTo("secret"));
+  await loseAccess(page, " until May", async () => {
+    await page.$eval(TEXT, ({ editor }) => void editor.rich.doc.comments.add({ from: 1, to: 4, body: "We take 900" }));
+    await stopSharing("secret");
+  });
+  await follow(page, "secret");
+  await ready(page);
+  for (const cancel of [() => page.keyboard.press("Escape"), () => press(page, "Cancel", DIALOG)]) {
+    await page.locator(NOTICE).getByText("Restore my copy").press("Enter");
+    assert.equal(await page.inputValue(FIELD), "until May\nWe take 900");
+    await cancel();
+    await page.waitForSelector(DIALOG, { state: "detached" });
+    assert(await hasFocus(page, `${NOTICE} >> text=Restore my copy`));
+  }
+  await page.reload();
+  await offers(page, WRITER);
+  await chooseInDialog(page, "Restore");
+  assert.match(await page.textContent(DIALOG), /at the end of the document, where every reader sees it/);
+  await inspectBoth(page, "restore-refused-edits");
+
+  await page.keyboard.press("Control+a");
+  await page.keyboard.type("Milk\n\n");
+  await create("secret", "The price is high\n\nMilk\n");
+  await page.waitForSelector(`${TEXT} >> text=high`);
+  await page.keyboard.type("  # *May* ");
+  for (const key of ["Tab", "Tab", "Enter"]) await page.keyboard.press(key);
+  await offers(page, []);
+  await page.keyboard.type("!");
+  await becomes(() => linesOf(page), ["The price is high", "Milk", "Milk", "", "  # *May* !"]);
+  await becomes(async () => (await textAtNode("secret")).trim(), "The price is high\nMilk\nMilk\n\n  # *May* !");
+  await leave(page);
+}
+
+async function aPlainDocumentGetsExactlyTheConfirmedTextWithItsOwnLineEnds() {
+  for (const [name, end] of [["unix", "\n"], ["windows", "\r\n"]]) {
+    await request(name, "", { method: "PUT", body: `The price is open${end}Milk${end}` });
+    const page = await returningGuest(name);
+    await press(page, "Restore my copy");
+    await page.fill(FIELD, " \n");
+    await confirm(page);
+    await page.waitForSelector(`${DIALOG} >> text=There is no text to add.`);
+    await page.fill(FIELD, "\nMilk\n\n  ");
+    await request(name, "", { method: "PUT", body: `The price is high${end}Milk${end}` });
+    await page.waitForSelector(`${EDITOR} >> text=high`);
+    await page.keyboard.type("tea");
+    await confirm(page);
+    await becomes(() => textAtNode(name), "The price is high\nMilk\n\nMilk\n\n  tea".replaceAll("\n", end));
+    await leave(page);
+  }
+}
+
+async function theDialogKeepsItsTextWhileTheDocumentCannotBeEdited() {
+  await create("locked", "The price is open\n");
+  const page = await returningGuest("locked");
+  const setTrashed = async (isTrashed) => {
+    await request("locked", "/data", { method: "PATCH", body: JSON.stringify({ trashed: isTrashed || null }) });
+    await offers(page, isTrashed ? READER : WRITER);
+  };
+  await press(page, "Restore my copy");
+  await page.fill(FIELD, "Until");
+  await setTrashed(true);
+  await page.keyboard.type(" June");
+  await confirm(page);
+  await page.waitForSelector(`${DIALOG} >> text=You can't edit this document right now.`);
+  await setTrashed(false);
+  await confirm(page);
+  await becomes(() => markdownOf("locked"), "The price is open\n\nUntil June\n");
+  await leave(page);
+}
+
+async function theDialogAddsNothingAfterAccessHasEndedOrTheDocumentWasDeleted() {
+  const ways = {
+    ended: () => weft("access revoke", "ended"),
+    gone: () => request("gone", "", { method: "DELETE" }),
+  };
+  for (const [name, end] of Object.entries(ways)) {
+    await create(name, "The price is open\n");
+    const page = await returningColleague(name);
+    await press(page, "Restore my copy");
+    await end();
+    await offers(page, READER);
+    await confirm(page);
+    await page.waitForSelector(`${DIALOG} >> text=You can't edit this document right now.`);
+    await press(page, "Cancel", DIALOG);
+    await offers(page, READER);
+    assert.doesNotMatch(await textAtNode(name), /May/);
+    await leave(page);
+  }
+}
+
+async function erasingTheDocumentClosesTheDialog() {
+  await create("erased", "The price is open\n");
+  const page = await returningColleague("erased");
+  await press(page, "Restore my copy");
+  await page.waitForSelector(DIALOG);
+  assert((await request("erased", "/erase", { method: "POST" })).ok);
+  await page.waitForSelector(DIALOG, { state: "detached" });
   await leave(page);
 }
 
@@ -137,6 +256,7 @@ async function eachWayToEndTheNoticeEndsItInAllTabsForGood() {
     fetch: (page) => hasWords(page, () => chooseInDialog(page, "Download")),
     restore: async (page) => {
       await chooseInDialog(page, "Restore");
+      await confirm(page);
       await becomes(() => markdownOf("restore"), "The price is open\n\nuntil May\n");
     },
     delete: (page) => chooseInDialog(page, "Delete copy").then(() => hasCopies(page, 0)),
@@ -201,6 +321,7 @@ async function aPersonWhoIsLetBackInSeesTheNotice() {
   await loseAccess(page, " until May", () => weft("access revoke", "Hana"));
   await follow(page, "team", "write", "--name", "Hana");
   await press(page, "Restore my copy");
+  await confirm(page);
   await becomes(async () => (await textAtNode("team")).includes("until May"), true);
   await leave(page);
 }
@@ -257,6 +378,11 @@ async function theCopyOfADeletedDocumentGetsNoSuchNotice() {
 await runWithTeam([
   restoringAddsTheWordsAndKeepsWhatOthersWrote,
   oneNoticeRestoresSeveralCopiesOfAPlainDocument,
+  onlyTheConfirmedTextIsPublished,
+  aPlainDocumentGetsExactlyTheConfirmedTextWithItsOwnLineEnds,
+  theDialogKeepsItsTextWhileTheDocumentCannotBeEdited,
+  theDialogAddsNothingAfterAccessHasEndedOrTheDocumentWasDeleted,
+  erasingTheDocumentClosesTheDialog,
   eachWayToEndTheNoticeEndsItInAllTabsForGood,
   aLaterRefusalBringsTheNoticeBack,
   aReaderKeepsTheNoticeUntilTheyMayWrite,

@@ -6,6 +6,7 @@ import { download } from "../shell/download.js";
 import { notice, removeNotice } from "../shell/notices.js";
 import { isUnwritten } from "./editor_loader.js";
 import { markHandled, memoryOf, watchMemory } from "./local_state.js";
+import { askToRestore, cancelRestore } from "./refused_edits_dialog.js";
 
 /** @import { Copy, WeftDocument } from "../../client/index.js" */
 
@@ -17,7 +18,7 @@ const REFUSED_EARLIER =
 
 export class RefusedEditsNotice {
   #doc;
-  #restore;
+  #restored;
   #listening;
   /** @type {(Copy & { key?: number })[]} one without a key has not been read from the storage */
   #copies = [];
@@ -28,11 +29,11 @@ export class RefusedEditsNotice {
 
   /**
    * @param {WeftDocument} doc
-   * @param {(copy: Copy) => Promise<void>} restore
+   * @param {() => void} restored called when text has been added at the end of the document
    */
-  constructor(doc, restore) {
+  constructor(doc, restored) {
     this.#doc = doc;
-    this.#restore = restore;
+    this.#restored = restored;
     this.#listening = [
       doc.on("synced", () => this.#draw()),
       watchMemory(doc.name, "handledCopies", () => this.#draw()),
@@ -41,6 +42,7 @@ export class RefusedEditsNotice {
 
   close() {
     this.#isClosed = true;
+    cancelRestore();
     for (const stop of this.#listening) stop();
   }
 
@@ -74,6 +76,7 @@ export class RefusedEditsNotice {
 
   /** Forgets the copies, because the document was erased. */
   clear() {
+    cancelRestore();
     this.#copies = [];
     this.#draw();
   }
@@ -82,6 +85,14 @@ export class RefusedEditsNotice {
   handle(...copies) {
     for (const copy of copies) markHandled(this.#doc.name, copy);
     this.#draw();
+  }
+
+  /** @param {Copy[]} copies whose text the user wants to see, and then add */
+  async restore(...copies) {
+    if (!this.canRestore) return void notice("there", "You can't edit this document.");
+    if (!(await askToRestore(this.#doc, copies, () => this.canRestore))) return;
+    this.handle(...copies);
+    if (!this.#isClosed) this.#restored();
   }
 
   #draw() {
@@ -98,14 +109,10 @@ export class RefusedEditsNotice {
       download(name, copies.map(({ text }) => text).join("\n\n"));
       close();
     };
-    const restoreAll = async (close) => {
-      close();
-      for (const copy of copies) await this.#restore(copy);
-    };
     notice(KIND, this.#text, {
       tone: "bad",
       done: () => this.handle(...copies),
-      actions: { Download, ...(this.canRestore && { "Restore my copy": restoreAll }) },
+      actions: { Download, ...(this.canRestore && { "Restore my copy": () => this.restore(...copies) }) },
     });
   }
 }

@@ -71,23 +71,32 @@ function richContentOf(doc, copy) {
   return kindOf(doc) === "rich" || (doc.text.length === 0 && isFormatted(json)) ? json : null;
 }
 
+// Adds plain text at the end, on a line of its own.
+function appendText({ text }, added) {
+  const isLine = ["", "\n"].includes(text.toString().slice(-1));
+  text.insert(text.length, isLine ? added : gapIn(added) + added);
+}
+
 // Adds a copy at the end, as a separate undo step.
 function append(doc, copy) {
-  const { length } = doc.text;
   const json = richContentOf(doc, copy);
-  const isLine = ["", "\n"].includes(doc.text.toString().slice(-1));
   doc.undo.stop();
-  if (json === null) doc.text.insert(length, isLine ? copy.text : gapIn(copy.text) + copy.text);
-  else if (length === 0) doc.rich.replace(json);
+  if (json === null) appendText(doc, copy.text);
+  else if (doc.text.length === 0) doc.rich.replace(json);
   else doc.rich.replace({ type: "doc", content: [...doc.rich.toJSON().content, ...json.content] });
 }
 
-// Adds lines at the end, as a separate undo step. In a rich document, each becomes a paragraph, and none may be empty.
-function appendLines(doc, lines) {
-  if (kindOf(doc) !== "rich") return append(doc, { text: lines.join("\n") });
-  const added = lines.map((text) => ({ type: "paragraph", content: [{ type: "text", text }] }));
+/**
+ * Adds lines at the end, as a separate undo step. In a rich document, each becomes a paragraph.
+ * @param {WeftDocument} doc
+ * @param {string[]} lines
+ * @param {string} [lineEnd] for a plain document
+ */
+export function appendLines(doc, lines, lineEnd = "\n") {
   doc.undo.stop();
-  doc.rich.replace({ type: "doc", content: [...doc.rich.toJSON().content, ...added] });
+  if (kindOf(doc) !== "rich") return appendText(doc, lines.join(lineEnd));
+  const added = lines.map((text) => ({ type: "paragraph", content: text ? [{ type: "text", text }] : [] }));
+  doc.rich.replace({ type: "doc", content: [...(doc.rich.toJSON().content ?? []), ...added] });
 }
 
 // A renewed document has most of the copy already. This adds the rest at the end, and returns where it starts.
@@ -104,19 +113,6 @@ function appendMissing(doc, copy) {
   return present.length;
 }
 
-// A copy of refused edits has only the pieces that the user wrote. Its operations make no document without the rest, so
-// only its text can be restored. This adds it at the end, and returns where it starts.
-function appendRefused(doc, copy) {
-  const present = doc.text.toString();
-  const text = copy.text.replaceAll("\ufffc", "").replace(/^[\r\n]+/, "");
-  const lines = kindOf(doc) === "rich" ? text.split("\n").flatMap((line) => line.trim() || []) : text.split("\n");
-  // Only whole lines show that it was restored before. A few words may occur in any sentence.
-  const start = `\n${present}\n`.indexOf(`\n${lines.join("\n")}\n`);
-  if (start >= 0) return start;
-  if (text.trim() !== "") appendLines(doc, lines);
-  return present.length;
-}
-
 /**
  * Restores a copy, unless someone else already has. Returns the index at which its text starts, or null if
  * nothing has changed because the document may have that text in another form.
@@ -124,7 +120,6 @@ function appendRefused(doc, copy) {
  * @param {Copy} copy
  */
 export async function restoreCopy(doc, copy) {
-  if (copy.reason === "refused") return appendRefused(doc, copy);
   const place = () => doc.text.toString().indexOf(copy.text);
   if (place() >= 0) return place();
   if (doc.continues(copy)) return appendMissing(doc, copy);

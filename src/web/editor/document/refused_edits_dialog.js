@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: MIT
+// The dialog that restores refused edits. Their copy has only the pieces that the user wrote, as one text. Comments and
+// suggestions are among them, so the user must choose what every reader will see.
+import { showQuestion } from "../shell/dialogs.js";
+import { element, required } from "../shell/dom.js";
+import { kindOf } from "./editor_loader.js";
+import { appendLines } from "./restore_recovery_copy.js";
+
+/** @import { Copy, WeftDocument } from "../../client/index.js" */
+
+const WARNING =
+  "This text will be added at the end of the document, where every reader sees it. " +
+  "It includes any comments and suggestions that you wrote, so delete what others should not read.";
+
+const withoutImages = (text) => text.replaceAll("\ufffc", "");
+
+function draftOf(doc, copies) {
+  const text = copies.map((copy) => withoutImages(copy.text).replace(/^[\r\n]+/, "")).join("\n\n");
+  return kindOf(doc) === "rich" ? text.trim().replace(/\s*\n\s*/g, "\n") : text;
+}
+
+/**
+ * Shows the text of some copies for editing, and adds it to the document if the user confirms. Resolves to whether
+ * they did.
+ * @param {WeftDocument} doc
+ * @param {Copy[]} copies
+ * @param {() => boolean} canRestore its answer may change while the dialog is open
+ */
+export function askToRestore(doc, copies, canRestore) {
+  const wrong = element("p", { className: "bad small", role: "alert" });
+  const field = element("textarea", {
+    id: "refused_text",
+    defaultValue: draftOf(doc, copies),
+    rows: 8,
+    dir: "auto",
+    "aria-describedby": "refused_warning",
+    oninput: () => wrong.replaceChildren(),
+  });
+  const children = [
+    element("p", { id: "refused_warning" }, WARNING),
+    element("label", { htmlFor: field.id }, "Text to add"),
+    field,
+    wrong,
+  ];
+  const answer = showQuestion("Restore your edits", children, "Add to document");
+
+  // If the text cannot be added, the dialog stays open, so that the user's corrections are not lost.
+  required(field.form).onsubmit = (event) => {
+    event.preventDefault();
+    const text = withoutImages(field.value);
+    if (!canRestore()) wrong.textContent = "You can't edit this document right now. Your copy is still saved.";
+    else if (text.trim() === "") wrong.textContent = "There is no text to add.";
+    else {
+      appendLines(doc, text.split("\n"), doc.text.toString().includes("\r\n") ? "\r\n" : "\n");
+      field.closest("dialog")?.close("yes");
+    }
+  };
+  return answer;
+}
+
+/** Closes the dialog, if it is open. */
+export const cancelRestore = () => document.getElementById("refused_text")?.closest("dialog")?.close();
