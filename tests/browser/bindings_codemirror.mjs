@@ -2,7 +2,7 @@
 // The CodeMirror binding, tested on documents without a connection.
 import { caret, composition, lineEnds, randomEdits, testBinding, texts, undoKeys } from "./support/bindings.mjs";
 import { until } from "./support/cluster.mjs";
-import { dropsCurrentText } from "./support/drag.mjs";
+import { dropsCurrentText, forgetsACancelledDrag } from "./support/drag.mjs";
 import { expect } from "./support/tap.mjs";
 
 // Who types at one place with another does not have their letters in between, whatever is shown when.
@@ -457,6 +457,9 @@ await testBinding("bindings_codemirror_page.js", [
   aCaretIsResentWhenOthersTypeAtIt,
   enterActsAtTheEndOfALineWhileSomebodyTypesThere,
   pastedTextHasUniformLineEndingsAndNoLoneSurrogates,
+  function aCancelledDragHasNoEffectOnALaterDrop(page) {
+    return forgetsACancelledDrag(page, "codemirror");
+  },
   function aDropMovesTheTextAsItIsThen(page) {
     return dropsCurrentText(page, "codemirror");
   },

@@ -3,7 +3,7 @@
 import {
   caret, composition, halfACharacter, lineEnds, randomEdits, testBinding, texts, undoKeys,
 } from "./support/bindings.mjs";
-import { dropsCurrentText } from "./support/drag.mjs";
+import { dropsCurrentText, forgetsACancelledDrag } from "./support/drag.mjs";
 import { BROWSER } from "./support/fixture.mjs";
 import { expect } from "./support/tap.mjs";
 
@@ -396,6 +396,9 @@ await testBinding("bindings_textarea_page.js", [
   aScriptedEditLandsInTheRightPlaceEvenAmongIdenticalLines,
   theCaretStaysAfterLettersThatAListenerReplaces,
   textThatIsDraggedMovesToWhereItIsDropped,
+  function aCancelledDragHasNoEffectOnALaterDrop(page) {
+    return forgetsACancelledDrag(page, "textarea");
+  },
   function aDropMovesTheTextAsItIsThen(page) {
     return dropsCurrentText(page, "textarea", 2); // the browser deletes and inserts separately
   },

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { there } from "./support/browser.mjs";
 import { Cluster, until } from "./support/cluster.mjs";
-import { cannotDrag, drag } from "./support/drag.mjs";
+import { cancelDrag, cannotDrag, drag, dropFromOutside } from "./support/drag.mjs";
 import { BROWSER, openPage } from "./support/fixture.mjs";
 import { run } from "./support/tap.mjs";
 
@@ -179,10 +179,11 @@ async function aDropMovesTheTextAsItIsThen() {
   assert.equal(await agreed(), "top|one two new words.|end|");
 }
 
+const image = (alt) => `<img alt="${alt}" width="40" height="16" src="data:image/svg+xml,${
+  encodeURIComponent(`<svg xmlns="http://www.w3.org/2000/svg" id="${alt}"/>`)}">`;
+
 async function aDropMovesAnImageAsItIsThen() {
   if (cannotDrag) return cannotDrag;
-  const image = (alt) => `<img alt="${alt}" width="40" height="16" src="data:image/svg+xml,${
-    encodeURIComponent(`<svg xmlns="http://www.w3.org/2000/svg" id="${alt}"/>`)}">`;
   const scenes = [
     [[], "top|one [dog]|end[cat]|"],
     [[["cat", "updateAttributes", "image", { alt: "lion" }]], "top|one [dog]|end[lion]|"],
@@ -251,6 +252,70 @@ async function aHandleMovesItsBlockAsItIsThenAndAPaletteKeepsItsContent() {
     }, kind === "handle");
     assert.equal(await benDrags(start, [TYPES_INSIDE], { key: kind === "handle" ? null : "Control" }), wanted);
   }
+}
+
+// Ben starts to drag, and cancels. Ada's edit redraws what he drags, so his editor gets no "dragend".
+async function benCancels(word, edit) {
+  await beforeADrag(`<p>one two words.</p><p>${image("cat")}</p>`);
+  await place("ben", "two words", true);
+  await cancelDrag(page, await pointIn(word), async () => {
+    await page.waitForFunction(() => people.ben.editor.view.dragging);
+    await adaEdits([edit]);
+  });
+  await place("ben", "top", true);
+}
+
+const REDRAWS = ["one two words.", "setBold"], REDRAWN = "top|<strong>one two words.</strong>|[cat]|";
+
+// Tiptap deletes the source of a drag in a timer of 10 ms. This one is due later.
+const afterTiptapsTimer = () => page.evaluate(() => new Promise((done) => setTimeout(done, 11)));
+
+async function aCancelledDragHasNoEffectOnALaterDrop() {
+  if (cannotDrag) return cannotDrag;
+  const scenes = [
+    ["two words", REDRAWS, "Bye", `${REDRAWN}endBye|`],
+    ["two words", REDRAWS, "two words", `${REDRAWN}endtwo words|`],
+    ["two words", ["two", "deleteNode", "paragraph"], "Bye", "top|[cat]|endBye|"],
+    ["cat", ["cat", "updateAttributes", "image", { alt: "lion" }], "Bye", "top|one two words.|[lion]|endBye|"],
+  ];
+  const came = [];
+  for (const [word, edit, dropped] of scenes) {
+    await benCancels(word, edit);
+    await dropFromOutside(page, await behindTheEnd(), dropped);
+    await page.mouse.up();
+    await afterTiptapsTimer();
+    came.push(await agreed());
+  }
+  assert.deepEqual(came, scenes.map((scene) => scene.at(-1)));
+}
+
+async function norOnADropInAnotherEditor() {
+  if (cannotDrag) return cannotDrag;
+  await benCancels("two words", REDRAWS);
+  await dropFromOutside(page, await page.evaluate(() => pointAt(globalThis.other = addEditor("<p>a</p>"), 2)), "Bye");
+  await page.mouse.up();
+  await afterTiptapsTimer();
+  assert.deepEqual([await agreed(), await page.evaluate(() => other.getText())], [`${REDRAWN}end|`, "aBye"]);
+  await page.evaluate(() => other.destroy());
+}
+
+async function norOnTheNextDragInThePage() {
+  if (cannotDrag) return cannotDrag;
+  await benCancels("two words", REDRAWS);
+  await page.mouse.up();
+  const start = await page.evaluate(() => {
+    const source = Object.assign(document.createElement("div"), { textContent: "Drag me", draggable: true });
+    source.ondragstart = ({ dataTransfer }) => dataTransfer.setData("text/plain", "Bye");
+    const { x, y } = document.body.appendChild(source).getBoundingClientRect();
+    return [x + 5, y + 5];
+  });
+  await drag(page, start, () => {}, behindTheEnd);
+  await afterTiptapsTimer();
+  assert.equal(await agreed(), `${REDRAWN}endBye|`);
+
+  await benCancels("two words", REDRAWS);
+  await page.mouse.up();
+  assert.equal(await benDragsWords("top", []), `${REDRAWN.replace("top", "")}endtop|`);
 }
 
 // --------------------------------------------------------------------------------------------------------------- Enter
@@ -362,6 +427,7 @@ await run([threePeopleWriteWhileOneIsOfflineAndANodeIsKilled,
   pastedAndDraggedContentArrives, enterBehindATypistLeavesHerSentenceWhole, soItDoesIfAKeymapComesBeforeThePlugin,
   aDropMovesTheTextAsItIsThen, aDropMovesAnImageAsItIsThen, aDropInAnotherEditorMovesTheTextAsItIsThen,
   aDropPassesThroughTheHooksOfTheApplication, aHandleMovesItsBlockAsItIsThenAndAPaletteKeepsItsContent,
+  aCancelledDragHasNoEffectOnALaterDrop, norOnADropInAnotherEditor, norOnTheNextDragInThePage,
   otherwiseKeysActAtTheCaret, selectionsHaveColorsWithoutInlineStylesEvenUnderAStrictPolicy], { skip });
 await page?.close();
 await cluster?.stop();

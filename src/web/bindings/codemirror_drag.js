@@ -2,6 +2,7 @@
 // Makes a drop move the text as it is at that moment. CodeMirror inserts what it captured when the drag began, and
 // deletes what is in that range at the drop. That would delete whatever others have typed in it meanwhile.
 import { EditorView, ViewPlugin } from "@codemirror/view";
+import { ensureDragEnd } from "./drag_end.js";
 
 /** @import { Text } from "@codemirror/state" */
 
@@ -14,6 +15,7 @@ export const dropCurrentText = (catchUp) =>
     eventObservers: {
       dragstart(event, view) {
         this.docAtStart = view.state.doc;
+        ensureDragEnd(event, view.contentDOM);
       },
       drop(event, view) {
         const { docAtStart } = this;

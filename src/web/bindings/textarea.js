@@ -16,6 +16,7 @@ import { difference } from "../client/text_diff.js";
 import { lockWhileForbidden } from "./read_only.js";
 import { Alignment } from "./ime_alignment.js";
 import { batchOf, positionAfter } from "./batch.js";
+import { ensureDragEnd } from "./drag_end.js";
 import { LineEnds, shown } from "./line_ends.js";
 
 /** @import { WeftDocument } from "../client/index.js" */
@@ -116,7 +117,7 @@ class Binding {
     on(area, "blur", settle); // the only event if the area is removed during a composition
     on(area, "beforeinput", (event) => undo(event, undoOfInput(event)));
     on(area, "keydown", (event) => undo(event, undoOfKey(event)));
-    on(area, "dragstart", () => (this.#dragged = this.#selected));
+    on(area, "dragstart", (event) => this.#startDrag(event));
     on(area, "dragend", () => (this.#dragged = this.#dropped = null));
     on(area, "drop", (event) => this.#beforeDrop(event));
     on(area, "input", ({ inputType }) => inputType === "insertFromDrop" && this.#afterDrop());
@@ -182,6 +183,12 @@ class Binding {
   get #selected() {
     const { value, selectionStart, selectionEnd } = this.#area;
     return value.slice(selectionStart, selectionEnd);
+  }
+
+  #startDrag(event) {
+    this.#dragged = this.#selected;
+    event.dataTransfer?.setData("text/plain", this.#dragged); // a browser may leave it out once a script sets any data
+    ensureDragEnd(event, this.#area);
   }
 
   // The browser inserts what it captured when the drag began, and deletes what is selected at the drop. That would

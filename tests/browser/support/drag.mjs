@@ -26,6 +26,29 @@ export async function drag(page, [x, y], meanwhile, target, key = null) {
   }
 }
 
+/** Starts to drag at a point, runs meanwhile(), and cancels with Escape. The page sees no mouse event after that. */
+export async function cancelDrag(page, [x, y], meanwhile) {
+  await page.mouse.move(x, y);
+  await page.mouse.down();
+  for (const by of [1, 7, 14]) await page.mouse.move(x + by, y);
+  await meanwhile();
+  await page.keyboard.press("Escape");
+}
+
+/** Drops a text from another program at a point. */
+export async function dropFromOutside(page, [x, y], text) {
+  const devtools = await page.context().newCDPSession(page);
+  const data = { items: [{ mimeType: "text/plain", data: text }], dragOperationsMask: 1 };
+  await page.evaluate(() => {
+    globalThis.hasDropped = false;
+    addEventListener("drop", () => (globalThis.hasDropped = true), { capture: true, once: true });
+  });
+  for (const type of ["dragEnter", "dragOver", "drop"])
+    await devtools.send("Input.dispatchDragEvent", { type, x, y, data });
+  await page.waitForFunction(() => hasDropped);
+  await devtools.detach();
+}
+
 // "two words" is dragged behind "end". Each scene has what somebody else replaces meanwhile, and the result.
 const TEXT = "top\none two words.\nend";
 const SCENES = [
@@ -49,27 +72,34 @@ function replaceElsewhere(edits) {
   }
 }
 
+// Selects "two words" in a new editor, and resolves to a point in them.
+async function beforeADrag(page, kind) {
+  await page.evaluate(async ([name, text]) => {
+    await make([name, "plain"]);
+    docs[1].text.replace(0, 0, text);
+    exchange(docs);
+  }, [kind, TEXT]);
+  await page.waitForFunction(() => editors.every(isEqual));
+  return page.evaluate((from) => {
+    editors[0].focus();
+    editors[0].select(from, from + "two words".length);
+    return editors[0].point(from + 2);
+  }, TEXT.indexOf("two"));
+}
+
+async function editElsewhere(page, edits) {
+  await page.evaluate(replaceElsewhere, edits);
+  await page.waitForFunction(() => editors.every(isEqual));
+}
+
+const endOfText = (page) => page.evaluate(() => editors[0].point(editors[0].shown().length));
+
 /** A drop in an editor of plain text moves the text as it is then, and so many undo steps revert it. */
 export async function dropsCurrentText(page, kind, undoStepCount = 1) {
   if (cannotDrag) return cannotDrag;
   const came = [];
   for (const [edits, , key] of SCENES) {
-    await page.evaluate(async ([name, text]) => {
-      await make([name, "plain"]);
-      docs[1].text.replace(0, 0, text);
-      exchange(docs);
-    }, [kind, TEXT]);
-    await page.waitForFunction(() => editors.every(isEqual));
-    const start = await page.evaluate((from) => {
-      editors[0].focus();
-      editors[0].select(from, from + "two words".length);
-      return editors[0].point(from + 2);
-    }, TEXT.indexOf("two"));
-    const meanwhile = async () => {
-      await page.evaluate(replaceElsewhere, edits);
-      await page.waitForFunction(() => editors.every(isEqual));
-    };
-    await drag(page, start, meanwhile, () => page.evaluate(() => editors[0].point(editors[0].shown().length)), key);
+    await drag(page, await beforeADrag(page, kind), () => editElsewhere(page, edits), () => endOfText(page), key);
     await page.waitForFunction(() => editors.every(isEqual));
     came.push(await page.evaluate((count) => {
       const dropped = docs[0].text.toString();
@@ -78,5 +108,27 @@ export async function dropsCurrentText(page, kind, undoStepCount = 1) {
     }, undoStepCount));
   }
   assert.deepEqual(came, SCENES.map(([, wanted]) => [wanted, true]));
+  return undefined;
+}
+
+/** After a cancelled drag, a drop from another program only adds its text, even if that is the same text. */
+export async function forgetsACancelledDrag(page, kind) {
+  if (cannotDrag) return cannotDrag;
+  const scenes = [
+    [[], "Bye", "top\none two words.\nendBye"],
+    [[["two ", "two\n"]], "Bye", "top\none two\nwords.\nendBye"],
+    [[["\none two words.", ""]], "Bye", "top\nendBye"],
+    [[["\none two words.", ""]], "two words", "top\nendtwo words"],
+    [[["top\none two", "ALL"]], "two words", "ALL words.\nendtwo words"],
+  ];
+  const came = [];
+  for (const [edits, dropped] of scenes) {
+    await cancelDrag(page, await beforeADrag(page, kind), () => editElsewhere(page, edits));
+    await dropFromOutside(page, await endOfText(page), dropped);
+    await page.mouse.up();
+    await page.waitForFunction(() => editors.every(isEqual));
+    came.push(await page.evaluate(() => docs[0].text.toString()));
+  }
+  assert.deepEqual(came, scenes.map(([, , wanted]) => wanted));
   return undefined;
 }

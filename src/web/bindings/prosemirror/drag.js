@@ -3,6 +3,7 @@
 // deletes what is selected at the drop. That would delete whatever others have typed in it meanwhile.
 import { NodeSelection, TextSelection } from "prosemirror-state";
 import { Transform } from "prosemirror-transform";
+import { ensureDragEnd } from "../drag_end.js";
 import { patch } from "./diff_to_steps.js";
 
 /** @import { Node, Slice } from "prosemirror-model" */
@@ -83,12 +84,15 @@ function prepareDrop(view, drag, event) {
 /** Follows the drags out of one view. */
 export class DragTracker {
   #view;
+  #page;
   /** @type {Drag | null} */
   #drag = null;
 
   /** @param {EditorView} view */
   constructor(view) {
     this.#view = view;
+    this.#page = view.dom.ownerDocument;
+    this.#page.addEventListener("dragstart", this.#start); // after the view or a drag handle has set the data
   }
 
   /**
@@ -110,14 +114,24 @@ export class DragTracker {
   }
 
   close() {
+    this.#page.removeEventListener("dragstart", this.#start);
+    this.#forget();
+  }
+
+  #forget() {
     if (this.#drag === null) return;
     this.#drag = null;
     for (const type of ENDING_EVENTS) this.#view.dom.ownerDocument.removeEventListener(type, this.#end, true);
   }
 
+  #start = (event) => {
+    const view = this.#view;
+    if (view.dragging) ensureDragEnd(event, view.dom, () => (view.dragging = null)); // the view would wait 50 ms
+  };
+
   #end = (event) => {
     const drag = this.#drag;
-    this.close();
+    this.#forget();
     if (drag && event.type === "drop") prepareDrop(this.#view, drag, event);
   };
 }
