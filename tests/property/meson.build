@@ -5,9 +5,10 @@ foreach name : ['algebra', 'build', 'fork', 'history', 'hostile', 'initial', 'in
                 'labels', 'model', 'rejection', 'rich', 'undo', 'units']
   properties += {name: executable('test_property_' + name, 'test_' + name + '.c', dependencies: test_support_dep)}
 endforeach
-properties += {'merge_rich':
-  executable('test_property_merge_rich', 'test_merge_rich.c',
+foreach name : ['merge_rich']
+  properties += {name: executable('test_property_' + name, 'test_' + name + '.c', 'senders.c',
     dependencies: [test_support_dep, format_dep, message_dep])}
+endforeach
 properties += {'merge_check':
   executable('test_property_merge_check', 'test_merge_check.c', dependencies: [test_support_dep, node_dep])}
 # The same properties, with small tree nodes and short text pages.

@@ -18,10 +18,11 @@
 #include "rich/merge/merge_doc.h"
 #include "rich/rich_tree.h"
 #include "rich/rich_values.h"
+#include "tests/property/senders.h"
 #include "tests/support/documents.h"
 #include "tests/support/rich.h"
 
-enum { LINES_MAX = 40, WORDS_MAX = 12, TEXT_BYTES = 8192, CORRECTOR = 500, VARIANTS = 4 };
+enum { LINES_MAX = 40, WORDS_MAX = 12, CORRECTOR = 500, VARIANTS = 4 };
 
 // ---------------------------------------------------------------------------------- random content
 
@@ -141,15 +142,6 @@ static struct content changed(struct random *random, struct content content)
     return content;
 }
 
-struct markdown {
-    char bytes[TEXT_BYTES];
-};
-
-static void append(struct markdown *text, const char *more)
-{
-    strncat(text->bytes, more, TEXT_BYTES - 1 - strlen(text->bytes));
-}
-
 /// Words differ in their letters, and share some by chance, as real ones do.
 static void write_word(struct markdown *text, struct word word)
 {
@@ -218,34 +210,6 @@ static struct markdown misspelled(struct random *random, struct markdown text)
 
 // ---------------------------------------------------------------------------------- what nodes do
 
-static void put_markdown(const struct property *p, struct weft_doc *doc,
-                         const struct markdown *text)
-{
-    struct format_content content;
-    CHECK_OK(p, format_read(&content, doc, DOC_FORMAT_MARKDOWN, span_of_text(text->bytes),
-                            &doc->memory->parent));
-    CHECK_OK(
-        p, weft_rich_replace(doc, content.tree, &(struct weft_rich_replace_options){content.base}));
-    format_content_finish(&content);
-}
-
-static struct weft_doc *copy_for(const struct property *p, const struct weft_doc *doc,
-                                 uint64_t agent)
-{
-    struct weft_doc *copy = replica_reload(p, doc, NULL);
-    CHECK_OK(p, weft_doc_set_agent(copy, agent));
-    return copy;
-}
-
-/// Returns a copy of a document in which an agent has put a text. The caller destroys it.
-static struct weft_doc *edited(const struct property *p, const struct weft_doc *base,
-                               uint64_t agent, const struct markdown *text)
-{
-    struct weft_doc *copy = copy_for(p, base, agent);
-    put_markdown(p, copy, text);
-    return copy;
-}
-
 /// Like edited(), but the agent puts only the plain text of that Markdown.
 static struct weft_doc *edited_as_text(const struct property *p, const struct weft_doc *base,
                                        uint64_t agent, const struct markdown *text)
@@ -260,41 +224,6 @@ static struct weft_doc *edited_as_text(const struct property *p, const struct we
     weft_buffer_finish(&plain);
     weft_doc_destroy(source);
     return copy;
-}
-
-static bool write_markdown(struct weft_buffer *out, const struct weft_doc *doc)
-{
-    return format_write(out, doc, DOC_FORMAT_MARKDOWN, 1 << 20) == WEFT_OK;
-}
-
-/// Merges `sent`, which was made from `base`, as a node does.
-/// @return The number of conflicts.
-static uint32_t merge(const struct property *p, struct weft_doc *doc, const struct weft_doc *base,
-                      const struct weft_doc *sent, uint64_t corrector, bool is_contested)
-{
-    struct weft_buffer vectors[] = {document_version(p, base), document_version(p, sent),
-                                    document_version(p, doc)};
-    struct weft_buffer old[2] = {{.allocator = vectors[0].allocator},
-                                 {.allocator = vectors[0].allocator}};
-    CHECK(p, write_markdown(&old[0], base) && write_markdown(&old[1], doc), "no Markdown");
-    struct merge_doc_markdown markdown = {span_of_buffer(&old[0]), span_of_buffer(&old[1]),
-                                          write_markdown};
-    struct merge_doc_versions versions = {span_of_buffer(&vectors[0]),
-                                          span_of_buffer(&vectors[1]),
-                                          span_of_buffer(&vectors[2]),
-                                          is_contested,
-                                          sent,
-                                          &markdown};
-    struct merge_report report = {0};
-    weft_buffer_init(&report.places, NULL);
-    replica_pull(p, doc, sent);
-    CHECK_OK(p, merge_doc_correct(&report, doc, corrector, &versions));
-    for (size_t i = 0; i < 3; i++)
-        weft_buffer_finish(&vectors[i]);
-    weft_buffer_finish(&old[0]);
-    weft_buffer_finish(&old[1]);
-    weft_buffer_finish(&report.places);
-    return report.count;
 }
 
 // ------------------------------------------------------------------------------------------ rounds
