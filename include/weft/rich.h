@@ -434,8 +434,9 @@ struct weft_rich_replace_options {
 /// are recorded as moved.
 /// @param options NULL means all defaults.
 /// @return WEFT_OK; with the document unchanged: WEFT_INVALID (no agent is set, or the tree has no
-/// root) or WEFT_LIMIT for a table that consists almost only of holes; or another WEFT_LIMIT or
-/// WEFT_NO_MEMORY, after which the text may have changed without its notes.
+/// root), or WEFT_LIMIT for a table that consists almost only of holes, or for a document whose
+/// marks are too many or, with a `base`, too large; or another WEFT_LIMIT or WEFT_NO_MEMORY, after
+/// which the text may have changed without its notes.
 /// Cost: as weft_rich_visit() and weft_doc_replace_text().
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_rich_replace(struct weft_doc *doc, const struct weft_rich_tree *tree,

@@ -8,6 +8,7 @@
 #include "base/hex.h"
 #include "base/json_scan.h"
 #include "doc/history/authors.h"
+#include "rich/rich_data.h"
 #include "rich/rich_values.h"
 
 // --------------------------------------------------------------------------------- atoms and notes
@@ -805,4 +806,16 @@ bool weft_rich_may_have_key(const struct weft_doc *doc, const char *key)
     return doc_rga(doc)->log.payload_kinds & WEFT_RICH_KINDS &&
            (rich_index_open(&index, doc) != WEFT_OK ||
             find_key(&slot, index, span_of_text(key)) != RICH_NONE);
+}
+
+struct span rich_data_find(const struct weft_doc *doc, const char *key)
+{
+    struct rich_index *index;
+    uint64_t slot;
+    if (rich_index_open(&index, doc) != WEFT_OK)
+        return (struct span){0};
+    uint32_t found = find_key(&slot, index, span_of_text(key));
+    return found == RICH_NONE
+               ? (struct span){0}
+               : json_scan_trim(rich_index_json(index, RICH_ROOT, (enum notes_word)found));
 }

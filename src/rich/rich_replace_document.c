@@ -691,6 +691,16 @@ static enum weft_status paint_stretch(void *context, const struct rich_stretch *
     return WEFT_OK;
 }
 
+// This has no limit, because the text has changed already. weft_rich_replace() has checked before.
+static enum weft_status visit_marks(const struct replace *replace,
+                                    enum weft_status (*visit)(void *context,
+                                                              const struct rich_stretch *stretch),
+                                    void *context)
+{
+    struct rich_work_range all = {WEFT_UTF8, .length = replace->text.size};
+    return rich_marks_visit(&(uint64_t){UINT64_MAX}, replace->doc, all, false, visit, context);
+}
+
 struct mark_count {
     const struct rich_index *index;
     uint64_t work; // that is left
@@ -712,8 +722,7 @@ static enum weft_status clear_excess_marks(struct replace *replace)
 {
     const struct rich_index *index = replace->index;
     struct mark_count count = {index, rich_edit_work_max(replace->doc, replace->tree)};
-    enum weft_status status = rich_marks_visit(replace->doc, WEFT_UTF8, 0, replace->text.size,
-                                               false, count_marks, &count);
+    enum weft_status status = visit_marks(replace, count_marks, &count);
     if (status != WEFT_LIMIT)
         return status;
     status = reset_numbers(&replace->scratch, NOTES_WORD_COUNT + index->keys.count);
@@ -765,8 +774,7 @@ static enum weft_status write_notes(struct replace *replace)
         status = rich_index_open(&replace->index, replace->doc);
     if (status != WEFT_OK)
         return status;
-    status = rich_marks_visit(replace->doc, WEFT_UTF8, 0, replace->text.size, false, paint_stretch,
-                              replace);
+    status = visit_marks(replace, paint_stretch, replace);
     if (status != WEFT_OK)
         return status;
     return rich_paint_flush(&replace->paint);
@@ -834,6 +842,20 @@ static enum weft_status run(struct weft_doc *doc, const struct weft_rich_tree *t
     return status;
 }
 
+static bool stop_visit(void *context, const struct weft_rich_stretch *stretch)
+{
+    (void)context;
+    (void)stretch;
+    return false;
+}
+
+// Returns WEFT_LIMIT if a document has stored so many marks that even removing them takes too long.
+static enum weft_status check_mark_count(const struct weft_doc *doc, uint64_t work)
+{
+    struct rich_work_range all = {WEFT_UTF8, .length = weft_doc_length(doc, WEFT_UTF8)};
+    return rich_work_marks(&work, doc, all, stop_visit, NULL);
+}
+
 enum weft_status weft_rich_replace(struct weft_doc *doc, const struct weft_rich_tree *tree,
                                    const struct weft_rich_replace_options *options)
 {
@@ -851,8 +873,8 @@ enum weft_status weft_rich_replace(struct weft_doc *doc, const struct weft_rich_
     if (status == WEFT_OK && (rich || base))
         status =
             rich_tree_read(&current, doc, rich_edit_work_max(doc, tree), &doc_rga(doc)->allocator);
-    if (status == WEFT_LIMIT && !base)
-        status = WEFT_OK; // a document that is too expensive to read can still be replaced
+    if (status == WEFT_LIMIT && !base) // it is too expensive to read, but may still be replaced
+        status = check_mark_count(doc, rich_edit_work_max(doc, tree));
     if (status == WEFT_OK && base)
         status = rich_merge(&merged, current, base, tree);
     if (status == WEFT_OK)

@@ -75,17 +75,18 @@ static bool note_mark(void *context, const struct weft_rich_stretch *stretch)
     return false;
 }
 
-// If memory runs out, or searches have reached `work_end`, the element counts as still suggested.
-static enum fate fate_of(const struct weft_doc *doc, uint64_t work_end, const struct piece *piece,
+// If memory or `work` runs out, the element counts as still suggested.
+static enum fate fate_of(uint64_t *work, const struct weft_doc *doc, const struct piece *piece,
                          uint64_t offset)
 {
     struct weft_id id = {piece->first.agent, piece->first.seq + offset};
     struct probe probe = {piece->is_new ? "insertion" : "deletion", DELETED};
     uint64_t index;
     bool visible;
-    if (rich_work_of_searches(doc) >= work_end ||
-        weft_doc_index_of(&index, &visible, doc, WEFT_SCALARS, id) != WEFT_OK ||
-        (visible && weft_rich_marks(doc, WEFT_SCALARS, index, 1, note_mark, &probe) != WEFT_OK))
+    if (*work == 0 || weft_doc_index_of(&index, &visible, doc, WEFT_SCALARS, id) != WEFT_OK ||
+        (visible &&
+         rich_work_marks(work, doc, (struct rich_work_range){WEFT_SCALARS, index, 1, NULL},
+                         note_mark, &probe) != WEFT_OK))
         return STILL_SUGGESTED;
     return probe.fate;
 }
@@ -150,10 +151,10 @@ enum weft_status rich_decisions_write(struct weft_rich_writer *writer, const str
 {
     const struct piece *all = (const void *)found->data;
     size_t count = found->size / sizeof(*all);
-    uint64_t work_end = rich_work_of_searches(doc) + rich_work_edit_max(doc);
+    uint64_t work = rich_work_edit_max(doc);
     bool keeps_old_text = false;
     for (size_t i = 0; i < count && !keeps_old_text; i++)
-        keeps_old_text = !all[i].is_new && fate_of(doc, work_end, &all[i], 0) == KEPT;
+        keeps_old_text = !all[i].is_new && fate_of(&work, doc, &all[i], 0) == KEPT;
     enum weft_status status = WEFT_OK;
     for (size_t first = 0, end; first < count && status == WEFT_OK; first = end) {
         for (end = first + 1; end < count && all[end].continues;)
@@ -161,8 +162,8 @@ enum weft_status rich_decisions_write(struct weft_rich_writer *writer, const str
         if (!all[first].is_new)
             continue;
         // Comparing the texts may have taken one end of the new text for that of the old one.
-        enum fate head = fate_of(doc, work_end, &all[first], 0);
-        enum fate tail = fate_of(doc, work_end, &all[end - 1], all[end - 1].length - 1);
+        enum fate head = fate_of(&work, doc, &all[first], 0);
+        enum fate tail = fate_of(&work, doc, &all[end - 1], all[end - 1].length - 1);
         if (head == KEPT || tail == KEPT)
             status = write_accepted(writer, all[first].first);
         else if (head == DELETED && tail == DELETED && keeps_old_text)

@@ -481,8 +481,7 @@ static const struct marked *find_stretch(const struct visit *visit, uint64_t pos
 static enum weft_status enter(struct visit *visit, const struct weft_rich_node *node)
 {
     uint64_t cost = rich_values_cost(node->values) + rich_values_cost(node->marks);
-    // The root has the small data. That is there only once, and edits of the content skip it.
-    uint64_t work = node->kind == WEFT_NODE_ROOT ? RICH_WORK_VALUE * node->values.count : cost;
+    uint64_t work = node->kind == WEFT_NODE_ROOT ? 0 : cost; // see load_values()
     if (!spend(&visit->budget, BUDGET_NODE_BYTES + cost) ||
         !spend(&visit->work, RICH_WORK_NODE + work))
         return WEFT_LIMIT;
@@ -494,7 +493,11 @@ static enum weft_status load_values(struct visit *visit, uint64_t subject)
     uint64_t keys = 0;
     visit->values.size = 0;
     enum weft_status status = rich_index_values(&visit->values, &keys, visit->index, subject);
-    return status == WEFT_OK && !charge(visit, keys) ? WEFT_LIMIT : status;
+    // The root has the small data. That is there only once, and edits of the content skip it.
+    uint64_t removed = keys - rich_values_of(&visit->values).count;
+    uint64_t work = subject == RICH_ROOT ? RICH_WORK_DATA_KEY * keys : RICH_WORK_VALUE * removed;
+    return status == WEFT_OK && !(charge(visit, keys) && spend(&visit->work, work)) ? WEFT_LIMIT
+                                                                                    : status;
 }
 
 static uint64_t length_of(const struct visit *visit, uint64_t start, uint64_t size)
@@ -695,8 +698,9 @@ static enum weft_status run(struct visit *visit)
     status = build(visit);
     if (status != WEFT_OK)
         return status;
-    status =
-        rich_marks_visit(visit->doc, WEFT_UTF8, 0, visit->text.size, false, save_stretch, visit);
+    status = rich_marks_visit(&visit->work, visit->doc,
+                              (struct rich_work_range){WEFT_UTF8, .length = visit->text.size},
+                              false, save_stretch, visit);
     if (status != WEFT_OK)
         return status;
     return visit_block(visit, block_at(visit, ROOT_BLOCK), 0);

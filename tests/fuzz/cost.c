@@ -422,7 +422,7 @@ static void run_task(struct builder *builder)
         }
         status = WEFT_OK;
     } else if (task == INDEX) {
-        status = format_write_accepted(out, doc, weft_doc_length(doc, WEFT_SCALARS));
+        status = format_write_accepted(out, doc, weft_doc_length(doc, WEFT_SCALARS), UINT64_MAX);
         struct weft_buffer *tags = &builder->delta;
         tags->size = 0;
         status = status ? status : search_tags_of(tags, doc, (struct span){0}, span_of_buffer(out));

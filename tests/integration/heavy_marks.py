@@ -124,7 +124,7 @@ def markdown_cannot_multiply_marks():
 
 
 def interrupted_marks_are_not_copied_for_each_part():
-    """if large marks are interrupted very often, suggestions still count as rejected, and renewing says what it drops"""
+    """if large marks are often interrupted, suggestions still count as rejected, and renewing says what it drops"""
     small = [{"type": mark["type"]} for mark in UNKNOWN]
     with Cluster(1).start() as (node,):
         first = put(node, ("a" * LETTERS, small))

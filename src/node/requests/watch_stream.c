@@ -56,7 +56,7 @@ static bool put_text(struct node *node, struct weft_buffer *out, struct room *ro
     with_text &= length == 0 || weft_doc_length(room->doc, WEFT_UTF8) <= WATCH_TEXT_BYTES_MAX;
     if (with_text && filtered) {
         struct utf8_counts counts = {0};
-        json.failed |= format_write_accepted(&text, room->doc, length) != WEFT_OK;
+        json.failed |= format_write_accepted(&text, room->doc, length, UINT64_MAX) != WEFT_OK;
         if (text.size > 0)
             (void)utf8_count(&counts, span_of_buffer(&text));
         length = counts.scalars;

@@ -10,6 +10,8 @@
 #include "base/spans.h"
 #include "base/utf8.h"
 #include "rich/formats/format.h"
+#include "rich/rich_data.h"
+#include "rich/rich_work.h"
 
 // ------------------------------------------------------------------------------------------ author
 
@@ -107,7 +109,7 @@ static void read_line(struct summary *summary, struct span name, const struct we
     if (length > SUMMARY_READ_CHARACTERS)
         length = SUMMARY_READ_CHARACTERS;
     weft_buffer_init(&beginning, NULL);
-    if (format_write_accepted(&beginning, doc, length) == WEFT_OK)
+    if (format_write_accepted(&beginning, doc, length, RICH_WORK_SMALL) == WEFT_OK)
         summary->first_line_size =
             copy_shortened(summary->first_line, find_line(span_of_buffer(&beginning), name),
                            SUMMARY_LINE_CHARACTERS);
@@ -122,22 +124,12 @@ static bool has_notes(const struct weft_doc *doc)
     return weft_doc_stats(doc).payload_kinds & WEFT_RICH_KINDS;
 }
 
-/// Returns the JSON of a value; empty if there is none.
-static struct span find_json(const struct weft_buffer *values, const char *key)
-{
-    struct weft_rich_values all = {(const void *)values->data, values->size / sizeof(*all.all)};
-    const struct weft_rich_value *value = weft_rich_values_find(all, key);
-    if (!value || value->type != WEFT_RICH_JSON)
-        return (struct span){0};
-    return json_scan_trim((struct span){value->json, value->json_size});
-}
-
 /// Returns a value that is a string, without spaces around it; otherwise nothing.
 /// @param text Holds the result.
-static struct span find_string(struct weft_buffer *text, const struct weft_buffer *values,
+static struct span find_string(struct weft_buffer *text, const struct weft_doc *doc,
                                const char *key)
 {
-    struct span json = find_json(values, key);
+    struct span json = rich_data_find(doc, key);
     text->size = 0;
     if (json.size == 0 || json.data[0] != '"' || json_scan_unquote(text, json))
         return (struct span){0};
@@ -156,23 +148,20 @@ static bool is_folder(struct span path)
 
 void summary_read_heading(struct summary_heading *heading_out, const struct weft_doc *doc)
 {
-    struct weft_buffer values;
     struct weft_buffer text;
     heading_out->trashed = false;
     heading_out->title_size = 0;
     heading_out->folder_size = 0;
-    weft_buffer_init(&values, NULL);
     weft_buffer_init(&text, NULL);
-    if (has_notes(doc) && weft_rich_get(&values, doc, WEFT_ID_ROOT) == WEFT_OK) {
-        heading_out->trashed = span_is(find_json(&values, "trashed"), "true");
+    if (has_notes(doc)) {
+        heading_out->trashed = span_is(rich_data_find(doc, "trashed"), "true");
         heading_out->title_size = copy_shortened(
-            heading_out->title, find_string(&text, &values, "title"), SUMMARY_TITLE_CHARACTERS);
-        struct span folder = find_string(&text, &values, "folder");
+            heading_out->title, find_string(&text, doc, "title"), SUMMARY_TITLE_CHARACTERS);
+        struct span folder = find_string(&text, doc, "folder");
         if (is_folder(folder))
             heading_out->folder_size = copy_shortened(heading_out->folder, folder, UINT64_MAX);
     }
     weft_buffer_finish(&text);
-    weft_buffer_finish(&values);
 }
 
 static bool count_open_thread(void *context, const struct weft_rich_comment *comment)

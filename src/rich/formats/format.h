@@ -57,14 +57,17 @@ WEFT_MUST_USE enum weft_status format_reject_suggestions(struct weft_doc **copy_
                                                          uint64_t work_max,
                                                          const struct weft_allocator *allocator);
 
-/// Returns whether some text is only suggested; also true if memory runs out.
+/// Returns whether some text is only suggested; also true if there are too many marks to tell, or
+/// if memory runs out.
 /// Cost: O(marks x log n).
 bool format_has_suggested_text(const struct weft_doc *doc);
 /// Appends the first `length` scalars of the text, without those that are only suggested. Suggested
 /// line breaks stay.
-/// @return WEFT_OK, WEFT_RANGE or WEFT_NO_MEMORY. Cost: O(length + its marks x log n).
+/// @param work_max See rich/rich_work.h. Beyond it, nothing is appended.
+/// @return WEFT_OK, WEFT_RANGE, WEFT_LIMIT or WEFT_NO_MEMORY. Cost: O(length + its marks x log n).
 WEFT_MUST_USE enum weft_status format_write_accepted(struct weft_buffer *out,
-                                                     const struct weft_doc *doc, uint64_t length);
+                                                     const struct weft_doc *doc, uint64_t length,
+                                                     uint64_t work_max);
 
 /// New content for a document: the arguments of weft_rich_replace().
 struct format_content {

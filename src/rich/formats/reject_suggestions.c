@@ -204,10 +204,11 @@ static bool find_suggested(void *context, const struct weft_rich_stretch *stretc
 
 bool format_has_suggested_text(const struct weft_doc *doc)
 {
-    uint64_t length = weft_doc_length(doc, WEFT_SCALARS);
+    struct rich_work_range all = {WEFT_SCALARS, 0, weft_doc_length(doc, WEFT_SCALARS), "insertion"};
     bool found = false;
     return may_have_suggested_text(doc) &&
-           (weft_rich_marks(doc, WEFT_SCALARS, 0, length, find_suggested, &found) || found);
+           (rich_work_marks(&(uint64_t){RICH_WORK_EDIT_MAX}, doc, all, find_suggested, &found) ||
+            found);
 }
 
 struct reading {
@@ -233,12 +234,13 @@ static bool read_stretch(void *context, const struct weft_rich_stretch *stretch)
 }
 
 enum weft_status format_write_accepted(struct weft_buffer *out, const struct weft_doc *doc,
-                                       uint64_t length)
+                                       uint64_t length, uint64_t work_max)
 {
     struct reading reading = {doc, out, false};
+    struct rich_work_range range = {WEFT_SCALARS, 0, length, "insertion"};
     enum weft_status status =
         may_have_suggested_text(doc)
-            ? weft_rich_marks(doc, WEFT_SCALARS, 0, length, read_stretch, &reading)
+            ? rich_work_marks(&work_max, doc, range, read_stretch, &reading)
             : weft_doc_read(doc, WEFT_SCALARS, 0, length, read_piece, &reading);
     return reading.failed ? WEFT_NO_MEMORY : status;
 }

@@ -230,9 +230,10 @@ static enum weft_status apply_rich(struct weft_doc *doc, struct span old_text, s
     while (start > 0 && old_text.data[--start] != '\n') // the marks may have begun before the edit
         continue;
     weft_buffer_init(&rich.runs, &edits->allocator);
+    struct rich_work_range range = {WEFT_UTF8, (uint64_t)start, (uint64_t)(end - start), NULL};
     enum weft_status status =
-        weft_rich_marks(doc, WEFT_UTF8, (uint64_t)start, (uint64_t)(end - start), add_run, &rich);
-    status = status ? status : rich.status;
+        rich_work_marks(&(uint64_t){RICH_WORK_EDIT_MAX}, doc, range, add_run, &rich);
+    status = status == WEFT_OK || status == WEFT_LIMIT ? rich.status : status; // too many to keep
 
     for (size_t i = tokens_count(edits); i-- > 0 && status == WEFT_OK;) {
         struct diff_box edit = *tokens_box(edits, i);

@@ -849,6 +849,36 @@ Test(rich, a_document_that_repeats_large_values_is_refused_but_can_be_replaced)
     expect(ada, "paragraph('new')");
 }
 
+Test(rich, a_document_with_too_many_stored_marks_is_read_and_restored_but_not_replaced)
+{
+    struct weft_rich_tree *tree;
+    struct weft_buffer version;
+    char key[16];
+    weft_buffer_init(&version, NULL);
+    put(ada, DOC(P("abcd")));
+    OK(weft_doc_version(&version, ada));
+    struct weft_rich_writer *writer = begin(ada);
+    for (int i = 0; i < 300000; i++) {
+        snprintf(key, sizeof(key), "m%06d", i);
+        OK(weft_rich_mark(writer, WEFT_CURSOR_START, WEFT_CURSOR_END, VALUES(JSON(key, NULL))));
+    }
+    commit(writer);
+    mark(ada, 1, 3, "m000070", "{}");
+    mark(ada, 1, 2, "m000071", "{}");
+    mark(ada, 2, 4, "m299999", "{}");
+
+    uint64_t atoms = weft_doc_stats(ada).atoms;
+    OK(parse(&tree, ada, DOC(P("new"))));
+    cr_assert_eq(weft_rich_replace(ada, tree, NULL), WEFT_LIMIT);
+    cr_assert_eq(weft_doc_stats(ada).atoms, atoms);
+    expect(ada, "paragraph('a'[m000070][m000071]'b'[m000070][m299999]'c'[m299999]'d')");
+    OK(weft_doc_restore(ada, version.data, version.size));
+    OK(weft_rich_replace(ada, tree, NULL));
+    expect(ada, "paragraph('new')");
+    weft_rich_tree_destroy(tree);
+    weft_buffer_finish(&version);
+}
+
 static bool count_comment(void *count, const struct weft_rich_comment *comment)
 {
     (void)comment;

@@ -132,7 +132,7 @@ static void respond_accepted(struct node *node, struct request_id id, const stru
 {
     struct weft_buffer body;
     weft_buffer_init(&body, &node->allocator);
-    if (format_write_accepted(&body, doc, length))
+    if (format_write_accepted(&body, doc, length, UINT64_MAX))
         request_refuse_memory(node, id);
     else
         request_respond_large(node, id, TEXT_TYPE, &body, headers, durability);
