@@ -578,15 +578,18 @@ Test(merge_check, a_large_rich_document_is_checked_as_plain_text_without_line_nu
     enum { LINES = 11000 };
     static const char *const starts[] = {"Do not pay.\n\n" REST, "Do pay.\n\n" REST,
                                          REST "\nDo not pay.\n"};
-    static char texts[3][4 * LINES + TEXT_BYTES];
-    for (size_t i = 0; i < 3; i++) {
-        char *end = stpcpy(texts[i], starts[i]);
-        for (size_t j = 0; j < LINES; j++)
-            end = stpcpy(end, "\na\n");
+    static char texts[3][32 * LINES + TEXT_BYTES];
+    for (int is_large = 0; is_large < 2; is_large++) { // 33 or 330 kB of Markdown
+        for (size_t i = 0; i < 3; i++) {
+            char *end = stpcpy(texts[i], starts[i]);
+            for (size_t j = 0; j < LINES; j++)
+                end = stpcpy(end, is_large ? "\nabcdefghijklmnopqrstuvwxyzab\n" : "\na\n");
+        }
+        struct property p = property_start("large", 1);
+        struct merged merged = merge(&p, (struct texts){texts[0], texts[1], texts[2]}, RICH);
+        cr_expect_str_eq(describe(&merged), is_large ? "dropped yours 0|Do not pay.|Do pay."
+                                                     : "dropped yours 5|Do not pay.|Do pay.");
     }
-    struct property p = property_start("large", 1);
-    struct merged merged = merge(&p, (struct texts){texts[0], texts[1], texts[2]}, RICH);
-    cr_expect_str_eq(describe(&merged), "dropped yours 0|Do not pay.|Do pay.");
 }
 
 Test(merge_check, running_out_of_memory_is_an_error_and_leaks_nothing)
