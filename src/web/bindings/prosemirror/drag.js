@@ -91,8 +91,8 @@ export class DragTracker {
   /** @param {EditorView} view */
   constructor(view) {
     this.#view = view;
-    this.#page = view.dom.ownerDocument;
-    this.#page.addEventListener("dragstart", this.#start); // after the view or a drag handle has set the data
+    this.#page = view.dom?.ownerDocument; // a view in a program has no page
+    this.#page?.addEventListener("dragstart", this.#start); // after the view or a drag handle has set the data
   }
 
   /**
@@ -114,7 +114,7 @@ export class DragTracker {
   }
 
   close() {
-    this.#page.removeEventListener("dragstart", this.#start);
+    this.#page?.removeEventListener("dragstart", this.#start);
     this.#forget();
   }
 
