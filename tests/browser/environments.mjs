@@ -12,7 +12,7 @@ import tls from "node:tls";
 
 import { connect } from "../../src/web/client/index.js";
 import { modules, WebSocket } from "../client/support.mjs";
-import { answer, clickSignOut, expectNothingSaved, seesNotice } from "./support/account.mjs";
+import { answer, clickSignOut, expectNothingSaved, isCached, seesNotice } from "./support/account.mjs";
 import { launch, there } from "./support/browser.mjs";
 import { env, until } from "./support/cluster.mjs";
 import { run } from "./support/tap.mjs";
@@ -138,7 +138,7 @@ async function thePageStaysBelowItsPathAndWorksOffline() {
   await stored("team/page", "Pages");
   assert.deepEqual((await context.cookies()).filter(({ path }) => !path.startsWith("/weft")), []);
   assert.equal(await page.evaluate(async () => (await navigator.serviceWorker.ready).scope), `${WEFT}/`);
-  await page.waitForFunction(() => navigator.serviceWorker.controller);
+  await isCached(page);
   await page.goto(`${WEFT}/cluster`);
   await page.waitForSelector(`a[href="./?doc=team%2Fpage"]`);
   await context.setOffline(true);

@@ -6,6 +6,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { isCached } from "../browser/support/account.mjs";
 import { launch, launchProfile } from "../browser/support/browser.mjs";
 import { sleep, until } from "../browser/support/cluster.mjs";
 import { expect } from "../browser/support/tap.mjs";
@@ -81,7 +82,7 @@ async function closesHerBrowser(origin, profile) {
   const names = ["shared", "diary"], line = "Ada was in a tunnel.";
   let context = await launchProfile(profile), page;
   for (const name of names) page = await open(context, origin, name);
-  await until("the page is cached", () => page.evaluate(() => navigator.serviceWorker.controller !== null));
+  await isCached(page);
   await context.close();
   context = await launchProfile(profile, NO_NETWORK);
   for (const name of names) await writeOffline(await open(context, origin, name, /^Offline/), name, line);

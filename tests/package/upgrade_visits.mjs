@@ -6,6 +6,7 @@ import { createServer } from "node:http";
 import { connect } from "node:net";
 import { createInterface } from "node:readline";
 import { pipeline } from "node:stream";
+import { isCached } from "../browser/support/account.mjs";
 import { launch } from "../browser/support/browser.mjs";
 import { until } from "../browser/support/cluster.mjs";
 import { expect } from "../browser/support/tap.mjs";
@@ -42,7 +43,7 @@ async function edit(page) {
     (await page.evaluate(async () => (await fetch("v1/docs/shared")).text())).includes(line));
   await page.click("#history"); // its module loads on first use
   await page.waitForSelector("#past_list button");
-  await until("the page is cached", () => page.evaluate(() => navigator.serviceWorker.controller !== null));
+  await isCached(page);
   return page.getAttribute("link[rel=modulepreload]", "href");
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // What the tests of signing in and out share.
 import assert from "node:assert/strict";
+import { until } from "./cluster.mjs";
 
 export const EDITOR = "#paper [contenteditable=true]";
 
@@ -37,8 +38,9 @@ export async function clickSignOut(page) {
 
 export const seesNotice = (page, text) => page.waitForSelector(`.notice >> text=${text}`);
 
-/** Waits until the page can load without a node. */
-export const isCached = (page) => page.waitForFunction(() => navigator.serviceWorker.controller !== null);
+/** Waits until the page can load without a node. A worker that starts while a page loads controls only the next. */
+export const isCached = (page) => until("the page is cached", () =>
+  page.evaluate(async () => (await navigator.serviceWorker.getRegistration())?.active?.state === "activated"));
 
 /** Resolves to the status of a request for a document that has only the browser's cookie. */
 export const statusWithCookie = (page, name) =>
