@@ -15,6 +15,7 @@ const addressOf = (name) => `${node.origin}/?doc=${name}`;
 const linkTo = (name, ...words) => `${addressOf(name)}#k=${weft("link", ...words).split("#k=")[1]}`;
 const put = (...names) => Promise.all(names.map((name) => request(name, "", { method: "PUT", body: "Notes\n" })));
 const authorOf = (name, text) => weft("blame", name).split("\n").find((line) => line.includes(text))?.split("\t")[4];
+const countDatabases = async (page) => (await page.evaluate(() => indexedDB.databases())).length;
 const lastTab = (page) => page.context().pages().at(-1);
 
 async function editing(opening) {
@@ -42,6 +43,37 @@ async function signingOutSendsEditsAndEndsAllTabs() {
 
   await bothAreSignedOut(page, tab, /Anna|budget|salaries/);
   assert.equal(authorOf("salaries", "Just typed"), "Anna");
+  await leave(page);
+}
+
+// As in a busy tab, whose events have queued up: it hears of the sign-out only after a write has failed.
+function delayStorageEvents() {
+  const { transaction } = IDBDatabase.prototype, hold = (event) => event.stopImmediatePropagation();
+  addEventListener("storage", hold);
+  IDBDatabase.prototype.transaction = function (...options) {
+    try {
+      return transaction.apply(this, options);
+    } catch (error) {
+      removeEventListener("storage", hold);
+      setTimeout(() => dispatchEvent(new StorageEvent("storage")));
+      throw error;
+    }
+  };
+}
+
+async function aBusyTabSavesNothingAfterTheSignOut() {
+  await put("minutes", "payroll");
+  const page = await editing(colleague("Anna", "write", "minutes", { serviceWorkers: "block" }));
+  const tab = await openTab(page, "about:blank");
+  await tab.addInitScript(delayStorageEvents);
+  await tab.route(`${node.origin}/`, (route) => setTimeout(() => route.continue(), 1000)); // time for a last write
+  await tab.goto(addressOf("payroll"));
+  await writesAs(tab, "Anna", "Secret");
+  await clickSignOut(page);
+  await seesNotice(page, "You've signed out.");
+  await request("payroll", "", { method: "PUT", body: "Notes\nA colleague's edit\n" });
+
+  await bothAreSignedOut(page, tab, /Anna|minutes|payroll|Secret/);
   await leave(page);
 }
 
@@ -142,7 +174,7 @@ async function anotherPersonsLinkAsksFirst() {
   await Promise.all([answer(anna, "accept", openLink), seesNotice(anna, "You signed out in another tab.")]);
   await writesAs(lastTab(anna), "Berta", "I agree");
   assert.deepEqual(await statuses(anna), [403, 200]);
-  assert.equal((await anna.evaluate(() => indexedDB.databases())).length, 1);
+  await becomes(() => countDatabases(anna), 1); // a busy tab delays the deletion
   await leave(anna);
 }
 
@@ -162,7 +194,7 @@ async function anotherPersonsLinkAsksEvenIfTheFirstHasEnded() {
   await Promise.all([answer(page, "accept", openLink), seesNotice(page, "You signed out in another tab.")]);
   await writesAs(lastTab(page), "Berta", "Mine");
   assert.equal(authorOf("handover", "Unsent"), undefined);
-  assert.equal((await page.evaluate(() => indexedDB.databases())).length, 1);
+  await becomes(() => countDatabases(page), 1);
   await leave(page);
 }
 
@@ -311,6 +343,7 @@ async function savedDocumentsOpenWhileAProxyAnswersForTheNode() {
 
 await runWithTeam([
   signingOutSendsEditsAndEndsAllTabs,
+  aBusyTabSavesNothingAfterTheSignOut,
   signingOutOnASilentNetworkAsksOnceAboutTheEditsOfAllTabs,
   anHttpOnlyCookieEndsWithTheNextVisit,
   aGuestsTabSaysWhoHasSignedInAndCancelKeepsTheEditsOfBoth,

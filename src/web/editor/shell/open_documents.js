@@ -123,9 +123,9 @@ export const openNames = () => [...opened].map(({ name }) => name);
 /** The names of those with edits that no node has. */
 export const pendingNames = () => [...opened].filter(({ pending }) => pending.count > 0).map(({ name }) => name);
 
-/** Closes all documents at once, whether or not their edits were sent. */
-export function destroyAll() {
-  for (const doc of opened) doc.destroy();
+/** Closes all documents at once, whether or not their edits were sent or saved. */
+export function discardAll() {
+  for (const doc of opened) doc.discard();
   opened.clear();
   stored = [];
 }
