@@ -186,6 +186,46 @@ Test(merge_check, the_fences_of_different_new_blocks_are_no_doubled_line)
     cr_expect_eq(merged.count, 0, "%s", describe(&merged));
 }
 
+#define NOTES "Present: Ada, Ben\n\n### Notes\n\n"
+
+Test(merge_check, a_line_of_two_new_sections_is_not_called_doubled)
+{
+    static const char *const examples[][3] = {
+        {"# Minutes\n", "## Monday\n\n" NOTES "A hall.\n", "## Tuesday\n\n" NOTES "The date.\n"},
+        {"# Minutes\n\n## Friday\n\n" NOTES "Nothing.\n", "## Monday\n\n" NOTES "A hall.\n",
+         "## Tuesday\n\n" NOTES "The date.\n"},
+        // The words of the headings are in other lines too, so their line is not found.
+        {"# Minutes\n", "## Monday\n\n" NOTES "Monday it is.\n",
+         "## Tuesday\n\n" NOTES "Tuesday then.\n"},
+        // Only one of the sections has a line that the base has too.
+        {"# Minutes\n\n### Guests\n\nNone.\n", "## Monday\n\n### Guests\n\n" NOTES "A hall.\n",
+         "## Tuesday\n\n" NOTES "The date.\n"},
+    };
+    struct property p = property_start("examples", 1);
+    for (size_t i = 0; i < VARIANTS * sizeof(examples) / sizeof(examples[0]); i++) {
+        const char *const *example = examples[i / VARIANTS];
+        char sides[MERGE_SIDES][TEXT_BYTES];
+        for (size_t side = 0; side < MERGE_SIDES; side++)
+            sprintf(sides[side], "%s\n%s", example[0], example[1 + side]);
+        struct merged merged =
+            merge(&p, (struct texts){example[0], sides[0], sides[1]}, i % VARIANTS);
+        cr_expect(strstr(merged.text, example[1]) && strstr(merged.text, example[2]), "%zu: %s", i,
+                  merged.text);
+        cr_expect(merged.count == 1 && merged.places[0].kind == MERGE_ADDED, "%zu: %s", i,
+                  describe(&merged));
+    }
+}
+
+Test(merge_check, a_doubled_line_is_reported_even_if_both_add_lines_elsewhere)
+{
+    struct property p = property_start("examples", 1);
+    struct texts texts = {"a\nz\neggs\nbread\n", "a\nb\nz\neggs\ntea\nrolls\n",
+                          "a\nc\nz\neggs\ntea\nbread\n"};
+    struct merged merged = merge(&p, texts, 0);
+    cr_expect(merged.count == 2 && strstr(describe(&merged), "doubled both 7|tea|"), "%s",
+              describe(&merged));
+}
+
 Test(merge_check, changes_that_are_all_there_are_no_conflict)
 {
     static const struct texts examples[] = {

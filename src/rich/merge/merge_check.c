@@ -29,6 +29,7 @@ struct line {
     uint32_t tally;
     bool is_dropped;  // a dropped change has been reported here
     bool has_overlap; // so has an overlap
+    bool is_added;    // it is among lines that are reported as added
 };
 
 /// How often each text has a line, a word, or a pair of neighbouring words.
@@ -591,6 +592,29 @@ static bool keeps_lines(struct checker *checker, const struct line *line, enum m
     return spend(checker, 0);
 }
 
+/// If a line of the result has changed, marks it and the changed lines around it as added.
+static void mark_added(struct checker *checker, struct line *line)
+{
+    const struct line *first = line_at(checker, MERGE_RESULT, 0);
+    const struct line *end = first + count_lines(checker, MERGE_RESULT);
+    if (line->is_added || !is_changed(tally_at(checker, line->tally)))
+        return;
+    while (line > first && is_changed(tally_at(checker, line[-1].tally)))
+        line--;
+    for (; line < end && is_changed(tally_at(checker, line->tally)); line++)
+        line->is_added = true;
+}
+
+/// Like mark_added(), for a place whose line is not known: it may be any line that has its quote.
+static void mark_quoted(struct checker *checker, struct span quote)
+{
+    for (uint32_t i = 0; i < count_lines(checker, MERGE_RESULT); i++) {
+        struct line *line = line_at(checker, MERGE_RESULT, i);
+        if (memmem(line->text.data, line->text.size, quote.data, quote.size))
+            mark_added(checker, line);
+    }
+}
+
 /// Reports the overlaps, except those in the quote of a dropped change or of the last overlap.
 static void report_overlaps(struct checker *checker)
 {
@@ -612,12 +636,16 @@ static void report_overlaps(struct checker *checker)
         if (is_known)
             continue;
 
-        if (line && !is_added) // added lines must not hide that one of them is doubled
+        if (line && !is_added)
             line->has_overlap = true;
+        else if (line)
+            mark_added(checker, line);
         struct merge_place *place =
             add_place(checker, is_added ? MERGE_ADDED : MERGE_OVERLAP, MERGE_LOCAL, checked);
         if (place && at && !checked)
             quote_line(&place->text, result, at);
+        if (place && at && !line && is_added)
+            mark_quoted(checker, excerpt(result, at));
         if (at && !is_added) {
             struct span quoted = excerpt(result, at);
             quoted_end = quoted.data + quoted.size;
@@ -639,7 +667,7 @@ static void report_doubled(struct checker *checker)
             struct tally *tally = tally_at(checker, line->tally);
             if (!is_doubled(tally) && tally->counts[MERGE_BASE] > 0)
                 break;
-            if (!doubled && is_doubled(tally) && tally->run == first + 1)
+            if (!doubled && !line->is_added && is_doubled(tally) && tally->run == first + 1)
                 doubled = line->text.data;
             tally->run = first + 1;
             is_known |= line->is_dropped || line->has_overlap;

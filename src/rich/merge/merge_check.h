@@ -20,8 +20,9 @@
 //      between the copies.
 //
 // The merge adds the overlaps that it has met. If both sides have only added lines at one, and
-// each of those is there, whole, its kind is MERGE_ADDED. A place that fits several of these rules
-// is listed once. It ends with its quote, so a long line can have several places.
+// each of those is there, whole, its kind is MERGE_ADDED. Clause 4 skips the changed lines around
+// such a place, because two new sections may well have equal lines. A place that fits several of
+// these rules is listed once. It ends with its quote, so a long line can have several places.
 //
 // Punctuation counts as words, so Markdown shows marks, ticks and addresses to the check. It
 // ignores lines without words, and what other items change in a list: markers, and the width of
