@@ -580,6 +580,245 @@ Test(merge_check, any_texts_give_valid_places)
     }
 }
 
+// -------------------------------------------------------------------------------------------- rows
+
+#define HEAD "| Task | Status |\n| --- | --- |\n"
+
+/// Checks a given result of plain texts, in which the merge has met no overlap.
+static struct merged check_result(struct texts texts, const char *result)
+{
+    struct merge_check_input input = {.texts = {span_of_text(texts.local),
+                                                span_of_text(texts.remote), span_of_text(result),
+                                                span_of_text(texts.base)}};
+    struct merge_report report = {0};
+    weft_buffer_init(&report.places, NULL);
+    cr_assert_eq(merge_check(&report, &input), WEFT_OK);
+    struct merged merged = {.count = report.count, .length = merge_report_length(&report)};
+    for (size_t i = 0; i < merged.length; i++)
+        merged.places[i] = *merge_report_at(&report, i);
+    weft_buffer_finish(&report.places);
+    return merged;
+}
+
+Test(merge_check, a_status_that_lands_on_a_new_row_is_reported)
+{
+    struct property p = property_start("examples", 1);
+    const char *one = HEAD "| Tax | done |\n";
+    const char *other = HEAD "| Tax | done |\n| Rent | open |\n";
+    for (unsigned i = 0; i < 2 * VARIANTS; i++) {
+        struct texts texts = {HEAD "| Tax | open |\n", i < VARIANTS ? one : other,
+                              i < VARIANTS ? other : one};
+        struct merged merged = merge(&p, texts, i % VARIANTS);
+        cr_expect(!strcmp(merged.text, other) || strstr(describe(&merged), "4|| Rent |"), "%u: %s",
+                  i, show(texts, &merged));
+    }
+}
+
+Test(merge_check, two_changes_of_one_line_are_reported_only_in_a_table)
+{
+    static const struct {
+        const char *start, *middle, *end; // around two words
+        bool is_row;
+    } examples[] = {
+        {HEAD "| ", " | ", " |\n", true},
+        {"| ", " | ", " |\n| --- | --- |\n", true},
+        {"Task | Status\n:-- | --:\n", " | ", "", true},
+        {"| Task | Status |\r\n|-|-|\r\n|", "|", "|\r\n", true},
+        {"> | Task | Status |\n> | - | - |\n> | ", " | ", " |\n", true},
+        {"1. | Task | Status |\n   | - | - |\n   | ", " | ", " |\n", true},
+        {HEAD "| - | - |\n| ", " | ", " |\n", true},
+        {HEAD "\n", " | ", "\n", false},
+        {HEAD "- [ ] ", " and ", "\n", false},
+        {"```sh\ncat list \\\n  | ", " | ", "\n```\n", false},
+        {"steps:\n  - |-\n    ", " | ", "\n", false},
+        {"", " | ", "\n---\n", false},
+    };
+    for (size_t i = 0; i < sizeof(examples) / sizeof(examples[0]); i++) {
+        char texts[4][TEXT_BYTES];
+        for (size_t j = 0; j < 4; j++)
+            sprintf(texts[j], "%s%s%s%s%s", examples[i].start, j & 1 ? "Rent" : "Tax",
+                    examples[i].middle, j & 2 ? "done" : "open", examples[i].end);
+        struct merged merged = check_result((struct texts){texts[0], texts[1], texts[2]}, texts[3]);
+        cr_expect_eq(merged.count, examples[i].is_row, "%zu: %s", i, describe(&merged));
+    }
+}
+
+Test(merge_check, rows_are_counted_by_their_cells)
+{
+    static const struct {
+        struct texts texts;
+        const char *result, *places;
+    } examples[] = {
+        // One side aligns the table.
+        {{HEAD "| Tax | open |\n", HEAD "| Tax  | open   |\n", HEAD "| Tax | done |\n"},
+         HEAD "| Tax  | done   |\n",
+         ""},
+        // The new row has no words.
+        {{HEAD "| Tax | open |\n", HEAD "| | open |\n", HEAD "| Tax | |\n"},
+         HEAD "| | |\n",
+         "overlap both 3|| | ||"},
+        // It equals another row.
+        {{HEAD "| b | 2 |\n| a | 1 |\n", HEAD "| b | 2 |\n| b | 1 |\n",
+          HEAD "| b | 2 |\n| a | 2 |\n"},
+         HEAD "| b | 2 |\n| b | 2 |\n",
+         "overlap both 4|| b | 2 ||"},
+        // Each side adds a copy of a row.
+        {{HEAD "| a | 1 |\n| b | 2 |\n", HEAD "| a | 1 |\n| a | 1 |\n| b | 2 |\n",
+          HEAD "| a | 1 |\n| b | 2 |\n| a | 1 |\n"},
+         HEAD "| a | 1 |\n| a | 1 |\n| b | 2 |\n| a | 1 |\n",
+         ""},
+    };
+    for (size_t i = 0; i < sizeof(examples) / sizeof(examples[0]); i++) {
+        struct merged merged = check_result(examples[i].texts, examples[i].result);
+        cr_expect_str_eq(describe(&merged), examples[i].places, "%zu: %s", i, describe(&merged));
+    }
+}
+
+Test(merge_check, rows_that_follow_each_other_are_one_place_after_a_dropped_change)
+{
+    static const char *const ends[] = {"Do not pay.\n\n" REST, "Do pay.\n\n" REST,
+                                       REST "\nDo not pay.\n"};
+    char texts[3][TEXT_BYTES];
+    for (unsigned i = 0; i < 3; i++) {
+        int size = sprintf(texts[i], HEAD);
+        for (unsigned row = 0; row < 2 * MERGE_PLACES_MAX; row++)
+            size += sprintf(texts[i] + size, "| %s%u | %s%u |\n", i == 1 ? "new" : "old", row,
+                            i == 2 ? "done" : "open", row);
+        sprintf(texts[i] + size, "\nThe rules:\n\n%s", ends[i]);
+    }
+    struct property p = property_start("many", 1);
+    for (unsigned variant = 0; variant < VARIANTS; variant++) {
+        struct merged merged = merge(&p, (struct texts){texts[0], texts[1], texts[2]}, variant);
+        cr_expect(merged.count == 2 && merged.places[0].kind == MERGE_DROPPED &&
+                      merged.places[1].line == 3,
+                  "%s", describe(&merged));
+    }
+}
+
+#define TITLE "# Tasks\n\n"
+
+enum { COLUMNS = 3, ROWS_MAX = 9 };
+
+struct table {
+    const char *rows[ROWS_MAX][COLUMNS]; // the first one is the header
+    size_t count;
+};
+
+static const char *any_cell(struct random *random, size_t column)
+{
+    static const char *const cells[COLUMNS][3] = {
+        {"Tax", "Rent", ""}, {"Ada", "Ben", "-"}, {"open", "done", ""}};
+    return cells[column][random_below(random, 3)];
+}
+
+/// Inserts a row, which is random unless `cells` are given.
+static void insert_row(struct table *table, struct random *random, const char *const *cells)
+{
+    size_t at = random_between(random, 1, table->count);
+    memmove(table->rows + at + 1, table->rows + at, (table->count++ - at) * sizeof(*table->rows));
+    for (size_t x = 0; x < COLUMNS; x++)
+        table->rows[at][x] = cells ? cells[x] : any_cell(random, x);
+}
+
+/// Changes a cell, swaps two columns, or adds, removes or moves a row.
+static void edit_table(struct table *table, struct random *random)
+{
+    enum { CELL, SWAP = 4, ADD, REMOVE = 7, MOVE, KINDS };
+    uint64_t kind = random_below(random, KINDS);
+    size_t x = random_below(random, COLUMNS);
+    size_t y = random_between(random, 1, table->count - 1);
+    const char *cells[COLUMNS];
+    memcpy(cells, table->rows[y], sizeof(cells));
+    if (kind < SWAP)
+        table->rows[y][x] = any_cell(random, x);
+    for (size_t i = 0; i < table->count && kind == SWAP; i++) {
+        const char *first = table->rows[i][0];
+        table->rows[i][0] = table->rows[i][x];
+        table->rows[i][x] = first;
+    }
+    if (kind >= REMOVE)
+        memmove(table->rows + y, table->rows + y + 1, (--table->count - y) * sizeof(cells));
+    if (kind >= ADD && kind != REMOVE)
+        insert_row(table, random, kind == MOVE ? cells : NULL);
+}
+
+static const char *write_table(char text[TEXT_BYTES], const struct table *table, const char *prefix)
+{
+    int size = sprintf(text, TITLE);
+    for (size_t y = 0; y < table->count; y++) {
+        const char *const *row = table->rows[y];
+        size += sprintf(text + size, "%s| %s | %s | %s |\n", prefix, row[0], row[1], row[2]);
+        size += y == 0 ? sprintf(text + size, "%s| --- | --- | --- |\n", prefix) : 0;
+    }
+    return text;
+}
+
+/// Returns how often a text has a line, with any spaces and quote marks.
+static int count_rows(struct span text, struct span row)
+{
+    int count = 0;
+    while (text.size > 0) {
+        struct span lines[] = {span_split(&text, '\n'), row};
+        char squeezed[2][TEXT_BYTES] = {""};
+        for (size_t i = 0; i < 2; i++)
+            for (size_t at = 0, size = 0; at < lines[i].size; at++)
+                if (lines[i].data[at] != ' ' && lines[i].data[at] != '>')
+                    squeezed[i][size++] = (char)lines[i].data[at];
+        count += strcmp(squeezed[0], squeezed[1]) == 0;
+    }
+    return count;
+}
+
+/// Checks that each row that the sides do not account for is a place, or follows such a row.
+static void check_rows(const struct property *p, struct texts texts, const struct merged *merged)
+{
+    bool is_reported = false;
+    struct span rest = span_of_text(merged->text + strlen(TITLE));
+    for (uint32_t number = 3; rest.size > 0; number++) {
+        struct span row = span_split(&rest, '\n');
+        if (count_rows(span_of_text("\n"), row) > 0)
+            break; // an empty line ends a table
+        if (!memchr(row.data, '|', row.size) || memmem(row.data, row.size, "---", 3))
+            continue;
+        int base = count_rows(span_of_text(texts.base), row);
+        int local = count_rows(span_of_text(texts.local), row);
+        int remote = count_rows(span_of_text(texts.remote), row);
+        int result = count_rows(span_of_text(merged->text), row) - count_rows(rest, row);
+        bool is_written = result <= local || result <= remote || result <= local + remote - base;
+        for (size_t i = 0; i < merged->length; i++)
+            is_reported |=
+                merged->places[i].line == number && merged->places[i].kind != MERGE_ADDED;
+        CHECK(p, is_written || is_reported, "line %u, %s: %s", number, describe(merged),
+              show(texts, merged));
+        is_reported &= !is_written;
+    }
+}
+
+Test(merge_check, each_row_is_one_that_somebody_wrote_or_is_reported)
+{
+    char strings[3][TEXT_BYTES];
+    for (struct property p = property_start("rows", 3000); property_next(&p);) {
+        struct table base = {{{"Task", "Owner", "Status"}}, .count = 1};
+        for (uint64_t left = random_between(&p.random, 3, 5); left > 0; left--)
+            insert_row(&base, &p.random, NULL);
+        struct table shared = base;
+        if (random_permille(&p.random, 300))
+            edit_table(&shared, &p.random);
+        struct table sides[] = {shared, shared};
+        for (size_t side = 0; side < MERGE_SIDES; side++)
+            for (uint64_t left = random_between(&p.random, 1, 2); left > 0; left--)
+                edit_table(&sides[side], &p.random);
+
+        const char *prefix = random_permille(&p.random, 200) ? "> " : "";
+        struct texts texts = {write_table(strings[0], &base, prefix),
+                              write_table(strings[1], &sides[0], prefix),
+                              write_table(strings[2], &sides[1], prefix)};
+        struct merged merged = merge(&p, texts, p.seed % VARIANTS);
+        if (merged.count <= MERGE_PLACES_MAX)
+            check_rows(&p, texts, &merged);
+    }
+}
+
 // ------------------------------------------------------------------------------------------ limits
 
 /// Checks texts in which a deletion is dropped, with other lines behind it.

@@ -855,7 +855,7 @@ Test(merge_rich, a_sentence_moves_even_if_its_link_changes_but_another_image_is_
     }
 }
 
-Test(merge_rich, neighbouring_cells_that_get_the_same_word_are_no_conflict)
+Test(merge_rich, neighbouring_cells_that_get_the_same_word_keep_it_and_their_row_is_reported)
 {
     static const struct markdown texts[] = {{"| Ada | Ben |\n| - | - |\n| open | none |\n"},
                                             {"| Ada | Ben |\n| - | - |\n| yes | none |\n"},
@@ -863,7 +863,10 @@ Test(merge_rich, neighbouring_cells_that_get_the_same_word_are_no_conflict)
                                             {"| Ada | Ben |\n| - | - |\n| yes | yes |\n"}};
     for (struct property p = property_start("cells", 4); property_next(&p);) {
         struct round round = round_from(&p, texts[0]);
-        check_sent(&round, &texts[1], &texts[2], &texts[3], false);
+        struct weft_doc *doc = edited(&p, round.doc, round.first_agent, &texts[1]);
+        struct weft_doc *sent = edited(&p, round.doc, round.second_agent, &texts[2]);
+        CHECK(&p, merge_sent(&round, doc, sent) == 1, "nobody has written that row");
+        check_content(&round, doc, &texts[3]);
         weft_doc_destroy(round.doc);
     }
 }

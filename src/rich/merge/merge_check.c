@@ -21,7 +21,7 @@ enum {
     CONTEXT_BYTES = 16,
 };
 
-enum unit { LINE, LETTERS, WORD, PAIR };
+enum unit { LINE, LETTERS, WORD, PAIR, ROW };
 
 /// A line with words, in one of the texts.
 struct line {
@@ -32,7 +32,7 @@ struct line {
     bool is_added;    // it is among lines that are reported as added
 };
 
-/// How often each text has a line, a word, or a pair of neighbouring words.
+/// How often each text has a line, a row, a word, or a pair of neighbouring words.
 struct tally {
     int32_t counts[MERGE_TEXTS];
     uint32_t lines[MERGE_BASE]; // the index of a line that has this word or pair, in each text
@@ -89,6 +89,14 @@ static bool is_doubled(const struct tally *tally)
            n[MERGE_BASE] < n[MERGE_REMOTE] && n[MERGE_REMOTE] < n[MERGE_RESULT];
 }
 
+/// Returns whether the result has more of something than either side, and than both account for.
+static bool is_surplus(const struct tally *tally)
+{
+    const int32_t *n = tally->counts;
+    return n[MERGE_RESULT] > n[MERGE_LOCAL] && n[MERGE_RESULT] > n[MERGE_REMOTE] &&
+           n[MERGE_RESULT] > n[MERGE_LOCAL] + n[MERGE_REMOTE] - n[MERGE_BASE];
+}
+
 static bool is_changed(const struct tally *tally)
 {
     const int32_t *n = tally->counts;
@@ -121,7 +129,7 @@ static bool spend(struct checker *checker, size_t work)
 /// Returns the index of a tally, which it adds if needed; 0 if the check cannot go on.
 static uint32_t find_tally(struct checker *checker, enum unit unit, uint32_t first, uint32_t second)
 {
-    uint64_t key = (first * (UINT64_C(1) << 32) + second) << 2 | unit;
+    uint64_t key = (first * (UINT64_C(1) << 32) + second) << 3 | unit;
     if (!spend(checker, 1))
         return 0;
     uint32_t index = ordmap_find(&checker->indexes, key);
@@ -208,6 +216,36 @@ static void recount_by_letters(struct checker *checker)
             tally_at(checker, line->tally)->counts[text] += line->tally != 0;
         }
     }
+}
+
+/// Returns whether a line is the one below the header of a table, such as "| --- | :-: |".
+static bool is_delimiter_row(struct span line)
+{
+    remove_prefix(&line);
+    for (size_t i = 0; i < line.size; i++)
+        if (line.data[i] > ' ' && !memchr("|-:", line.data[i], 3))
+            return false;
+    return memchr(line.data, '|', line.size) && memchr(line.data, '-', line.size);
+}
+
+/// Removes the spaces around a text, and each `mark` at its start.
+static struct span trim(struct span text, uint8_t mark)
+{
+    while (text.size > 0 && (text.data[0] <= ' ' || text.data[0] == mark))
+        text = (struct span){text.data + 1, text.size - 1};
+    while (text.size > 0 && text.data[text.size - 1] <= ' ')
+        text.size--;
+    return text;
+}
+
+/// Returns the tally of a row. The padding of cells does not count, because people align tables.
+static struct tally *find_row(struct checker *checker, struct span row)
+{
+    uint32_t hash = SPAN_HASH_START;
+    bool is_closed = span_ends(row, span_of_text("|"));
+    while (row.size > 0)
+        hash = span_hash(span_hash(hash, trim(span_split(&row, '|'), ' ')), span_of_text("|"));
+    return tally_at(checker, find_tally(checker, ROW, is_closed, hash));
 }
 
 /// Walks over the words of a line. Its end counts as one more, so that "b" is missed in "a b".
@@ -677,6 +715,50 @@ static void report_doubled(struct checker *checker)
     }
 }
 
+/// Returns the first kind of place that is listed for a line; MERGE_ADDED if there is none.
+static enum merge_place_kind listed_kind(const struct merge_report *report, uint32_t line)
+{
+    for (size_t i = 0; i < merge_report_length(report); i++)
+        if (merge_report_at(report, i)->line == line)
+            return merge_report_at(report, i)->kind;
+    return MERGE_ADDED;
+}
+
+/// Clause 5. Counts the rows of a text, and reports those of the result, which must come last.
+static void check_rows(struct checker *checker, size_t text)
+{
+    struct span rest = checker->texts[text];
+    bool is_table = false;
+    bool is_in_place = false; // the previous row is reported, and this one would belong to it
+    for (uint32_t number = 1; rest.size > 0; number++) {
+        struct span row = trim(span_split(&rest, '\n'), '>');
+        is_table &= row.size > 0;
+        is_in_place &= is_table;
+        if (!memchr(row.data, '|', row.size))
+            continue;
+        struct span body = rest;
+        bool is_header = !is_table && is_delimiter_row(span_split(&body, '\n'));
+        is_table |= is_header;
+
+        struct tally *tally = find_row(checker, row);
+        if (!spend(checker, row.size / LINE_BYTES_PER_WORK))
+            return;
+        tally->counts[text]++;
+        if (text != MERGE_RESULT || !is_table || !is_surplus(tally)) {
+            is_in_place = false;
+        } else if (!is_in_place) {
+            enum merge_place_kind kind = listed_kind(checker->report, number);
+            if (kind == MERGE_ADDED)
+                add_place(checker, MERGE_OVERLAP, MERGE_LOCAL, row.data);
+            is_in_place = kind != MERGE_DROPPED; // a lost value may have landed in the next row
+        }
+        if (is_header) {
+            rest = body;
+            number++;
+        }
+    }
+}
+
 enum weft_status merge_check(struct merge_report *report, const struct merge_check_input *input)
 {
     const struct weft_allocator *allocator = &report->places.allocator;
@@ -700,6 +782,10 @@ enum weft_status merge_check(struct merge_report *report, const struct merge_che
     report_overlaps(&checker);
     if (input->may_double)
         report_doubled(&checker);
+    checker.work = WORK_MAX; // a new column can use it all up, and that is when rows get mixed
+    check_rows(&checker, MERGE_BASE);
+    for (size_t text = 0; text <= MERGE_RESULT; text++)
+        check_rows(&checker, text);
 
     for (size_t text = 0; text < MERGE_TEXTS; text++)
         weft_buffer_finish(&checker.lines[text]);

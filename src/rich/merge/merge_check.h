@@ -18,6 +18,10 @@
 //      there more often than either    bread        tea          tea          tea, tea
 //      has it, with no old line                     rolls        bread        rolls
 //      between the copies.
+//   A row of a table is an overlap if
+//   5. neither side has it, or it is   |Tax|open|   |Tax|done|   |Tax|done|   |Tax|done|
+//      there more often than they                                |Rent|open|  |Rent|done|
+//      account for.
 //
 // The merge adds the overlaps that it has met. If both sides have only added lines at one, and
 // each of those is there, whole, its kind is MERGE_ADDED. Clause 4 skips the changed lines around
@@ -27,6 +31,11 @@
 // Punctuation counts as words, so Markdown shows marks, ticks and addresses to the check. It
 // ignores lines without words, and what other items change in a list: markers, and the width of
 // indentation. Clause 1 ignores lines that the base repeats, because nobody knows which is which.
+//
+// A value means nothing without its row, so clause 5 holds even if the result is right. A table
+// reaches from the line above a delimiter row ("| --- |") to the next empty line, and its rows are
+// the lines with a "|". They need no words, and their padding does not count. Of equal rows, the
+// last ones are reported. Rows that follow each other are one place, which quotes the first.
 //
 // May include: base, rich/merge/merge.h, weft/.
 #ifndef WEFT_RICH_MERGE_CHECK_H
@@ -72,7 +81,8 @@ struct merge_check_input {
 };
 
 /// Fills an empty report. If there is too much to count, it lists only overlaps: see WORK_MAX.
-/// @return WEFT_OK or WEFT_NO_MEMORY. Cost: O(size + overlaps), and at most about 30 ms more.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
+/// Cost: O(size + overlaps), and at most about 30 ms more; twice that if there are large tables.
 WEFT_MUST_USE enum weft_status merge_check(struct merge_report *report,
                                            const struct merge_check_input *input);
 
