@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A document points to the edits that a node has refused, until their author has dealt with them.
+// A document points to the edits that a node has refused, until their author has dealt with them. Their
+// dialog also restores any other rich copy that would lose its marks.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { EDITOR, openTab } from "./support/account.mjs";
@@ -9,7 +10,7 @@ import {
   weft,
 } from "./support/team.mjs";
 
-const NOTICE = "[data-notice=refused_copies]";
+const NOTICE = "[data-notice=refused_copies]", OFFER = "[data-notice=epoch]";
 const DIALOG = "dialog[aria-label='Restore your edits']", FIELD = `${DIALOG} textarea`;
 const READER = ["Download", "✕"], WRITER = ["Download", "Restore my copy", "✕"];
 
@@ -375,6 +376,99 @@ async function theCopyOfADeletedDocumentGetsNoSuchNotice() {
   await leave(page);
 }
 
+async function suggestOffline(page, words) {
+  await ready(page);
+  await page.getByRole("button", { name: /Editing/ }).click();
+  await page.getByRole("button", { name: "Suggesting" }).click();
+  await writeOffline(page, words);
+}
+
+// An open page would repeat its edits after a renewal, so this one is reloaded first.
+async function returnAfter(page, word, meanwhile) {
+  await page.reload();
+  await page.waitForSelector(`${EDITOR} >> text=${word}`);
+  await meanwhile();
+  await setOffline(page, false);
+  await page.waitForSelector(OFFER);
+  await page.waitForSelector("#state:text-is('Saved')");
+}
+
+async function replace(name, make) {
+  assert((await request(name, "", { method: "DELETE" })).ok);
+  await make(name, "Another text\n");
+}
+
+const createPlain = (name, body) => request(name, "", { method: "PUT", body });
+
+async function aSuggestionThatARenewalLeftOutIsAddedOnlyIfConfirmed() {
+  await create("renewed", "The price is open\n");
+  const page = await colleague("Kim", "write", "renewed");
+  await suggestOffline(page, " and delivery is free");
+  await returnAfter(page, "delivery", () => weft("renew", "renewed"));
+  await page.locator(OFFER).getByText("Restore my copy").press("Enter");
+  assert.equal(await page.inputValue(FIELD), "and delivery is free");
+  await page.keyboard.press("Escape");
+  await page.waitForSelector(DIALOG, { state: "detached" });
+  assert(await hasFocus(page, `${OFFER} >> text=Restore my copy`));
+  await chooseInDialog(page, "Restore");
+  await press(page, "Cancel", DIALOG);
+  assert.deepEqual(await linesOf(page), ["The price is open"]);
+
+  await press(page, "Restore my copy", OFFER);
+  await page.fill(FIELD, "Delivery is extra");
+  await confirm(page);
+  await becomes(() => markdownOf("renewed"), "The price is open\n\nDelivery is extra\n");
+  await page.waitForSelector(OFFER, { state: "detached" });
+  await leave(page);
+}
+
+async function aRichCopyIsAddedToAPlainDocumentOnlyIfConfirmed() {
+  await create("flattened", "The price is open\n");
+  const page = await colleague("Lea", "write", "flattened");
+  await suggestOffline(page, " or 900");
+  await returnAfter(page, "900", () => replace("flattened", createPlain));
+  await press(page, "Restore my copy", OFFER);
+  assert.equal(await page.inputValue(FIELD), "The price is open or 900");
+  await page.fill(FIELD, "The price is open");
+  await confirm(page);
+  await becomes(() => textAtNode("flattened"), "Another text\nThe price is open");
+  await leave(page);
+}
+
+async function aCopyThatLosesNoMarksIsRestoredWithOneClick() {
+  const ways = {
+    "to-rich": ["write", create], // with its formatting
+    "with-operations": ["manage", createPlain],
+  };
+  for (const [name, [right, make]] of Object.entries(ways)) {
+    await create(name, "The price is open\n");
+    const page = await colleague("Max", right, name);
+    await suggestOffline(page, " or 900");
+    await returnAfter(page, "900", () => replace(name, make));
+    await press(page, "Restore my copy", OFFER);
+    await page.waitForSelector(`${TEXT} ins >> text=or 900`);
+    await page.waitForSelector(OFFER, { state: "detached" });
+    await leave(page);
+  }
+}
+
+async function aPlainCopyIsRestoredWithOneClick() {
+  const ways = {
+    "plain-renewed": (name) => weft("renew", name),
+    "plain-to-plain": (name) => replace(name, createPlain),
+    "plain-to-rich": (name) => replace(name, create),
+  };
+  for (const [name, meanwhile] of Object.entries(ways)) {
+    await createPlain(name, "\nThe price is open\n"); // a rich text begins with a line break too
+    const page = await colleague("Nia", "write", name);
+    await writeOffline(page, "Until May");
+    await returnAfter(page, "May", () => meanwhile(name));
+    await press(page, "Restore my copy", OFFER);
+    await becomes(async () => (await textAtNode(name)).includes("Until May"), true);
+    await leave(page);
+  }
+}
+
 await runWithTeam([
   restoringAddsTheWordsAndKeepsWhatOthersWrote,
   oneNoticeRestoresSeveralCopiesOfAPlainDocument,
@@ -391,4 +485,8 @@ await runWithTeam([
   theNextPersonInThatBrowserSeesNothing,
   editsThatWereRefusedInTheBackgroundGetTheNoticeUnlessTheyWereDownloaded,
   theCopyOfADeletedDocumentGetsNoSuchNotice,
+  aSuggestionThatARenewalLeftOutIsAddedOnlyIfConfirmed,
+  aRichCopyIsAddedToAPlainDocumentOnlyIfConfirmed,
+  aCopyThatLosesNoMarksIsRestoredWithOneClick,
+  aPlainCopyIsRestoredWithOneClick,
 ]);

@@ -6,7 +6,7 @@ import fs from "node:fs";
 
 import { MemoryStore } from "../../src/web/client/storage/store_memory.js";
 import { Core } from "../../src/web/core/core.js";
-import { restoreCopy } from "../../src/web/editor/document/restore_recovery_copy.js";
+import { appendLines, restoreCopy } from "../../src/web/editor/document/restore_recovery_copy.js";
 import { env, nextSecond, until } from "../browser/support/cluster.mjs";
 import { run } from "../browser/support/tap.mjs";
 import { modules, next, sameText, synced, twoNodes, WebSocket } from "./support.mjs";
@@ -282,7 +282,11 @@ async function liveThrough(steps, isRich, hasUnsent) {
   if (hasUnsent || !steps.includes("delete")) assert.equal(recovery !== null, hasUnsent, name);
   else assert(recovery !== null || (await words()).includes("Budget"), name);
   for (let click = 0; recovery && click < 2; click++) {
-    const isRefused = await restoreCopy(doc, recovery) === null;
+    const result = await restoreCopy(doc, recovery), isRefused = result === null;
+    if (typeof result === "string") { // the user confirms it
+      assert(isRich, name);
+      appendLines(doc, result.split("\n"));
+    }
     await doc.flush();
     assert(!isRefused || (steps.includes("renew") && steps.includes("delete")), name);
     assert.equal((await words()).includes("Travel"), hasUnsent && !isRefused, name);

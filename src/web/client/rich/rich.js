@@ -67,10 +67,24 @@ export class Rich extends Unwrapped {
    * @param {Copy} copy
    * @returns {RichNode}
    */
-  jsonOf({ epoch, delta }) {
+  jsonOf(copy) {
+    return JSON.parse(this.#readCopy(copy, (read) => read.json()));
+  }
+
+  /**
+   * Like isRich, for a recovery copy.
+   * @internal
+   * @param {Copy} copy
+   * @returns {boolean}
+   */
+  isRichCopy(copy) {
+    return this.#readCopy(copy, (read) => read.isRich());
+  }
+
+  #readCopy({ epoch, delta }, use) {
     return withScratch(this.notes.core.core, { name: this.#document.name, epoch }, (copy) => {
       copy.doc.apply(delta, { patches: false });
-      return JSON.parse(copy.json());
+      return use(copy);
     });
   }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The dialog that restores refused edits. Their copy has only the pieces that the user wrote, as one text. Comments and
-// suggestions are among them, so the user must choose what every reader will see.
+// The dialog that restores text without its marks: refused edits, and rich copies that cannot keep their formatting.
+// Comments and suggestions then look like any other text, so the user must choose what every reader will see.
 import { showQuestion } from "../shell/dialogs.js";
 import { element, required } from "../shell/dom.js";
 import { kindOf } from "./editor_loader.js";
@@ -10,7 +10,7 @@ import { appendLines } from "./restore_recovery_copy.js";
 
 const WARNING =
   "This text will be added at the end of the document, where every reader sees it. " +
-  "It includes any comments and suggestions that you wrote, so delete what others should not read.";
+  "Any comments and suggestions in it become ordinary text, so delete what others should not read.";
 
 const withoutImages = (text) => text.replaceAll("\ufffc", "");
 

@@ -87,12 +87,17 @@ export class RefusedEditsNotice {
     this.#draw();
   }
 
-  /** @param {Copy[]} copies whose text the user wants to see, and then add */
+  /**
+   * Lets the user see and correct the text of any copies. Resolves to whether they have added it.
+   * @param {Copy[]} copies
+   */
   async restore(...copies) {
-    if (!this.canRestore) return void notice("there", "You can't edit this document.");
-    if (!(await askToRestore(this.#doc, copies, () => this.canRestore))) return;
+    if (this.#isClosed) return false;
+    if (!this.canRestore) notice("there", "You can't edit this document.");
+    if (!this.canRestore || !(await askToRestore(this.#doc, copies, () => this.canRestore))) return false;
     this.handle(...copies);
     if (!this.#isClosed) this.#restored();
+    return true;
   }
 
   #draw() {

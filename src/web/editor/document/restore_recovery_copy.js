@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Restores a recovery copy from this device. A node restores the original operations, with authors and history, and
-// only once however many people ask. Without a node, the text is inserted as a new edit.
+// only once however many people ask. Without a node, the text is inserted as a new edit. Rich text is never added
+// without its marks here: a suggestion would become accepted text, so the user has to see it first.
 import { kindOf } from "./editor_loader.js";
 
 /** @import { Copy, WeftDocument } from "../../client/index.js" */
@@ -61,29 +62,21 @@ function setApart(text, at, length) {
   if (at > 0 && !isEnd(at - 1)) text.insert(at, gapIn(all));
 }
 
-const isFormatted = ({ type, marks, content = [] }) =>
-  marks?.length > 0 || !["doc", "paragraph", "text"].includes(type) || content.some(isFormatted);
-
-// A copy as ProseMirror's JSON; null if it is plain, or if it would make a plain text rich.
-function richContentOf(doc, copy) {
-  if (!copy.text.startsWith("\n")) return null;
-  const json = doc.rich.jsonOf(copy);
-  return kindOf(doc) === "rich" || (doc.text.length === 0 && isFormatted(json)) ? json : null;
-}
-
 // Adds plain text at the end, on a line of its own.
 function appendText({ text }, added) {
   const isLine = ["", "\n"].includes(text.toString().slice(-1));
   text.insert(text.length, isLine ? added : gapIn(added) + added);
 }
 
-// Adds a copy at the end, as a separate undo step.
+// Adds a copy at the end, as a separate undo step. Returns false if it is rich, and would lose its marks.
 function append(doc, copy) {
-  const json = richContentOf(doc, copy);
+  const json = doc.rich.isRichCopy(copy) ? doc.rich.jsonOf(copy) : null;
   doc.undo.stop();
   if (json === null) appendText(doc, copy.text);
   else if (doc.text.length === 0) doc.rich.replace(json);
+  else if (!doc.rich.isRich) return false;
   else doc.rich.replace({ type: "doc", content: [...doc.rich.toJSON().content, ...json.content] });
+  return true;
 }
 
 /**
@@ -99,7 +92,7 @@ export function appendLines(doc, lines, lineEnd = "\n") {
   doc.rich.replace({ type: "doc", content: [...(doc.rich.toJSON().content ?? []), ...added] });
 }
 
-// A renewed document has most of the copy already. This adds the rest at the end, and returns where it starts.
+// A renewed document has most of the copy already. This adds the rest at the end. See restoreCopy() for the result.
 function appendMissing(doc, copy) {
   if (!copy.unsent) return null;
   const present = doc.text.toString();
@@ -109,15 +102,18 @@ function appendMissing(doc, copy) {
   const isMissing = (piece) => !present.includes(piece) || (piece && count(present, piece) < count(copy.text, piece));
   const missing = lines.filter((line) => isMissing(line.trim()));
   if (missing.length === 0 || present.endsWith(`\n${missing.join("\n")}`)) return 0;
+  if (doc.rich.isRichCopy(copy)) return missing.join("\n");
   appendLines(doc, missing);
   return present.length;
 }
 
 /**
  * Restores a copy, unless someone else already has. Returns the index at which its text starts, or null if
- * nothing has changed because the document may have that text in another form.
+ * nothing has changed because the document may have that text in another form. If rich text would lose its marks,
+ * nothing changes either, and the result is that text.
  * @param {WeftDocument} doc
  * @param {Copy} copy
+ * @returns {Promise<number | string | null>}
  */
 export async function restoreCopy(doc, copy) {
   const place = () => doc.text.toString().indexOf(copy.text);
@@ -130,7 +126,8 @@ export async function restoreCopy(doc, copy) {
   if (done === RENEWED && !doc.destroyed) return appendMissing(doc, copy);
   if (done !== false) await arrival(doc, isThere);
   if (doc.destroyed) return 0;
-  if (place() < 0 && !done) append(doc, copy);
-  else if (place() >= 0 && !doc.rich.isRich) setApart(doc.text, place(), copy.text.length);
+  if (place() < 0 && !done) {
+    if (!append(doc, copy)) return copy.text;
+  } else if (place() >= 0 && !doc.rich.isRich) setApart(doc.text, place(), copy.text.length);
   return Math.max(place(), 0); // others may have changed it already
 }
