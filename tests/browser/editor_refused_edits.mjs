@@ -469,6 +469,52 @@ async function aPlainCopyIsRestoredWithOneClick() {
   }
 }
 
+async function theButtonsComeAfterTheLastLineOfTheText() {
+  await create("long", "The price is open\n");
+  const page = await returningGuest("long", "\nMilk".repeat(12));
+  const showsAll = () => page.$eval(FIELD, (field) => field.scrollHeight <= field.clientHeight &&
+    field.getBoundingClientRect().bottom <= field.form.querySelector("button").getBoundingClientRect().top);
+  await press(page, "Restore my copy");
+  assert(await showsAll());
+  await page.fill(FIELD, `${"A line that is too long for a phone. ".repeat(3)}\n`.repeat(40));
+  assert(await showsAll());
+  await page.setViewportSize({ width: 360, height: 640 });
+  assert(await showsAll());
+  await confirm(page);
+  await becomes(async () => (await linesOf(page)).length, 42);
+  await leave(page);
+}
+
+async function aClickBesideTheDialogKeepsTheCorrectionsButClosesAMenu() {
+  await create("beside", "The price is open\n");
+  const page = await returningGuest("beside");
+  await page.click("#menu");
+  await page.mouse.click(5, 5);
+  await page.waitForSelector("#menu_card", { state: "hidden" });
+  await press(page, "Restore my copy");
+  await page.fill(FIELD, "Until June");
+  await page.mouse.click(5, 5);
+  assert(await page.isVisible(FIELD));
+  await confirm(page);
+  await becomes(() => markdownOf("beside"), "The price is open\n\nUntil June\n");
+  await leave(page);
+}
+
+// On a phone, the dialog's button appears where that of the notice was.
+async function theSecondHalfOfADoubleClickConfirmsNothing() {
+  await create("double", "The price is open\n");
+  const page = await returningGuest("double");
+  await press(page, "Restore my copy");
+  const { x, y } = await page.locator(`${DIALOG} >> text=Add to document`).boundingBox();
+  await page.mouse.move(x + 20, y + 20);
+  await page.mouse.down({ clickCount: 2 });
+  await page.mouse.up({ clickCount: 2 });
+  assert.deepEqual(await linesOf(page), ["The price is open"]);
+  await confirm(page);
+  await becomes(() => linesOf(page), ["The price is open", "until May"]);
+  await leave(page);
+}
+
 await runWithTeam([
   restoringAddsTheWordsAndKeepsWhatOthersWrote,
   oneNoticeRestoresSeveralCopiesOfAPlainDocument,
@@ -489,4 +535,7 @@ await runWithTeam([
   aRichCopyIsAddedToAPlainDocumentOnlyIfConfirmed,
   aCopyThatLosesNoMarksIsRestoredWithOneClick,
   aPlainCopyIsRestoredWithOneClick,
+  theButtonsComeAfterTheLastLineOfTheText,
+  aClickBesideTheDialogKeepsTheCorrectionsButClosesAMenu,
+  theSecondHalfOfADoubleClickConfirmsNothing,
 ]);

@@ -31,18 +31,27 @@ export function askToRestore(doc, copies, canRestore) {
   const field = element("textarea", {
     id: "refused_text",
     defaultValue: draftOf(doc, copies),
-    rows: 8,
+    rows: 3,
     dir: "auto",
     "aria-describedby": "refused_warning",
-    oninput: () => wrong.replaceChildren(),
+    oninput: () => {
+      box.dataset.text = field.value;
+      wrong.replaceChildren();
+    },
   });
+  const box = element("div", { id: "refused_box", "data-text": field.value }, field);
   const children = [
     element("p", { id: "refused_warning" }, WARNING),
     element("label", { htmlFor: field.id }, "Text to add"),
-    field,
+    box,
     wrong,
   ];
   const answer = showQuestion("Restore your edits", children, "Add to document");
+
+  // On a phone, the button appears where "Restore my copy" was, so a double tap would press both.
+  required(field.form).onclick = (event) => {
+    if (event.detail > 1) event.preventDefault();
+  };
 
   // If the text cannot be added, the dialog stays open, so that the user's corrections are not lost.
   required(field.form).onsubmit = (event) => {

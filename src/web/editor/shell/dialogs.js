@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // All of the page's dialogs work alike. They open below their button, in the middle if they ask a question (class
-// "centered"), and from the bottom on phones. A click outside closes a dialog, and the caret returns to where it was.
+// "centered"), and from the bottom on phones. A click outside closes a dialog, unless it has a textarea, whose text
+// would be lost. When a dialog closes, the caret returns to where it was.
 import { button, element, queryAll } from "./dom.js";
 
 /** @import { Properties } from "./dom.js" */
@@ -61,6 +62,7 @@ function listenTo(dialog) {
   if (known.has(dialog)) return;
   known.add(dialog);
   changed.observe(dialog, { attributeFilter: ["open"] });
+  if (dialog.querySelector("textarea")) return;
   let isOutside = false; // where the mouse went down: a drag that selects a name may end outside
   dialog.addEventListener("pointerdown", (event) => (isOutside = isBeside(dialog, event)));
   dialog.addEventListener("click", ({ target }) => isOutside && target === dialog && dialog.close());
