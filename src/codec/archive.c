@@ -199,5 +199,5 @@ enum weft_status archive_read_history(struct span *delta_out, struct times *time
     struct span encoded = {history.data + sizeof(uint32_t), endian_get_u32(history.data)};
     *delta_out =
         (struct span){encoded.data + encoded.size, history.size - sizeof(uint32_t) - encoded.size};
-    return times_merge(times, encoded);
+    return times ? times_merge(times, encoded) : WEFT_OK;
 }

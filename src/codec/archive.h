@@ -73,6 +73,7 @@ WEFT_MUST_USE enum weft_status archive_put_record(struct weft_buffer *out, uint6
 WEFT_MUST_USE enum weft_status archive_put_history(struct weft_buffer *out,
                                                    const struct times *times, struct span delta);
 /// Adds the times of a history to a table, and finds its delta.
+/// @param times NULL: they are not read.
 /// @param history Untrusted; `delta_out` borrows from it.
 /// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status archive_read_history(struct span *delta_out, struct times *times,

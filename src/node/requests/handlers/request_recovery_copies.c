@@ -26,6 +26,7 @@
 #include "node/requests/request.h"
 #include "node/rooms/edit_pipeline.h"
 #include "node/rooms/heal_equivocation.h"
+#include "node/rooms/history_growth.h"
 #include "node/rooms/recovery_copy_quota.h"
 #include "node/rooms/stage_edits.h"
 #include "node/storage/doc_store.h"
@@ -467,6 +468,10 @@ enum weft_status handle_restore_copy(struct node *node, const struct request_par
         return WEFT_RANGE;
     if (was_renewed(node, room, epoch))
         return WEFT_INVALID;
+    if (!growth_allows_delta(node, room, params->body, 0)) {
+        node->requests.outcome.problem = GROWTH_DELTA_TOO_LARGE;
+        return WEFT_LIMIT;
+    }
     enum weft_status status = read_copy(&copy, node, room, &epoch, params->body);
     if (status == WEFT_OK)
         status = apply_copy(node, room, params, &copy);
@@ -500,7 +505,7 @@ void request_refuse_recovery(struct node *node, struct request_id id, enum weft_
                        "the body is not a valid delta, or the copy is damaged");
         break;
     case WEFT_LIMIT:
-        request_refuse(node, id, WIRE_TOO_LARGE, NULL);
+        request_refuse(node, id, WIRE_TOO_LARGE, node->requests.outcome.problem);
         break;
     case WEFT_NO_MEMORY:
         request_refuse_memory(node, id);
@@ -606,6 +611,9 @@ enum weft_status handle_import_history(struct node *node, const struct request_p
     enum weft_status status = check_target(node, room, params);
     if (status)
         return status;
+    if (archive_read_history(&delta, NULL, params->body) == WEFT_OK &&
+        !growth_allows_delta(node, room, delta, params->body.size - delta.size))
+        return refuse_import(node, WIRE_TOO_LARGE, GROWTH_DELTA_TOO_LARGE);
     times_init(&times, &node->allocator);
     status = archive_read_history(&delta, &times, params->body);
     if (!may_set_times(node, params))
