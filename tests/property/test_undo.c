@@ -7,6 +7,7 @@
 
 #include <weft/undo.h>
 
+#include "doc/history/undo_steps.h"
 #include "tests/support/documents.h"
 
 enum { WRITERS_MAX = 5, TEXT_LENGTH = 26, MESSAGES_MAX = 64, TOLD_MAX = 6 };
@@ -192,5 +193,48 @@ Test(undo, with_one_author_undo_and_redo_restore_the_exact_text)
         weft_buffer_finish(&delta);
         weft_undo_destroy(undo);
         replica_finish(&replica);
+    }
+}
+
+Test(undo, many_steps_at_once_write_the_same_as_one_after_the_other)
+{
+    for (struct property p = property_start("many steps", 200); property_next(&p);) {
+        struct replica replicas[3]; // the steps of the first two are undone
+        struct weft_buffer steps;
+        struct weft_buffer delta;
+        weft_buffer_init(&steps, NULL);
+        weft_buffer_init(&delta, NULL);
+        for (uint64_t i = 0; i < 3; i++)
+            replica_init(&p, &replicas[i], i + 1, NULL);
+        for (uint64_t edits = random_between(&p.random, 1, 40); edits > 0; edits--) {
+            uint64_t who = random_below(&p.random, 3);
+            struct weft_doc *doc = replicas[who].doc;
+            replica_pull(&p, doc, replicas[(who + random_between(&p.random, 1, 2)) % 3].doc);
+            struct weft_undo_step step = {who + 1, weft_doc_next_seq(doc, who + 1), 0};
+            replica_edit(&p, &replicas[who], TEXT_MIXED);
+            step.end = weft_doc_next_seq(doc, who + 1);
+            if (who < 2 && step.first < step.end)
+                CHECK_OK(&p, weft_buffer_append(&steps, &step, sizeof(step)));
+        }
+        for (size_t i = 1; i < 5; i++)
+            replica_pull(&p, replicas[i % 3].doc, replicas[(i - 1) % 3].doc);
+
+        struct weft_undo *undo = NULL;
+        size_t count = steps.size / sizeof(struct weft_undo_step);
+        struct weft_undo_options options = {.steps = {(const void *)steps.data, count, count}};
+        CHECK_OK(&p, weft_undo_create(&undo, replicas[0].doc, 9, &options));
+        while (weft_undo_undo(&delta, undo, replicas[0].doc) == WEFT_OK)
+            continue;
+        struct undo_steps_extent extent;
+        CHECK(&p, undo_steps_measure(&extent, replicas[1].doc, &steps), "over the budget");
+        CHECK_OK(&p, undo_steps_apply(replicas[1].doc, 9, &steps));
+        document_check_sound(&p, replicas[1].doc);
+        document_check_equal(&p, replicas[0].doc, replicas[1].doc);
+
+        weft_undo_destroy(undo);
+        weft_buffer_finish(&delta);
+        weft_buffer_finish(&steps);
+        for (size_t i = 0; i < 3; i++)
+            replica_finish(&replicas[i]);
     }
 }

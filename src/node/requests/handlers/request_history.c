@@ -4,11 +4,11 @@
 #include <string.h>
 
 #include <weft/history.h>
-#include <weft/undo.h>
 
 #include "base/datetime.h"
 #include "base/spans.h"
 #include "codec/version_vector.h"
+#include "doc/history/undo_steps.h"
 #include "doc/history/version_lookup.h"
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
@@ -16,6 +16,7 @@
 #include "node/requests/export.h"
 #include "node/requests/request.h"
 #include "node/rooms/edit_from_version.h"
+#include "node/rooms/history_growth.h"
 #include "node/rooms/line_quota.h"
 #include "node/rooms/room.h"
 
@@ -186,7 +187,6 @@ static enum weft_status find_version_before(struct weft_buffer *out, struct node
 }
 
 struct undoing {
-    struct node *node;
     uint64_t agent;
     const struct weft_buffer *steps;
 };
@@ -194,21 +194,30 @@ struct undoing {
 static enum weft_status undo_steps(void *context, struct weft_doc *doc)
 {
     const struct undoing *undoing = context;
-    const struct weft_buffer *steps = undoing->steps;
-    struct node *node = undoing->node;
-    size_t count = steps->size / sizeof(struct weft_undo_step);
-    struct weft_undo_options options = {.allocator = &node->allocator,
-                                        .steps = {(const void *)steps->data, count, count}};
-    struct weft_undo *undo;
-    enum weft_status status = weft_undo_create(&undo, doc, undoing->agent, &options);
-    if (status)
-        return status;
-    while (status == WEFT_OK) {
-        node->scratch.size = 0;
-        status = weft_undo_undo(&node->scratch, undo, doc);
+    return undo_steps_apply(doc, undoing->agent, undoing->steps);
+}
+
+/// @return WEFT_OK; WEFT_LIMIT, with the problem set; WEFT_NO_MEMORY.
+static enum weft_status check_undo(struct node *node, struct room *room, struct undoing *undoing)
+{
+    const char **problem = &node->requests.outcome.problem;
+    struct undo_steps_extent extent;
+    if (!undo_steps_measure(&extent, room->doc, undoing->steps)) {
+        *problem = "an undo may write all text that the document has ever had and 16 MiB, but this "
+                   "one needs more; choose a later time, or GET a version with ?at= and PUT it";
+        return WEFT_LIMIT;
     }
-    weft_undo_destroy(undo);
-    return status == WEFT_NOT_FOUND ? WEFT_OK : status;
+    if (!growth_allows_undo(node, room, extent.runs, extent.bytes)) {
+        *problem = "this undo needs more memory than max_documents_bytes allows; choose a later "
+                   "time, restore a version instead, or raise that limit";
+        return WEFT_LIMIT;
+    }
+    if (!line_quota_limits_undeleting(node, room))
+        return WEFT_OK;
+    enum weft_status status = line_quota_try(node, room, undo_steps, undoing);
+    if (status == WEFT_LIMIT)
+        *problem = LINE_QUOTA_PROBLEM;
+    return status;
 }
 
 enum weft_status handle_undo_author(struct node *node, const struct request_params *params,
@@ -232,12 +241,9 @@ enum weft_status handle_undo_author(struct node *node, const struct request_para
         node->requests.outcome.problem = "nobody with that name has edited the document since then";
         status = WEFT_RANGE;
     } else if (status == WEFT_OK) {
-        struct undoing undoing = {node, agent, &steps};
-        if (line_quota_limits_undeleting(node, room))
-            status = line_quota_try(node, room, undo_steps, &undoing);
-        if (status == WEFT_LIMIT)
-            node->requests.outcome.problem = LINE_QUOTA_PROBLEM;
-        else if (status == WEFT_OK)
+        struct undoing undoing = {agent, &steps};
+        status = check_undo(node, room, &undoing);
+        if (status == WEFT_OK)
             status = undo_steps(&undoing, room->doc);
     }
     weft_buffer_finish(&steps);
