@@ -91,7 +91,7 @@ def spoilt_documents_are_read_and_patched():
             before = call(node, "GET", "/digest").body
             for suffix in "", f"?base={base}":
                 refusal = call(node, "PUT", suffix, "Pay 40 euros\n", MARKDOWN, [413])
-                equal(b"too complex for Markdown" in refusal.body, True, refusal.body)
+                equal(b"too complex for Markdown" in refusal.body and b"weft renew" in refusal.body, True, refusal.body)
             equal(call(node, "GET", "/digest").body, before, "after the refusals")
             equal(call(node, "GET").body.split()[:3], [b"Pray", b"10", b"pounds"], "the text")
 

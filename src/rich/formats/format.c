@@ -80,7 +80,8 @@ static enum weft_status read_base(struct format_content *content, const struct w
     status = markdown_read(&problem, content->base, span_of_buffer(&markdown), allocator);
 out:
     if (status == WEFT_LIMIT)
-        content->problem = "this document is too large or too complex for Markdown; send JSON";
+        content->problem = "this document is too large or too complex for Markdown; if it has a "
+                           "long history, run weft renew, and otherwise send JSON";
     weft_buffer_finish(&markdown);
     return status;
 }
