@@ -15,6 +15,6 @@
 
 #define WEFT_VERSION_MAJOR 1
 #define WEFT_VERSION_MINOR 4
-#define WEFT_VERSION_PATCH 1
+#define WEFT_VERSION_PATCH 2
 
 #endif
