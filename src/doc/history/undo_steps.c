@@ -6,27 +6,40 @@
 
 enum { EXTRA_BYTES_MAX = 16 << 20 };
 
-// Adds a step to the extent. Stops counting text beyond `bytes_max`.
-static void add_step(struct undo_steps_extent *extent, struct rga *rga, struct weft_undo_step step,
-                     uint64_t bytes_max)
+struct measure {
+    struct undo_steps_extent extent;
+    uint64_t bytes_max; // counting text stops beyond this
+    uint64_t shown;     // runs that inserted or undeleted text
+};
+
+// Adds atoms that delete text.
+static void add_deletes(struct measure *measure, struct rga *rga, struct rga_named atoms)
+{
+    uint32_t iv;
+    uint32_t length;
+    measure->extent.runs += 2; // an earlier step may delete again what this one brings back
+    while (measure->extent.bytes <= measure->bytes_max && rga_named_next(rga, &atoms, &iv, &length))
+        measure->extent.bytes += text_view(&rga->text, iv, length).size;
+}
+
+static void add_step(struct measure *measure, struct rga *rga, struct weft_undo_step step)
 {
     uint32_t agent = agents_find(&rga->agents, step.agent);
+    bool has_notes = false;
     for (uint32_t seq = (uint32_t)step.first, end; seq < step.end; seq = end) {
         const struct op *op = oplog_at(&rga->log, oplog_find(&rga->log, agent, seq));
+        uint32_t kind = op_kind(op);
         end = op_seq_end(op) < step.end ? op_seq_end(op) : (uint32_t)step.end;
-        extent->runs++;
-        if (op_kind(op) == WEFT_RUN_UNDELETE)
-            extent->bytes += end - seq; // these carry no text, but each atom may be visited
-        if (op_kind(op) != WEFT_RUN_DELETE ||
-            (op->target_agent == agent && rga_deleted_range(op, seq, end).first >= step.first))
-            continue; // what a step has both inserted and deleted does not come back
-
-        struct rga_named named = {.agent = agent, .seq = seq, .end = end};
-        uint32_t iv;
-        uint32_t length;
-        while (extent->bytes <= bytes_max && rga_named_next(rga, &named, &iv, &length))
-            extent->bytes += text_view(&rga->text, iv, length).size;
+        has_notes |= kind == WEFT_RUN_NOTES;
+        measure->shown += kind == WEFT_RUN_INSERT || kind == WEFT_RUN_UNDELETE;
+        if (kind == WEFT_RUN_UNDELETE)
+            measure->extent.bytes += end - seq; // undoing it writes no text, but visits each atom
+        // What a step has both inserted and deleted does not come back.
+        if (kind == WEFT_RUN_DELETE &&
+            (op->target_agent != agent || rga_deleted_range(op, seq, end).first < step.first))
+            add_deletes(measure, rga, (struct rga_named){agent, seq, end});
     }
+    measure->extent.runs += has_notes ? 3 : 0; // a run that cancels them; its note counts as two
 }
 
 bool undo_steps_measure(struct undo_steps_extent *extent_out, const struct weft_doc *doc,
@@ -34,11 +47,14 @@ bool undo_steps_measure(struct undo_steps_extent *extent_out, const struct weft_
 {
     struct rga *rga = doc_rga(doc);
     const struct weft_undo_step *all = (const void *)steps->data;
-    uint64_t bytes_max = (uint64_t)rga->text.bytes + EXTRA_BYTES_MAX;
-    *extent_out = (struct undo_steps_extent){0};
+    struct measure measure = {.bytes_max = (uint64_t)rga->text.bytes + EXTRA_BYTES_MAX};
     for (size_t i = 0; i < steps->size / sizeof(*all); i++)
-        add_step(extent_out, rga, all[i], bytes_max);
-    return extent_out->bytes <= bytes_max;
+        add_step(&measure, rga, all[i]);
+
+    uint64_t length = weft_doc_length(doc, WEFT_SCALARS); // only visible text is deleted
+    measure.extent.runs += measure.shown < length ? measure.shown : length;
+    *extent_out = measure.extent;
+    return measure.extent.bytes <= measure.bytes_max;
 }
 
 enum weft_status undo_steps_apply(struct weft_doc *doc, uint64_t agent,

@@ -339,6 +339,18 @@ Test(large_requests, a_program_that_has_filled_the_share_by_rewriting_can_be_und
     }
 }
 
+Test(large_requests, many_small_edits_of_a_short_text_can_be_undone_near_the_share)
+{
+    begin_with_bot(1000);
+    for (uint32_t i = 0; weft_doc_stats(author.doc).memory < SHARE * 3 / 4; i++)
+        replace(1, i * 7 % 1000, 1, 'b', 1);
+    restart(2 * SHARE);
+    cr_assert(import());
+    rig->limits.documents_bytes_max /= 2;
+    rig_restart(rig);
+    cr_assert(undo_bot("max_documents_bytes"));
+}
+
 static void take_turns(uint32_t count)
 {
     begin_with_bot(1);

@@ -209,7 +209,7 @@ static enum weft_status check_undo(struct node *node, struct room *room, struct 
     }
     if (!growth_allows_undo(node, room, extent.runs, extent.bytes)) {
         *problem = "this undo needs more memory than max_documents_bytes allows; choose a later "
-                   "time, restore a version instead, or raise that limit";
+                   "time, or raise that limit";
         return WEFT_LIMIT;
     }
     if (!line_quota_limits_undeleting(node, room))
