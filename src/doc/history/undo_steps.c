@@ -9,7 +9,7 @@ enum { EXTRA_BYTES_MAX = 16 << 20 };
 struct measure {
     struct undo_steps_extent extent;
     uint64_t bytes_max; // counting text stops beyond this
-    uint64_t shown;     // runs that inserted or undeleted text
+    uint64_t shown;     // atoms that inserted or undeleted text
 };
 
 // Adds atoms that delete text.
@@ -31,7 +31,7 @@ static void add_step(struct measure *measure, struct rga *rga, struct weft_undo_
         uint32_t kind = op_kind(op);
         end = op_seq_end(op) < step.end ? op_seq_end(op) : (uint32_t)step.end;
         has_notes |= kind == WEFT_RUN_NOTES;
-        measure->shown += kind == WEFT_RUN_INSERT || kind == WEFT_RUN_UNDELETE;
+        measure->shown += kind == WEFT_RUN_INSERT || kind == WEFT_RUN_UNDELETE ? end - seq : 0;
         if (kind == WEFT_RUN_UNDELETE)
             measure->extent.bytes += end - seq; // undoing it writes no text, but visits each atom
         // What a step has both inserted and deleted does not come back.
@@ -51,8 +51,10 @@ bool undo_steps_measure(struct undo_steps_extent *extent_out, const struct weft_
     for (size_t i = 0; i < steps->size / sizeof(*all); i++)
         add_step(&measure, rga, all[i]);
 
-    uint64_t length = weft_doc_length(doc, WEFT_SCALARS); // only visible text is deleted
-    measure.extent.runs += measure.shown < length ? measure.shown : length;
+    // Deleting takes a run for each visible span, and others may have cut one insert into many.
+    struct weft_doc_stats stats = weft_doc_stats(doc);
+    uint64_t spans = stats.spans < stats.length ? stats.spans : stats.length;
+    measure.extent.runs += measure.shown < spans ? measure.shown : spans;
     *extent_out = measure.extent;
     return measure.extent.bytes <= measure.bytes_max;
 }

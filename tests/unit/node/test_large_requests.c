@@ -369,6 +369,17 @@ Test(large_requests, an_undo_does_not_double_a_large_history)
     cr_assert(rig_shows(rig, document, "a"));
 }
 
+Test(large_requests, an_undo_counts_the_pieces_into_which_others_have_cut_an_insert)
+{
+    enum { PIECES = SHARE / 90 };
+    begin_with_bot(1);
+    replace(1, 0, 0, 'b', 2 * PIECES);
+    for (uint32_t i = 0; i < PIECES; i++)
+        replace(7, i, 1, 'a', 0);
+    cr_assert(import());
+    cr_assert_not(undo_bot("max_documents_bytes"));
+}
+
 /// Returns the processor time for undoing steps, half of which somebody else has deleted.
 static clock_t time_undo(uint32_t steps)
 {
