@@ -307,6 +307,23 @@ def names_are_used_again():
             refused("delete it at the target first", home.url, "plan", ship.url)
 
 
+def too_much_memory():
+    """a history that needs too much of the target's memory is refused, and its content can be copied"""
+    with Cluster(1).start() as home, Cluster(1) as small:
+        small[0].options = ["--max-documents-bytes", "2MiB"]
+        source, target = home[0], small.start()[0]
+        weft("put", source.url, "long", "--format", "markdown", stdin=b"Call **Ada**")
+        for _ in range(5):  # letters that are typed backwards
+            source.request("PATCH", source.document("long"), json.dumps([[1, 0, "x"]] * 5000).encode(),
+                           {"Content-Type": "application/json"})
+        for extra in (("--dry-run",), ()):
+            refused("raise max_documents_bytes", source.url, "long", target.url, *extra)
+        expect(target.text("long"), None, "the target")
+        content = weft("cat", source.url, "long", "--format", "json").stdout
+        weft("put", target.url, "long", "--format", "json", stdin=content)
+        expect(weft("cat", target.url, "long", "--format", "json").stdout, content, "the content")
+
+
 def too_large():
     """a history that exceeds the target's limit is refused as a whole, and other documents are copied"""
     with Cluster(1).start() as home, Cluster(1) as small:
@@ -541,6 +558,6 @@ def with_shards():
 
 
 run(whole_documents, both_ways, interrupted, drafts, conflicts,
-    refusals, too_large, archives_merge, with_access_control,
+    refusals, too_large, too_much_memory, archives_merge, with_access_control,
     names_are_used_again, unchanged_documents, files_after_a_renewal,
     hostile_imports, a_link_sets_no_times, with_shards)

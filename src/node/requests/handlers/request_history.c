@@ -203,8 +203,8 @@ static enum weft_status check_undo(struct node *node, struct room *room, struct 
     const char **problem = &node->requests.outcome.problem;
     struct undo_steps_extent extent;
     if (!undo_steps_measure(&extent, room->doc, undoing->steps)) {
-        *problem = "an undo may write all text that the document has ever had and 16 MiB, but this "
-                   "one needs more; choose a later time, or GET a version with ?at= and PUT it";
+        *problem = "the same text was deleted many times, so this undo would write over 16 MiB "
+                   "more than the document has ever had; choose a later time";
         return WEFT_LIMIT;
     }
     if (!growth_allows_undo(node, room, extent.runs, extent.bytes)) {
