@@ -184,8 +184,9 @@ def damage_is_named():
             weft("put", node.url, "novel", stdin=b"It was a dark night. " * count + deleted)
         node.stop()
         node.start()
-        weft("put", node.url, "order", stdin=b"Pay 100")
-        weft("put", node.url, "order", stdin=b"Pay 100 after delivery")
+        weft("put", node.url, "order", stdin=b"Pay 100\n")
+        # On the second line, since the catalog may have a copy of the first, in the document's record.
+        weft("put", node.url, "order", stdin=b"Pay 100\nafter delivery")
         node.kill()
         flip(node, b"after delivery", b"after delivesy")
         expect(5, "Pay 100", "journal entry", "cat", node.data, "order")
