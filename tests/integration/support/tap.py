@@ -63,6 +63,7 @@ def run(*scenarios):
         except BaseException as reason:
             failed = True
             print(f"not ok {number} - {title}", flush=True)
+            say(repr(reason)[:500])
             complain(f"{scenario.__name__}: {traceback.format_exc()}")
             if isinstance(reason, KeyboardInterrupt):
                 break
