@@ -158,7 +158,7 @@ async function onlyTheConfirmedTextIsPublished() {
   await ready(page);
   for (const cancel of [() => page.keyboard.press("Escape"), () => press(page, "Cancel", DIALOG)]) {
     await page.locator(NOTICE).getByText("Restore my copy").press("Enter");
-    assert.equal(await page.inputValue(FIELD), "until May\nWe take 900");
+    assert.equal(await page.inputValue(FIELD), " until May\nWe take 900");
     await cancel();
     await page.waitForSelector(DIALOG, { state: "detached" });
     assert(await hasFocus(page, `${NOTICE} >> text=Restore my copy`));
@@ -258,7 +258,7 @@ async function eachWayToEndTheNoticeEndsItInAllTabsForGood() {
     restore: async (page) => {
       await chooseInDialog(page, "Restore");
       await confirm(page);
-      await becomes(() => markdownOf("restore"), "The price is open\n\nuntil May\n");
+      await becomes(() => markdownOf("restore"), "The price is open\n\n&#32;until May\n");
     },
     delete: (page) => chooseInDialog(page, "Delete copy").then(() => hasCopies(page, 0)),
   };
@@ -406,7 +406,7 @@ async function aSuggestionThatARenewalLeftOutIsAddedOnlyIfConfirmed() {
   await suggestOffline(page, " and delivery is free");
   await returnAfter(page, "delivery", () => weft("renew", "renewed"));
   await page.locator(OFFER).getByText("Restore my copy").press("Enter");
-  assert.equal(await page.inputValue(FIELD), "and delivery is free");
+  assert.equal(await page.inputValue(FIELD), " and delivery is free");
   await page.keyboard.press("Escape");
   await page.waitForSelector(DIALOG, { state: "detached" });
   assert(await hasFocus(page, `${OFFER} >> text=Restore my copy`));
@@ -419,6 +419,24 @@ async function aSuggestionThatARenewalLeftOutIsAddedOnlyIfConfirmed() {
   await confirm(page);
   await becomes(() => markdownOf("renewed"), "The price is open\n\nDelivery is extra\n");
   await page.waitForSelector(OFFER, { state: "detached" });
+  await leave(page);
+}
+
+async function codeThatARenewalLeftOutKeepsItsIndentation() {
+  const code = ["    if late:", "\t\tcall(Eve)  ", "  done "];
+  await create("indented", "The price is open\n");
+  const page = await colleague("Ola", "write", "indented");
+  await writeOffline(page, "\n```");
+  await page.keyboard.press("Enter");
+  await page.waitForSelector(`${TEXT} pre`);
+  await page.$eval(TEXT, ({ editor }, text) => editor.view.dispatch(editor.state.tr.insertText(text)),
+    code.join("\n"));
+  await page.$eval(TEXT, ({ editor }) => editor.rich.doc.flush({ level: "kept" }));
+  await returnAfter(page, "Eve", () => weft("renew", "indented"));
+  await press(page, "Restore my copy", OFFER);
+  assert.equal(await page.inputValue(FIELD), code.join("\n"));
+  await confirm(page);
+  await becomes(() => linesOf(page), ["The price is open", ...code]);
   await leave(page);
 }
 
@@ -511,7 +529,7 @@ async function theSecondHalfOfADoubleClickConfirmsNothing() {
   await page.mouse.up({ clickCount: 2 });
   assert.deepEqual(await linesOf(page), ["The price is open"]);
   await confirm(page);
-  await becomes(() => linesOf(page), ["The price is open", "until May"]);
+  await becomes(() => linesOf(page), ["The price is open", " until May"]);
   await leave(page);
 }
 
@@ -532,6 +550,7 @@ await runWithTeam([
   editsThatWereRefusedInTheBackgroundGetTheNoticeUnlessTheyWereDownloaded,
   theCopyOfADeletedDocumentGetsNoSuchNotice,
   aSuggestionThatARenewalLeftOutIsAddedOnlyIfConfirmed,
+  codeThatARenewalLeftOutKeepsItsIndentation,
   aRichCopyIsAddedToAPlainDocumentOnlyIfConfirmed,
   aCopyThatLosesNoMarksIsRestoredWithOneClick,
   aPlainCopyIsRestoredWithOneClick,

@@ -14,9 +14,12 @@ const WARNING =
 
 const withoutImages = (text) => text.replaceAll("\ufffc", "");
 
+// Rich text has empty lines where its blocks nest, so those are left out. The others stay as they are: one may be code.
 function draftOf(doc, copies) {
   const text = copies.map((copy) => withoutImages(copy.text).replace(/^[\r\n]+/, "")).join("\n\n");
-  return kindOf(doc) === "rich" ? text.trim().replace(/\s*\n\s*/g, "\n") : text;
+  if (kindOf(doc) !== "rich") return text;
+  const lines = text.split(/\r?\n/);
+  return lines.filter((line) => line.trim() !== "").join("\n");
 }
 
 /**
