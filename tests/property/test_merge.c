@@ -475,3 +475,166 @@ Test(merge, any_texts_merge_and_a_text_that_only_one_side_has_changed_is_the_res
         merge_documents(&p, (struct texts){base, text, strings[2]}, p.seed % 8);
     }
 }
+
+// ---------------------------------------------------------------------- sections from one template
+
+#define QUESTION "Was the backup finished on time?"
+#define YES "\n" QUESTION "\nYes\n"
+#define NO "\n" QUESTION "\nNo\n"
+
+/// Appends to a string of TEXT_BYTES, and gives each line the end `line_end`.
+static void append(char *text, const char *lines, const char *line_end)
+{
+    for (char *to = text + strlen(text); *lines != '\0'; lines++) {
+        cr_assert_lt(to + 2, text + TEXT_BYTES);
+        to += *lines == '\n' ? sprintf(to, "%s", line_end) : sprintf(to, "%c", *lines);
+    }
+}
+
+/// Returns how often the question is there after both sides have added a text to `base`.
+static size_t count_questions(const char *base, const char *local, const char *remote, bool is_rich)
+{
+    char strings[MERGE_SIDES][TEXT_BYTES];
+    snprintf(strings[MERGE_LOCAL], TEXT_BYTES, "%s%s", base, local);
+    snprintf(strings[MERGE_REMOTE], TEXT_BYTES, "%s%s", base, remote);
+    struct merge_input input =
+        input_of((struct texts){base, strings[MERGE_LOCAL], strings[MERGE_REMOTE]});
+    struct merge merge;
+    struct result result;
+    input.is_rich = is_rich;
+    merge_init(&merge, NULL);
+    cr_assert_eq(merge_texts(&merge, &input), WEFT_OK);
+    copy_text(&result, &merge.text);
+    merge_finish(&merge);
+    size_t count = 0;
+    for (const char *at = result.text; (at = strstr(at, QUESTION)); at++)
+        count++;
+    return count;
+}
+
+Test(merge, only_different_headings_keep_a_long_line_in_both_additions)
+{
+    static const struct {
+        struct texts added;
+        size_t questions;
+    } cases[] = {
+        {{"", "# Mon" YES, "# Fri" NO}, 2},
+        {{"Log\n", " \n\n   ######\tMon" YES, "#" NO}, 2},
+        {{"Log\n", "## Mon" YES, "### Mon" NO}, 2},
+        {{"Log\n", "## C" YES, "## C#" NO}, 2},
+        {{"Log\n", "\nMon\n===" YES, "\n2027-01-08\n-" NO}, 2},
+        {{"Log\n", "## Mon\n### Backup" YES, "### Backup" NO}, 2},
+        {{"```\n~~~\n```\n", "# Mon" YES, "# Fri" NO}, 2},
+        {{"1. ```sh\n   ls\n   ```\n", "# Mon" YES, "# Fri" NO}, 2},
+        {{"```ls``` lists\n", "# Mon" YES, "# Fri" NO}, 2},
+        // the same heading
+        {{"Log\n", "## Mon" YES, "## Mon" NO}, 1},
+        {{"Log\n", "## Mon" YES, " ##  Mon ## \r" NO}, 1},
+        {{"Log\n", "## Mon" YES, "Mon\n---" NO}, 1},
+        // no heading
+        {{"Log\n", "## Mon" YES, "Fri" NO}, 1},
+        {{"Log\n", "Backup\n## Mon" YES, "Backup\n## Fri" NO}, 1},
+        {{"Log\n", "#include <a.h>" YES, "#include <b.h>" NO}, 1},
+        {{"Log\n", "####### Mon" YES, "####### Fri" NO}, 1},
+        {{"Log\n", "    # Mon" YES, "    # Fri" NO}, 1},
+        {{"Log\n", "\t# Mon" YES, "\t# Fri" NO}, 1},
+        {{"Log\n", "- Mon\n---" YES, "- Fri\n---" NO}, 1},
+        {{"Log\n", "Mon\n-=-" YES, "Fri\n-=-" NO}, 1},
+        {{"Log", " # Mon" YES, " # Fri" NO}, 1},
+        {{"```sh\n", "# Mon" YES, "# Fri" NO}, 1},
+        {{"~~~~\n~~~\n````\n~~~~ x\n", "# Mon" YES, "# Fri" NO}, 1},
+        // One has all lines of the other.
+        {{"Log\n", "## Mon\nOff\n## Fri" NO, "## Fri" NO}, 1},
+        {{"Log\n", "## Mon\nOff\n## Fri" NO, "\n## Fri" NO "\n"}, 1},
+        {{"Log\n", "## Mon\nOff\n## Fri" NO "More\n", "## Fri\n" QUESTION "\nNo"}, 1},
+        // One ends as the other begins, so both are whole anyway.
+        {{"Log\n", "## Mon\nOff\n## Fri" NO, "## Fri" NO "## Sat\nOff\n"}, 1},
+        {{"Log\n", "\n## Mon\nOff\n\n## Fri" NO "\n", "\n## Fri" NO "\n## Sat\nOff\n\n"}, 1},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct texts added = cases[i].added;
+        cr_expect_eq(count_questions(added.base, added.local, added.remote, false),
+                     cases[i].questions, "%zu", i);
+        cr_expect_eq(count_questions(added.base, added.remote, added.local, false),
+                     cases[i].questions, "%zu, swapped", i);
+    }
+    // In rich text, a "#" is only a character.
+    cr_expect_eq(count_questions("\nLog", "\n# Mon" YES "a", "\n# Fri" NO "b", true), 1);
+}
+
+/// The form of a log whose sections all come from one template.
+struct log_form {
+    uint64_t template_seed;
+    const char *const *heading; // what comes before and after the section's number
+    const char *line_end;
+    bool is_spaced; // an empty line comes before each section and each part of it
+};
+
+/// Appends a section. Its fixed parts are those of the template, and the answers are its own.
+static void append_section(char *text, const struct log_form *form, unsigned number,
+                           struct random *own)
+{
+    static const char *const parts[] = {
+        QUESTION "\n",
+        "### What we have decided, and who will do it\n",
+        "Present: Ada Lovelace, Ben Okri, Cy Twombly\n",
+        "- [ ] Send the minutes to everybody who was absent\n- [ ] Book the room\n",
+        "| Task | Owner | State of the work |\n| --- | --- | --- |\n| Backup | Ada | open |\n",
+        "```sh\n# Check the disks before the backup\ndf --human-readable\n```\n",
+    };
+    static const char *const answers[] = {"Yes\n", "No\n", "| Backup | Ada | open |\n",
+                                          "Nothing has changed since the last meeting.\n"};
+    struct random template = random_seeded(form->template_seed);
+    const char *space = form->is_spaced ? "\n" : "";
+    char heading[64];
+    snprintf(heading, sizeof(heading), "%s%u%s", form->heading[0], number, form->heading[1]);
+    append(text, space, form->line_end);
+    append(text, heading, form->line_end);
+    for (uint64_t count = 1 + random_below(&template, 5); count > 0; count--) {
+        append(text, space, form->line_end);
+        append(text, parts[random_below(&template, sizeof(parts) / sizeof(*parts))],
+               form->line_end);
+        if (random_permille(&template, 600))
+            append(text, answers[random_below(own, sizeof(answers) / sizeof(*answers))],
+                   form->line_end);
+    }
+}
+
+Test(merge, additions_that_begin_with_different_headings_both_stay_whole)
+{
+    static const char *const headings[][2] = {
+        {"## Day ", "\n"}, {"   # ", " #\n"}, {"######\tDay ", "\n"}, {"Day ", "\n------\n"}};
+    static struct round round;
+    for (struct property p = property_start("sections stay whole", 3000); property_next(&p);) {
+        struct log_form form = {.template_seed = random_next(&p.random)};
+        form.is_spaced = random_permille(&p.random, 700);
+        form.line_end = random_permille(&p.random, 300) ? "\r\n" : "\n";
+        form.heading = headings[random_below(&p.random, form.is_spaced ? 4 : 3)];
+        enum { BEFORE, LOCAL, REMOTE, AFTER, PARTS };
+        char parts[PARTS][TEXT_BYTES] = {""};
+        unsigned number = 1;
+        append(parts[BEFORE], "# Log\n", form.line_end);
+        for (size_t i = 0; i < PARTS; i++) {
+            uint64_t count = (i == LOCAL || i == REMOTE) + random_below(&p.random, 2);
+            for (; count > 0; count--)
+                append_section(parts[i], &form, number++, &p.random);
+        }
+
+        // The base, both sides, and the two right results.
+        static const char *const orders[] = {"03", "013", "023", "0123", "0213"};
+        char texts[5][TEXT_BYTES] = {""};
+        bool lacks_last_end = random_permille(&p.random, 300);
+        for (size_t i = 0; i < 5; i++) {
+            for (const char *part = orders[i]; *part != '\0'; part++)
+                append(texts[i], parts[*part - '0'], "\n");
+            if (lacks_last_end)
+                texts[i][strlen(texts[i]) - strlen(form.line_end)] = '\0';
+        }
+        round.texts = (struct texts){texts[0], texts[1], texts[2]};
+        struct result results[] = {merge_strings(&p, round.texts),
+                                   merge_documents(&p, round.texts, p.seed % 8)};
+        for (const struct result *result = results; result < results + 2; result++)
+            CHECK(&p, !strcmp(result->text, texts[3]) || !strcmp(result->text, texts[4]), "%s",
+                  show(&round, result));
+    }
+}

@@ -8,6 +8,7 @@
 #include "base/spans.h"
 #include "doc/diff/diff_tokens.h"
 #include "doc/diff/word_boundaries.h"
+#include "rich/merge/merge_heading.h"
 
 enum {
     /// Two conflicts with at most this much text between them are one, so that each side's phrase
@@ -25,6 +26,7 @@ struct merger {
     struct weft_buffer gaps;               // between the lines that two insertions have in common
     int32_t remote_at;                     // the result is complete up to here in the remote text
     bool failed;                           // memory ran out
+    struct merge_heading_finder headings[MERGE_SIDES];
 };
 
 /// A range of one side's text.
@@ -264,7 +266,54 @@ static void drop_chance_lines(struct weft_buffer *gaps, const struct tokens_text
     gaps->size = kept * sizeof(end);
 }
 
-/// Writes two insertions for the same place. Lines that both have are written once.
+static bool have_different_headings(struct merger *merger, const struct part parts[MERGE_SIDES])
+{
+    struct merge_heading found[MERGE_SIDES];
+    for (enum merge_side side = 0; side < MERGE_SIDES; side++) {
+        found[side] = merge_heading_find(&merger->headings[side], merger->input->texts[side],
+                                         (size_t)parts[side].start, (size_t)parts[side].end);
+        if (found[side].level == 0)
+            return false;
+    }
+    return found[0].level != found[1].level || !span_equal(found[0].title, found[1].title);
+}
+
+/// Returns whether one side of a gap has more than empty lines and the other side's lines. Those
+/// are in a gap if they end their text without a line break.
+static bool has_own_lines(struct span own, struct span others)
+{
+    own = merge_heading_trim(own);
+    others = merge_heading_trim(others);
+    return own.size > 0 &&
+           !(span_begins(others, own) && tokens_ends_line(others, (int32_t)own.size));
+}
+
+/// Returns whether an insertion would be torn apart if shared lines were written once. Neither is
+/// if one has all lines of the other, or ends with the lines with which the other begins.
+static bool would_mix(const struct weft_buffer *gaps, const struct tokens_texts *texts)
+{
+    size_t old_count = 0; // gaps with lines of its own
+    size_t new_count = 0;
+    bool has_both = false;
+    int32_t tail = 0; // in the old text, after the last of those gaps
+    for (size_t i = 0; i < tokens_count(gaps); i++) {
+        const struct diff_box *gap = tokens_box(gaps, i);
+        struct span old = tokens_part(texts->old_text, gap->old_start, gap->old_end);
+        struct span new = tokens_part(texts->new_text, gap->new_start, gap->new_end);
+        bool has_old = has_own_lines(old, new);
+        bool has_new = has_own_lines(new, old);
+        old_count += has_old;
+        new_count += has_new;
+        has_both |= has_old && has_new;
+        tail = has_old || has_new ? gap->old_end : tail;
+    }
+    struct span rest = tokens_part(texts->old_text, tail, (int32_t)texts->old_text.size);
+    return old_count > 0 && new_count > 0 &&
+           (has_both || old_count + new_count > 2 || merge_heading_trim(rest).size > 0);
+}
+
+/// Writes two insertions for the same place. Lines that both have are written once, unless the
+/// insertions are different sections, as from one template.
 static void put_union(struct merger *merger, const struct part parts[MERGE_SIDES])
 {
     const struct merge_input *input = merger->input;
@@ -283,6 +332,11 @@ static void put_union(struct merger *merger, const struct part parts[MERGE_SIDES
                          !tokens_starts_line(input->texts[first.side], first.start);
     merger->gaps.size = 0;
     merger->failed |= tokens_diff_lines(&merger->gaps, &texts) != WEFT_OK;
+    if (!input->is_rich && would_mix(&merger->gaps, &texts) &&
+        have_different_headings(merger, parts)) {
+        put_both(merger, first, second);
+        return;
+    }
     drop_chance_lines(&merger->gaps, &texts);
     struct part a = {first.side, first.start, first.start};
     struct part b = {second.side, second.start, second.start};

@@ -11,6 +11,8 @@
 //   1. A word of the base stays if both texts have kept it.
 //   2. Everything that either text has added is there, whole. What both have added is there once.
 //      Beside a rewritten line, a new one may be there twice: see rich/merge/merge_check.h.
+//      In plain text, additions that begin with different Markdown headings are different sections,
+//      so each keeps its copy of a line, unless one has all lines of the other.
 //   3. A space or a line break separates what would otherwise become a word that nobody wrote.
 //
 // There are no conflict markers. May include: base, weft/.
