@@ -11,6 +11,7 @@ import pathlib
 import re
 import subprocess
 import time
+from socket import create_server
 
 from support import msgpack, proxy as proxies
 from support.client import HELLO, NODE_HELLO
@@ -65,6 +66,38 @@ def haproxy():
 def nginx():
     """behind nginx, one address uses all nodes, and nobody loses an edit when nodes are restarted or die"""
     behind(proxies.nginx, "nginx.conf")
+
+
+def hang_up_in_handshake(proxy):
+    """Takes the place of a proxy that stops after a client's first message."""
+    with create_server((proxy.address, proxies.PORT)) as server:
+        server.settimeout(20)
+        with server.accept()[0] as connection:
+            connection.recv(4096)
+
+
+def restarted_proxy():
+    """a command that follows changes goes on after the proxy has stopped in the middle of a TLS handshake"""
+    with Cluster(1, ["--insecure", "--public-url", "https://docs.example.org"]).start() as cluster:
+        node, output = cluster[0], pathlib.Path(cluster.folder, "watch.log")
+        proxy = proxies.haproxy(cluster.folder, node.address.rsplit(".", 1)[0] + ".250", "haproxy.cfg",
+                                [node.listen] * 3)
+
+        def wait_for(text):
+            wait_until(lambda: text in output.read_text() or watch.poll(), 20, output.read_text)
+            assert watch.poll() is None, output.read_text()
+
+        with contextlib.ExitStack() as stack, output.open("wb") as log:
+            with proxy:
+                weft("put", node.url, "d", stdin=b"-")
+                watch = stack.enter_context(subprocess.Popen([BINARY, "watch", proxy.url, "d"], stdout=log, stderr=log,
+                                                             env=environment(SSL_CERT_FILE=proxy.certificate)))
+                stack.callback(watch.kill)
+                wait_for("watching")
+            hang_up_in_handshake(proxy)
+            weft("put", node.url, "d", stdin=b"news")
+            with proxy:
+                wait_for("news")
 
 
 def status_behind(proxy, path):
@@ -270,6 +303,7 @@ def limits():
     assert setting("../debian/weft.service", "LimitNOFILE") >= 2 * 3 * at_node
 
 
-ABOUT_THE_PROXIES = [key_exchange, nginx_missing_image, nginx_hung_node]  # their nodes only answer ordinary requests
+# Their nodes only answer ordinary requests.
+ABOUT_THE_PROXIES = [key_exchange, nginx_missing_image, nginx_hung_node, restarted_proxy]
 run(limits, advice, haproxy, nginx, reused_connections, sockets_on_used_connections, nginx_with_shards, metrics,
     *([] if sanitized() else ABOUT_THE_PROXIES))

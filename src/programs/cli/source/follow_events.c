@@ -166,7 +166,10 @@ static bool has_new_token(const struct readers *all, const char *used)
 /// @return EXIT_OK, or another code after printing why a retry cannot help.
 static int follow_node(struct reader *reader, struct remote *remote)
 {
-    struct remote_stream stream = {.receive = on_bytes, .poll = on_poll, .context = reader};
+    struct remote_stream stream = {.receive = on_bytes,
+                                   .poll = on_poll,
+                                   .context = reader,
+                                   .was_reached = reader->reached || reader->shard[0] != '\0'};
     struct follow *follow = reader->all->follow;
     char token[CREDENTIAL_BYTES_MAX + 1];
     snprintf(token, sizeof(token), "%s", (const char *)credential().data);

@@ -378,7 +378,8 @@ int remote_follow(struct remote *remote, const struct remote_request *request,
     case CURLE_COULDNT_CONNECT: // libcurl's own text differs with each attempt
         snprintf(stream->error, sizeof(stream->error), "cannot connect");
         return EXIT_OK;
-    case CURLE_SSL_CONNECT_ERROR:
+    case CURLE_SSL_CONNECT_ERROR: // a server that is stopping may hang up during the handshake
+        return stream->was_reached ? EXIT_OK : report_failure(remote, code, stream->error);
     case CURLE_SSL_CACERT_BADFILE:
     case CURLE_PEER_FAILED_VERIFICATION:
     case CURLE_URL_MALFORMAT:

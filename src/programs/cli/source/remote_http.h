@@ -60,6 +60,7 @@ struct remote_stream {
     bool (*receive)(void *context, struct span bytes);
     bool (*poll)(void *context); // called at least once a second
     void *context;
+    bool was_reached;            // the cluster has responded before, so its URL is right
     char error[CURL_ERROR_SIZE]; // why the connection ended
 };
 
