@@ -25,7 +25,7 @@
 
 #define VERSION_HELP                                                                               \
     "VERSION is a label, a time such as 2026-11-25T10:00Z, or a version as printed by weft log "   \
-    "--versions, weft dump or the HTTP API."
+    "--versions, weft dump or GET /v1/docs/DOC/digest. An X-Weft-Version does not work here."
 
 /// Appends the version vector for a text.
 /// @param times When the operations arrived.
