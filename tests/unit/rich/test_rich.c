@@ -957,3 +957,37 @@ Test(rich, running_out_of_memory_anywhere_leaves_a_sound_document)
     weft_rich_tree_destroy(trees[0]);
     weft_rich_tree_destroy(trees[1]);
 }
+
+static bool measure_query(void *context, const struct weft_rich_stretch *stretch)
+{
+    (void)stretch;
+    *(uint64_t *)context = weft_doc_stats(ada).memory;
+    return false;
+}
+
+Test(rich, suggestions_in_many_pieces_take_a_limited_amount_of_memory)
+{
+    enum { KEYS = 60, SUGGESTIONS = 600, LONG_TEXT = 600000 }; // 2.3 million pieces
+    static char text[LONG_TEXT + 1];
+    static char keys[KEYS][16];
+    struct weft_rich_value marks[KEYS];
+    struct weft_cursor from;
+    struct weft_cursor to;
+    for (int i = 0; i < KEYS; i++) {
+        snprintf(keys[i], sizeof(keys[i]), "mark%d", i);
+        marks[i] = JSON(i > 0 ? keys[i] : "insertion", "{}");
+    }
+    type(ada, 0, memset(text, 'a', LONG_TEXT));
+    OK(weft_doc_cursor_at(&from, ada, WEFT_UTF8, 0, WEFT_BEFORE));
+    OK(weft_doc_cursor_at(&to, ada, WEFT_UTF8, 64, WEFT_AFTER));
+    struct weft_rich_writer *writer = begin(ada);
+    for (int i = 0; i < SUGGESTIONS; i++)
+        OK(weft_rich_mark(writer, from, to, (struct weft_rich_values){marks, KEYS}));
+    commit(writer);
+    for (uint64_t index = 63; index > 0; index--)
+        type(ada, index, "b");
+
+    uint64_t bytes = 0;
+    OK(weft_rich_marks(ada, WEFT_UTF8, 0, LONG_TEXT, measure_query, &bytes));
+    cr_assert(bytes > 32 << 20 && bytes < 128 << 20, "%llu", (unsigned long long)bytes);
+}
