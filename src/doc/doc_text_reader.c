@@ -27,7 +27,7 @@ enum weft_status weft_text_reader_create(struct weft_text_reader **reader_out,
 {
     const struct rga *rga = doc_rga(doc);
     const struct btree *tree = &rga->tree;
-    struct weft_text_reader *reader = memory_alloc(&rga->allocator, size_of(tree->slots));
+    struct weft_text_reader *reader = memory_alloc(&doc->memory->parent, size_of(tree->slots));
     if (!reader)
         return WEFT_NO_MEMORY;
     *reader = (struct weft_text_reader){.doc = doc, .capacity = tree->slots};
@@ -67,5 +67,5 @@ enum weft_status weft_text_reader_next(struct weft_buffer *out, struct weft_text
 void weft_text_reader_destroy(struct weft_text_reader *reader)
 {
     if (reader)
-        memory_free(&doc_rga(reader->doc)->allocator, reader, size_of(reader->capacity));
+        memory_free(&reader->doc->memory->parent, reader, size_of(reader->capacity));
 }
