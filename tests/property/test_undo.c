@@ -7,6 +7,8 @@
 
 #include <weft/undo.h>
 
+#include "codec/delta.h"
+#include "doc/history/history_size.h"
 #include "doc/history/undo_steps.h"
 #include "tests/support/documents.h"
 
@@ -236,5 +238,58 @@ Test(undo, many_steps_at_once_write_the_same_as_one_after_the_other)
         weft_buffer_finish(&steps);
         for (size_t i = 0; i < 3; i++)
             replica_finish(&replicas[i]);
+    }
+}
+
+/// Returns the bytes of text that the undeletes in a delta of the whole history carry.
+static uint64_t count_carried(const struct property *property, const struct weft_doc *doc)
+{
+    struct weft_buffer delta;
+    struct delta_reader reader;
+    struct weft_run run;
+    uint64_t bytes = 0;
+    weft_buffer_init(&delta, NULL);
+    CHECK_OK(property, weft_doc_delta_since(&delta, doc, NULL, 0));
+    CHECK_OK(property, delta_reader_init(&reader, &delta.allocator, span_of_buffer(&delta)));
+    while (delta_reader_next(&reader, &run) == WEFT_OK)
+        bytes += run.kind == WEFT_RUN_UNDELETE ? run.text_size : 0;
+    delta_reader_finish(&reader);
+    weft_buffer_finish(&delta);
+    return bytes;
+}
+
+Test(undo, the_undeleted_size_is_what_a_delta_of_the_history_carries)
+{
+    static const char text[] = "plain, ümlaut, 会议室 and 😀😀 plain, ümlaut, 会议室";
+    for (struct property p = property_start("undeleted size", 500); property_next(&p);) {
+        struct weft_doc *doc;
+        struct weft_doc *replica;
+        struct weft_undo *undo;
+        struct weft_buffer delta;
+        weft_buffer_init(&delta, NULL);
+        CHECK_OK(&p, weft_doc_create(&doc, NULL));
+        CHECK_OK(&p, weft_doc_create(&replica, NULL));
+        CHECK_OK(&p, weft_doc_set_agent(doc, 1));
+        CHECK_OK(&p, weft_doc_insert(doc, WEFT_SCALARS, 0, (const uint8_t *)text, strlen(text)));
+        CHECK_OK(&p, weft_undo_create(&undo, doc, 1, NULL));
+        for (uint64_t step = 0, undoable = 0; step < 30; step++) {
+            uint64_t length = weft_doc_length(doc, WEFT_SCALARS);
+            if (undoable > 0 && (length < 4 || random_below(&p.random, 2))) {
+                CHECK_OK(&p, weft_undo_undo(&delta, undo, doc));
+                undoable--;
+            } else {
+                CHECK_OK(&p, weft_doc_delete(doc, WEFT_SCALARS, random_below(&p.random, length - 3),
+                                             random_between(&p.random, 1, 3)));
+                CHECK_OK(&p, weft_undo_note(undo, doc, 10000 * step));
+                undoable++;
+            }
+            CHECK(&p, history_size_undeleted(doc) == count_carried(&p, doc), "as it grows");
+        }
+        replica_pull(&p, replica, doc);
+        CHECK(&p, history_size_undeleted(replica) == count_carried(&p, doc), "at once");
+        weft_buffer_finish(&delta);
+        weft_undo_destroy(undo);
+        weft_doc_destroy(replica);
+        weft_doc_destroy(doc);
     }
 }

@@ -8,18 +8,44 @@ enum { EXTRA_BYTES_MAX = 16 << 20 };
 
 struct measure {
     struct undo_steps_extent extent;
-    uint64_t bytes_max; // counting text stops beyond this
-    uint64_t shown;     // atoms that inserted or undeleted text
+    uint64_t work; // bytes of text that the undo writes, and spans that it visits to delete again
+    uint64_t work_max; // counting stops beyond this
+    uint64_t shown;    // atoms that inserted or undeleted text
 };
 
-// Adds atoms that delete text.
-static void add_deletes(struct measure *measure, struct rga *rga, struct rga_named atoms)
+// Adds delete atoms that are in force, whose text the undo brings back.
+static void add_revived(struct measure *measure, struct rga *rga, struct rga_named atoms)
 {
     uint32_t iv;
     uint32_t length;
     measure->extent.runs += 2; // an earlier step may delete again what this one brings back
-    while (measure->extent.bytes <= measure->bytes_max && rga_named_next(rga, &atoms, &iv, &length))
-        measure->extent.bytes += text_view(&rga->text, iv, length).size;
+    while (measure->work <= measure->work_max && rga_named_next(rga, &atoms, &iv, &length)) {
+        size_t size = text_view(&rga->text, iv, length).size;
+        measure->extent.bytes += size;
+        measure->work += size;
+    }
+}
+
+// Adds atoms that delete text. The undo skips those that are cancelled already.
+static void add_deletes(struct measure *measure, struct rga *rga, struct atom_range atoms)
+{
+    for (uint32_t end; atoms.first < atoms.end; atoms.first = end) {
+        end = atoms.end;
+        if (!rga->delete_counts.kept ||
+            delete_counts_value(&rga->delete_counts.cancelled, atoms, &end) == 0)
+            add_revived(measure, rga, (struct rga_named){atoms.agent, atoms.first, end});
+    }
+}
+
+// Adds atoms that undelete text. Undoing them writes no text, but visits each span of it.
+static void add_undeletes(struct measure *measure, struct rga *rga, struct rga_named atoms)
+{
+    while (atoms.seq < atoms.end && measure->work <= measure->work_max) {
+        const struct op *op = oplog_at(&rga->log, oplog_find(&rga->log, atoms.agent, atoms.seq));
+        uint32_t end = op_seq_end(op) < atoms.end ? op_seq_end(op) : atoms.end;
+        measure->work += end - atoms.seq < rga->tree.slots ? end - atoms.seq : rga->tree.slots;
+        atoms.seq = end;
+    }
 }
 
 static void add_step(struct measure *measure, struct rga *rga, struct weft_undo_step step)
@@ -33,11 +59,11 @@ static void add_step(struct measure *measure, struct rga *rga, struct weft_undo_
         has_notes |= kind == WEFT_RUN_NOTES;
         measure->shown += kind == WEFT_RUN_INSERT || kind == WEFT_RUN_UNDELETE ? end - seq : 0;
         if (kind == WEFT_RUN_UNDELETE)
-            measure->extent.bytes += end - seq; // undoing it writes no text, but visits each atom
+            add_undeletes(measure, rga, rga_named_make(op, seq - op->seq, end - op->seq));
         // What a step has both inserted and deleted does not come back.
         if (kind == WEFT_RUN_DELETE &&
             (op->target_agent != agent || rga_deleted_range(op, seq, end).first < step.first))
-            add_deletes(measure, rga, (struct rga_named){agent, seq, end});
+            add_deletes(measure, rga, (struct atom_range){agent, seq, end});
     }
     measure->extent.runs += has_notes ? 3 : 0; // a run that cancels them; its note counts as two
 }
@@ -47,7 +73,7 @@ bool undo_steps_measure(struct undo_steps_extent *extent_out, const struct weft_
 {
     struct rga *rga = doc_rga(doc);
     const struct weft_undo_step *all = (const void *)steps->data;
-    struct measure measure = {.bytes_max = (uint64_t)rga->text.bytes + EXTRA_BYTES_MAX};
+    struct measure measure = {.work_max = (uint64_t)rga->text.bytes + EXTRA_BYTES_MAX};
     for (size_t i = 0; i < steps->size / sizeof(*all); i++)
         add_step(&measure, rga, all[i]);
 
@@ -56,7 +82,7 @@ bool undo_steps_measure(struct undo_steps_extent *extent_out, const struct weft_
     uint64_t spans = stats.spans < stats.length ? stats.spans : stats.length;
     measure.extent.runs += measure.shown < spans ? measure.shown : spans;
     *extent_out = measure.extent;
-    return measure.extent.bytes <= measure.bytes_max;
+    return measure.work <= measure.work_max;
 }
 
 enum weft_status undo_steps_apply(struct weft_doc *doc, uint64_t agent,
