@@ -57,6 +57,7 @@ struct node_metrics {
     uint64_t slots_lost;      // that its shard serves, although no node holds them
     uint64_t documents_incomplete; // found since the start
     uint64_t documents_bytes;      // memory of loaded documents
+    bool memory_short;             // see node/rooms/memory_budget.h
     uint64_t requests;             // active, including streams
     uint64_t watchers;
     uint64_t peers; // members with a connection
@@ -122,6 +123,7 @@ struct node_metrics {
     uint64_t recoveries;     // parts of recovery copies written
     uint64_t recovery_bytes; // size of all recovery copies
     uint64_t limit_hits;
+    uint64_t memory_shortages;
     struct metrics_histogram ack_ms[METRICS_ACK_COUNT];
     struct metrics_histogram commit_ms;
 };

@@ -168,6 +168,10 @@ static void write_documents(struct page *page, const struct admin_sample *sample
             "Times another node had edits of a document that can never be applied here.");
     gauge(page, "weft_documents_memory_bytes", node->documents_bytes,
           "Memory of loaded documents.");
+    gauge(page, "weft_memory_short", node->memory_short,
+          "1 while the node uses over half of its memory, and refuses work on large documents.");
+    counter(page, "weft_memory_shortages_total", node->memory_shortages,
+            "Times that memory became short.");
     histories(page, node->histories);
     counter(page, "weft_document_loads_total", node->documents_loads,
             "Documents loaded from disk.");

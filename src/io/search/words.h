@@ -38,6 +38,11 @@ typedef int word_visitor(void *context, int flags, const char *word, int size, i
 /// @return An SQLite result code.
 int words_visit(struct words *words, struct span text, word_visitor *visit, void *context);
 
+/// Shortens a text so that it has about `count_max` different words at most. A word counts once
+/// more for every 64 bytes that it has when it is folded.
+/// @return An SQLite result code.
+int words_truncate(struct span *text, struct words *words, uint32_t count_max);
+
 /// Appends the words of a query to a list that span_next() reads.
 /// @return An SQLite result code.
 int words_split(struct weft_buffer *list_out, struct words *words, struct span text);

@@ -22,6 +22,7 @@
 #define CLOCK_SKEW_MS_MAX 86400000U
 // Each check of a temporary grant looks up the names of all who passed the right on.
 #define INHERITED_BYTES_MAX 2048U
+#define RULE_OVERHEAD_BYTES (sizeof(struct rule) + 64) // with its places in the indexes
 #define ALLOWANCE_FORGIVEN_BYTES                                                                   \
     4096U // somebody who has used less gives up their place in the table
 
@@ -459,6 +460,15 @@ static enum weft_status check_change(const struct access *access,
     return WEFT_OK;
 }
 
+/// Returns whether the node has memory for more lines. The list is always loaded, with its history.
+static bool has_space(const struct node *node, const struct access_change *change)
+{
+    const struct room *list = node->access.list;
+    uint64_t rule_bytes = 2 * weft_doc_length(list->doc, WEFT_UTF8) +
+                          (uint64_t)node->access.rules.line_count * RULE_OVERHEAD_BYTES;
+    return memory_budget_used(list) + rule_bytes < memory_budget_list_bytes(node, change->growth);
+}
+
 /// Charges the new lines of a change to its payer's allowance.
 /// @return false if they exceed it.
 static bool charge(struct node *node, const struct access_change *change, size_t size)
@@ -551,8 +561,10 @@ enum weft_status access_list_edit(struct node *node, const struct access_change 
         revoke(&edit, &access->rules, change->who, wall_ms);
     else
         revoke_links(&edit, &access->rules, change->pattern, wall_ms);
-    bool allowed = charge(node, change, edit.text.size);
-    edit.failed |= !allowed; // so nothing is applied
+    enum weft_status refusal = edit.text.size > 0 && !has_space(node, change) ? WEFT_RANGE
+                               : !charge(node, change, edit.text.size)        ? WEFT_LIMIT
+                                                                              : WEFT_OK;
+    edit.failed |= refusal != WEFT_OK; // so nothing is applied
     status = list_edit_end(&edit, node, agent);
-    return allowed ? status : WEFT_LIMIT;
+    return refusal ? refusal : status;
 }

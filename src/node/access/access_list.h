@@ -4,10 +4,11 @@
 //
 // docs/reference/access-format.md is normative, and shard_map.h has the lines about shards. If a
 // line is unknown and not optional, the whole list counts as unreadable. Private to node/. May
-// include: node/state.h.
+// include: node/rooms/memory_budget.h, node/state.h.
 #ifndef WEFT_NODE_ACCESS_LIST_H
 #define WEFT_NODE_ACCESS_LIST_H
 
+#include "node/rooms/memory_budget.h"
 #include "node/state.h"
 
 /// Brings the rules and the map of shards up to date with the list's document, which it loads if
@@ -68,16 +69,19 @@ struct access_change {
     struct span inherited;   // names whose revocation ends that person's right, one per line
     // The widest pattern that the person who grants manages; empty: there are no limits for them.
     struct span scope;
-    struct span payer; // whose allowance the new lines use up; empty: nobody's
+    struct span payer;       // whose allowance the new lines use up; empty: nobody's
+    enum list_growth growth; // how much of the node's memory the list may take before it
 };
+
+#define ACCESS_LIST_TOO_LARGE "the access list is too large; give the nodes more memory"
 
 /// Applies a change to the list's document as `agent`, and deletes a few expired lines. The caller
 /// checks the right to do so, and stages the new operations. A grant that adds a right also ends a
 /// lockout. It, or an invitation, can exceed a limit. A revocation can only exceed its payer's
-/// allowance, half of which grants cannot use.
-/// @return WEFT_OK, even if nothing had to change; WEFT_MALFORMED; WEFT_LIMIT; WEFT_NO_MEMORY, also
-/// if the list is unreadable; WEFT_CONFLICT: `who` is locked out, and the grant is temporary or has
-/// a `scope`.
+/// allowance, half of which grants cannot use, or the node's memory.
+/// @return WEFT_OK, even if nothing had to change; WEFT_MALFORMED; WEFT_LIMIT; WEFT_RANGE: the list
+/// is too large for the node's memory; WEFT_NO_MEMORY, also if the list is unreadable;
+/// WEFT_CONFLICT: `who` is locked out, and the grant is temporary or has a `scope`.
 WEFT_MUST_USE enum weft_status access_list_edit(struct node *node,
                                                 const struct access_change *change, uint64_t agent);
 

@@ -9,6 +9,7 @@
 #include "node/access/principal.h"
 #include "node/basics/basics.h"
 #include "node/basics/shared_frame.h"
+#include "node/rooms/memory_budget.h"
 #include "node/rooms/room.h"
 
 /// Returns the time for time-outs of clients. It stands still while this node is behind.
@@ -126,7 +127,9 @@ struct client *client_find(struct node *node, struct client_id id)
 void client_opened(struct node *node, struct client_id id, bool trusted)
 {
     node->metrics.client_connects++;
-    if (id.slot >= node->limits.clients_max || !grow_table(node, id.slot)) {
+    if (id.slot >= node->limits.clients_max ||
+        (!trusted && !memory_budget_admits(node, MEMORY_SMALL_BYTES)) ||
+        !grow_table(node, id.slot)) {
         node->metrics.limit_hits++;
         node->transport->close(node->transport, id, WIRE_TOO_MANY, wire_code_reason(WIRE_TOO_MANY));
         return;
@@ -215,6 +218,11 @@ void client_push(struct node *node, uint32_t slot, struct frame *frame)
     struct client *client = &node->clients.table[slot];
     struct client_id id = {slot, client->generation};
     assert(!client->blocked);
+    if (frame->size > MEMORY_UNMEASURED_BYTES && !memory_budget_admits(node, frame->size)) {
+        client_close(node, id, WIRE_TOO_MANY); // the transport copies what the client does not read
+        block(node, slot);
+        return;
+    }
     node->metrics.frames_sent++;
     if (!node->transport->send(node->transport, id, frame))
         block(node, slot);
@@ -224,7 +232,9 @@ void client_push(struct node *node, uint32_t slot, struct frame *frame)
 static void add_to_backlog(struct node *node, struct client_id id, struct client *client,
                            struct frame *frame)
 {
-    if (client->backlog_bytes + frame->size > CLIENT_BACKLOG_BYTES) {
+    uint64_t bytes = (uint64_t)client->backlog_bytes + frame->size;
+    if (bytes > CLIENT_BACKLOG_BYTES ||
+        !memory_budget_admits(node, bytes * CLIENT_BACKLOG_WEIGHT)) {
         node->metrics.limit_hits++;
         client_close(node, id, WIRE_SLOW_CONSUMER);
         return;
@@ -333,10 +343,11 @@ void client_tick(struct node *node, uint64_t late_ms)
         close_due(node, &node->clients.ready, 0, WIRE_DRAINING);
     close_due(node, &node->clients.greeting, CLIENT_HELLO_MS, WIRE_HELLO_TIMEOUT);
     close_due(node, &node->clients.ready, 3ULL * node->clients.heartbeat_ms, WIRE_SLOW_CONSUMER);
+    uint64_t limit_ms = memory_budget_is_short(node) ? CLIENT_BLOCKED_SHORT_MS : CLIENT_BLOCKED_MS;
     while (node->clients.blocked.first != NO_SLOT) {
         uint32_t slot = node->clients.blocked.first;
         const struct client *client = &node->clients.table[slot];
-        if (timeout_clock_ms(node) < client->blocked_ms + CLIENT_BLOCKED_MS)
+        if (timeout_clock_ms(node) < client->blocked_ms + limit_ms)
             return;
         unblock(node, slot); // it is closing and accepts nothing more
         client_close(node, (struct client_id){slot, client->generation}, WIRE_SLOW_CONSUMER);

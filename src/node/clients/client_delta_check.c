@@ -17,6 +17,7 @@
 #include "node/members/members.h"
 #include "node/rooms/edit_pipeline.h"
 #include "node/rooms/line_quota.h"
+#include "node/rooms/memory_budget.h"
 #include "node/rooms/room.h"
 #include "node/storage/journal.h"
 #include "node/sync/fetch_document.h"
@@ -69,6 +70,9 @@ static struct refusal check_room(uint32_t *kinds_out, struct node *node, struct 
                                                                      : WIRE_INTERNAL,
                                 .reason = METRICS_REJECT_STORAGE};
     }
+    if (!memory_budget_admits(node, delta.size))
+        return (struct refusal){
+            .code = WIRE_TOO_MANY, .reason = METRICS_REJECT_LIMIT, .detail = NODE_MEMORY_SHORT};
     struct weft_delta_extent extent;
     enum weft_status status = weft_delta_measure(&extent, delta.data, delta.size);
     // A full document must let people delete. The name of their agent comes with that.

@@ -23,6 +23,7 @@
 #include "node/clients/subscription.h"
 #include "node/rooms/epoch.h"
 #include "node/rooms/epoch_renewal_grace.h"
+#include "node/rooms/memory_budget.h"
 #include "node/rooms/room.h"
 #include "node/rooms/worker_task.h"
 #include "node/storage/doc_store.h"
@@ -314,6 +315,23 @@ out:
     weft_buffer_finish(&base);
 }
 
+/// Returns whether this node can serve the document of a JOIN now. If not, tells the client.
+static bool check_served(struct node *node, struct client_id id, const struct wire_message *message)
+{
+    const struct shard *shard = shard_map_redirect(node, message->name);
+    if (shard) {
+        refuse_join(node, id, message->ref, WIRE_MOVED, shard->url);
+    } else if (!catch_up_knows(node, message->name)) {
+        refuse_join(node, id, message->ref, WIRE_BEHIND, catch_up_detail(node));
+    } else if (!memory_budget_admits_document(node, message->name)) {
+        node->metrics.limit_hits++;
+        refuse_join(node, id, message->ref, WIRE_TOO_MANY, NODE_MEMORY_SHORT);
+    } else {
+        return true;
+    }
+    return false;
+}
+
 static void join(struct node *node, struct client_id id, const struct wire_message *message,
                  struct span bytes)
 {
@@ -340,16 +358,8 @@ static void join(struct node *node, struct client_id id, const struct wire_messa
         return;
     }
 
-    const struct shard *shard = shard_map_redirect(node, message->name);
-    if (shard) {
-        refuse_join(node, id, message->ref, WIRE_MOVED, shard->url);
+    if (!check_served(node, id, message))
         return;
-    }
-    if (!catch_up_knows(node, message->name)) {
-        refuse_join(node, id, message->ref, WIRE_BEHIND, catch_up_detail(node));
-        return;
-    }
-
     if (task_must_load(node, message->name)) {
         defer(node, id, bytes);
         return;
@@ -403,6 +413,12 @@ static void sync_room(struct node *node, struct client_id id, const struct wire_
     struct subscription *subscription = subscription_find(client, message->room);
     if (!subscription)
         return; // it left, or an EPOCH is on its way
+    const struct weft_doc *doc = subscription->room->doc;
+    // A reader of the history needs a number for each agent.
+    if (doc && !memory_budget_admits(node, weft_doc_stats(doc).agents * sizeof(uint32_t))) {
+        client_close(node, id, WIRE_TOO_MANY);
+        return;
+    }
     enum weft_status status = subscription_sync(node, subscription, message->vector, false);
     if (status) {
         uint32_t code = status == WEFT_MALFORMED && subscription->room->health != ROOM_DAMAGED

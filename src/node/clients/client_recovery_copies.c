@@ -13,6 +13,7 @@
 #include "node/clients/rights.h"
 #include "node/rooms/epoch.h"
 #include "node/rooms/heal_equivocation.h"
+#include "node/rooms/memory_budget.h"
 #include "node/rooms/recovery_copy_quota.h"
 #include "node/rooms/room.h"
 #include "node/storage/doc_store.h"
@@ -38,15 +39,20 @@ struct refusal client_recovery_fork(struct node *node, const struct queue_item *
     else if (continues)
         copy.name = subscription->recovery_copy;
 
+    bool copies = begins || (!continues && !room->has_left_out_copy);
+    bool there =
+        doc_store_has_part(&node->storage.doc_store, name, &copy, doc_store_late_part(delta));
+    if (subscription)
+        subscription->forked = true; // whether saved or not, later edits depend on it
+    if (!there && copies && !recovery_may_begin(node, room)) {
+        client_close(node, item->client, WIRE_TOO_MANY); // so that it sends all of its branch again
+        return (struct refusal){.code = WIRE_TOO_MANY, .reason = METRICS_REJECT_LIMIT};
+    }
+
     node->metrics.forks_refused++;
     node_log_document(node, NODE_LOG_NOTICE, "fork_refused", name, "agent=%016llx seq=%llu",
                       (unsigned long long)at.agent, (unsigned long long)at.seq);
-    if (subscription)
-        subscription->forked = true; // whether saved or not, later edits depend on it
-
-    bool there =
-        doc_store_has_part(&node->storage.doc_store, name, &copy, doc_store_late_part(delta));
-    if (!there && !recovery_charge(node, room, delta.size + (begins ? recovery_size(room) : 0))) {
+    if (!there && !recovery_charge(node, room, delta.size + (copies ? recovery_size(room) : 0))) {
         refusal.saved = false;
         refusal.detail = "not kept: there is no room for more recovery copies";
         return refusal;
@@ -115,6 +121,8 @@ static uint32_t take_orphans(struct node *node, struct client_id client,
         return WIRE_MOVED;
     if (!journal_writable(node, &code))
         return code;
+    if (!memory_budget_admits_document(node, message->name))
+        return WIRE_TOO_MANY;
     enum weft_status status = room_open(node, message->name, &room);
     if (status)
         return status == WEFT_MALFORMED ? room_damage_code(room) : WIRE_INTERNAL;
@@ -148,6 +156,10 @@ void client_recovery_orphans(struct node *node, struct client_id client,
     uint32_t code = take_orphans(node, client, message);
     if (code == 0) {
         ack_waiters_add_orphan(node, client, message->ref);
+        return;
+    }
+    if (code == WIRE_TOO_MANY) {
+        client_close(node, client, code); // clients repeat ORPHANS only on a new connection
         return;
     }
     struct client_error error = {

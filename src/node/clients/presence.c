@@ -17,6 +17,7 @@
 #include "node/clients/presence_people.h"
 #include "node/clients/presence_summary.h"
 #include "node/clients/subscription.h"
+#include "node/rooms/memory_budget.h"
 #include "node/rooms/room.h"
 
 #define MESSAGE_OVERHEAD 32U // of a PRESENCE message
@@ -162,6 +163,8 @@ static const char *take(struct node *node, struct subscription *subscription, st
         return problem;
     if (state.size > PRESENCE_BYTES_MAX)
         return "the state is too large";
+    if (!memory_budget_admits(node, state.size))
+        return NODE_MEMORY_SHORT;
     struct person *person = person_of(node, subscription, &problem);
     if (!person)
         return problem;

@@ -11,6 +11,7 @@
 #include "node/basics/idmap.h"
 #include "node/rooms/edit_from_version.h"
 #include "node/rooms/line_quota.h"
+#include "node/rooms/memory_budget.h"
 #include "node/rooms/quota.h"
 #include "node/rooms/room.h"
 #include "node/storage/documents_in_memory.h"
@@ -177,6 +178,15 @@ bool request_allows_text(struct node *node, const struct request_params *params,
         return size <= node->limits.document_bytes_max;
     struct room *room = documents_find(node, params->document)->room;
     return size <= weft_doc_length(room->doc, WEFT_UTF8) || quota_allows_text(node, room, size);
+}
+
+enum weft_status request_check_share(struct node *node, const struct request_params *params,
+                                     enum large_edit kind, uint64_t added_bytes)
+{
+    if (params->endpoint->kind == ENDPOINT_NODE) // it has not opened the document
+        return WEFT_OK;
+    const struct room *room = documents_find(node, params->document)->room;
+    return memory_budget_check_edit(&node->requests.outcome.problem, node, room, kind, added_bytes);
 }
 
 bool request_limits_lines(struct node *node, const struct request_params *params)

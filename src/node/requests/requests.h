@@ -83,7 +83,7 @@ struct request_batch {
 
 /// What the handler of an edit reports besides its status.
 struct request_outcome {
-    const char *problem;            // a static sentence about its error; NULL: the usual one
+    const char *problem;            // a sentence about its error, borrowed; NULL: the usual one
     uint32_t code;                  // of its error; 0: the usual one
     struct weft_id comment;         // that it created; agent 0: none
     uint32_t left_out;              // the kinds of notes that a renewal could not keep

@@ -13,6 +13,7 @@
 #include "node/access/shard_map.h"
 #include "node/basics/epoch_hex.h"
 #include "node/basics/json.h"
+#include "node/rooms/memory_budget.h"
 #include "node/rooms/room.h"
 
 void request_etag(char etag_out[ETAG_BYTES], const struct weft_digest *digest)
@@ -126,8 +127,8 @@ void request_refuse_type(struct node *node, struct request_id id, const char *de
 
 void request_refuse_memory(struct node *node, struct request_id id)
 {
-    respond_problem(node, id, 503, "Service Unavailable", WIRE_INTERNAL,
-                    "this node is out of memory", NULL);
+    node->metrics.limit_hits++;
+    request_refuse(node, id, WIRE_TOO_MANY, NODE_MEMORY_SHORT);
 }
 
 /// Sends a problem that only HTTP has, and that therefore has no code.

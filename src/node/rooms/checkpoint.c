@@ -6,6 +6,7 @@
 
 #include "node/basics/basics.h"
 #include "node/rooms/catalog.h"
+#include "node/rooms/memory_budget.h"
 #include "node/rooms/room.h"
 #include "node/rooms/stage_edits.h"
 #include "node/rooms/worker_task.h"
@@ -38,11 +39,22 @@ static void stage_snapshot(struct node *node, struct room *room,
     node->metrics.checkpoints++;
 }
 
+/// Returns whether a checkpoint fits into memory now. If not, the journal keeps the entries.
+static bool has_space(struct node *node, uint64_t bytes)
+{
+    if (memory_budget_has_space_to_save(node, bytes))
+        return true;
+    node->rooms.load_after_ms = node->now_ms + MEMORY_RETRY_MS;
+    return false;
+}
+
 /// Saves a snapshot of everything that the document has in memory, which is all on disk or staged.
 static void save(struct node *node, struct room *room)
 {
     assert(room->doc && room_is_publishable(room));
     struct doc_store_snapshot snapshot;
+    if (!has_space(node, memory_budget_snapshot_bytes(room)))
+        return;
     doc_store_snapshot_init(&snapshot, &node->allocator);
     if (doc_store_snapshot_encode(&snapshot, room->doc, &room->times) == WEFT_OK)
         stage_snapshot(node, room, &snapshot, room->changed_number, room->tail_bytes);
@@ -71,10 +83,12 @@ static bool delegate(struct node *node, struct room *room, bool now)
     }
     if (through <= room->head.through)
         return !now; // otherwise its commit brings it here again
-    struct task *task = node->rooms.task
+    uint64_t needed_bytes = room->memory + memory_budget_snapshot_bytes(room);
+    struct task *task = node->rooms.task || !has_space(node, needed_bytes)
                             ? NULL
                             : task_create(node, TASK_CHECKPOINT, document_name(document), through);
     if (task) {
+        task->needed_bytes = needed_bytes;
         task->room = room;
         task->loads = room->loads;
         task->tail_bytes = room->tail_bytes;
@@ -160,6 +174,13 @@ enum fate {
     ENTRY_RETAINED, // its document is damaged, and the entry may be all that is left of some edits
 };
 
+static bool may_load(struct node *node, struct span name)
+{
+    uint64_t bytes = memory_budget_document_bytes(node, name);
+    return bytes <= MEMORY_SMALL_BYTES ||
+           (node->now_ms >= node->rooms.load_after_ms && memory_budget_has_space(node, bytes));
+}
+
 static enum fate fate_of(struct prune *prune, struct document *document, uint64_t number)
 {
     struct node *node = prune->node;
@@ -179,6 +200,8 @@ static enum fate fate_of(struct prune *prune, struct document *document, uint64_
     struct room *room;
     if (prune->checkpoints >= prune->checkpoints_max ||
         (prune->checkpoints >= JOURNAL_PRUNE_CHECKPOINTS && !checkpoint_has_time(node)))
+        return ENTRY_WAITS;
+    if (!document->room && !may_load(node, name))
         return ENTRY_WAITS;
     if (may_use_worker(node) && task_must_load(node, name))
         return ENTRY_WAITS;

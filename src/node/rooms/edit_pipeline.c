@@ -6,6 +6,7 @@
 
 #include "codec/version_vector.h"
 #include "node/rooms/history_growth.h"
+#include "node/rooms/memory_budget.h"
 #include "node/rooms/quota.h"
 #include "node/rooms/room.h"
 #include "node/rooms/stage_edits.h"
@@ -55,7 +56,10 @@ void edit_stage_new(struct node *node, struct room *room, enum edit_source sourc
     if (room->unhashed_bytes >= ROOM_UNHASHED_BYTES &&
         weft_doc_digest(&(struct weft_digest){0}, room->doc) == WEFT_OK)
         room->unhashed_bytes = 0;
+    uint64_t used_before = memory_budget_used(room);
     room_changed(node, room);
+    if (room->memory > MEMORY_SMALL_BYTES && (source == EDIT_MADE_HERE || source == EDIT_OF_CLIENT))
+        memory_budget_count_growth(node, room, used_before);
 }
 
 /// Appends a version without the last operation of each agent.
@@ -105,17 +109,6 @@ void edit_ensure_in_feeds(struct node *node, struct room *room)
         journal_fail(node);
 }
 
-/// Returns whether a document may take more memory. If all documents together use a quarter more
-/// than allowed, those that use more than their share may not grow. The next tick evicts unused
-/// ones.
-static bool has_memory(const struct node *node, const struct room *room)
-{
-    uint64_t most = node->limits.documents_bytes_max;
-    uint64_t share = most / node->rooms.count;
-    return node->metrics.documents_bytes <= most + most / 4 || room->memory <= share ||
-           room->memory <= ROOM_SHARE_BYTES_MIN;
-}
-
 bool edit_fits(struct node *node, struct room *room, size_t more_bytes, uint32_t *code_out)
 {
     assert(room->doc);
@@ -123,11 +116,11 @@ bool edit_fits(struct node *node, struct room *room, size_t more_bytes, uint32_t
     if ((more_bytes > 0 ? !quota_allows_text(node, room, size)
                         : quota_is_full_of_notes(node, room)) ||
         weft_doc_stats(room->doc).atoms > node->limits.document_atoms_max ||
-        growth_percent(node, room) >= 100) {
+        room->usage.percent >= 100) {
         *code_out = WIRE_TOO_LARGE;
         return false;
     }
-    if (!has_memory(node, room)) {
+    if (!memory_budget_allows_growth(node, room) || memory_budget_outruns_peers(node, room)) {
         *code_out = WIRE_TOO_MANY;
         return false;
     }
@@ -136,10 +129,13 @@ bool edit_fits(struct node *node, struct room *room, size_t more_bytes, uint32_t
 
 const char *edit_refusal_detail(const struct node *node, const struct room *room, uint32_t code)
 {
+    if (code == WIRE_TOO_MANY && memory_budget_allows_growth(node, room))
+        return NODE_MEMORY_SHORT;
     if (code == WIRE_TOO_MANY)
         return "documents use too much memory; try again, or drop this one's history with weft "
                "renew";
-    return growth_percent(node, room) >= 90 ? GROWTH_FULL : NULL; // the edit itself takes the rest
+    // The edit itself takes the rest.
+    return room->usage.percent >= 90 ? growth_problem(node, room) : NULL;
 }
 
 bool edit_extent_fits(const struct node *node, const struct weft_doc *doc,

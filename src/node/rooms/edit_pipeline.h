@@ -45,6 +45,7 @@ enum edit_admission {
     EDIT_KNOWN,    // already here
     EDIT_GAP,      // earlier entries are missing
     EDIT_STALLED,  // it depends on entries of other feeds that are missing
+    EDIT_DEFERRED, // it waits for the memory that the next commit or tick frees
     EDIT_REFUSED,  // no memory, the store accepts no writes, or the entry is invalid
     EDIT_LEFT_OUT, // can never be applied: beyond the document's limits, or unknown to this build
 };

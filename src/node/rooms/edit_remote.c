@@ -14,9 +14,11 @@
 #include "node/rooms/epoch.h"
 #include "node/rooms/epoch_renewal_grace.h"
 #include "node/rooms/heal_equivocation.h"
+#include "node/rooms/memory_budget.h"
 #include "node/rooms/room.h"
 #include "node/rooms/stage_edits.h"
 #include "node/storage/doc_store.h"
+#include "node/storage/documents_in_memory.h"
 #include "node/storage/journal.h"
 #include "node/storage/replication_feeds.h"
 
@@ -194,6 +196,8 @@ enum edit_admission edit_admit(struct node *node, const struct peer_feed *declar
         return EDIT_GAP;
     if (feed == feeds_own(node))
         return EDIT_REFUSED; // another process writes this feed too; see pull_fence()
+    if (memory_budget_defers_peers(node, entry.document))
+        return EDIT_DEFERRED;
     struct room *room;
     status = room_open(node, entry.document, &room);
     if (status && status != WEFT_MALFORMED)

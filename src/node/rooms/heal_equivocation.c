@@ -13,6 +13,7 @@
 #include "node/basics/epoch_hex.h"
 #include "node/rooms/edit_pipeline.h"
 #include "node/rooms/epoch.h"
+#include "node/rooms/memory_budget.h"
 #include "node/rooms/node_agents.h"
 #include "node/rooms/recovery_copy_quota.h"
 #include "node/rooms/room.h"
@@ -88,6 +89,8 @@ uint32_t heal_save_orphan(struct node *node, struct room *room, struct client_id
         return 0; // the client did not get the ack
     bool begins = is_partial && weft_epoch_compare(&room->orphan_copy, &copy.name) != 0 &&
                   !doc_store_has_part(&node->storage.doc_store, name, &copy, 0);
+    if (begins && !recovery_may_begin(node, room))
+        return WIRE_TOO_MANY;
     if (!recovery_charge(node, room, delta.size + (begins ? recovery_size(room) : 0)))
         return WIRE_STORAGE_FULL;
     if (begins && save_whole(node, room, room->doc, &room->cuts, &copy)) {
@@ -247,6 +250,10 @@ static enum weft_status install_cuts(struct node *node, struct room *room, struc
         return WEFT_OK;
     if (!room_on_disk(room) || room->renewal.pending || node->storage.pending->failed ||
         !journal_writable(node, NULL))
+        return WEFT_BEHIND;
+    // One batch gets a recovery copy of the document, and a snapshot of the rebuilt one.
+    if (!memory_budget_has_space_to_save(node, room->memory + memory_budget_history_bytes(room) +
+                                                   memory_budget_snapshot_bytes(room) / 2))
         return WEFT_BEHIND;
     enum weft_status status = heal_rebuild(&doc, &rebuilt, node, room, cuts, room->doc);
     if (status)

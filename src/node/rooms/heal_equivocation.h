@@ -62,7 +62,8 @@ void heal_save_left_out(struct node *node, struct room *room, struct span delta)
 /// Saves a client's edits of another branch, in one recovery copy for each connection, and charges
 /// the recovery quota. A delta that is on disk there already is skipped.
 /// @param is_partial They are not the client's whole replica, so the copy begins with the document.
-/// @return 0, WIRE_STORAGE_FULL (the limit of recovery_copy_quota.h) or WIRE_INTERNAL.
+/// @return 0, WIRE_STORAGE_FULL (the limit of recovery_copy_quota.h), WIRE_TOO_MANY (see
+/// recovery_may_begin()) or WIRE_INTERNAL.
 uint32_t heal_save_orphan(struct node *node, struct room *room, struct client_id client,
                           struct span delta, bool is_partial);
 /// Computes the identifier of the recovery copy for a branch that begins with this delta, from the

@@ -5,9 +5,11 @@
 #include <string.h>
 
 #include "base/spans.h"
+#include "codec/forks.h"
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
 #include "node/limits.h"
+#include "node/rooms/memory_budget.h"
 #include "node/rooms/stage_edits.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/journal.h"
@@ -54,8 +56,30 @@ bool recovery_charge(struct node *node, const struct room *room, uint64_t bytes)
 
 uint64_t recovery_size(const struct room *room)
 {
-    return weft_doc_length(room->doc, WEFT_UTF8) + weft_doc_stats(room->doc).atoms +
-           room->cuts.size;
+    return memory_budget_history_bytes(room) / 2 + room->cuts.size;
+}
+
+/// Returns whether clients have added so much to the pending batch that it takes no further copy.
+static bool is_batch_full(struct node *node)
+{
+    return node->rooms.pending.copy_bytes >= MEMORY_SMALL_BYTES &&
+           node->store->staged(node->store) > 0;
+}
+
+bool recovery_may_begin(struct node *node, const struct room *room)
+{
+    return !is_batch_full(node) && memory_budget_admits(node, memory_budget_used(room)) &&
+           memory_budget_has_space(node, room->memory + memory_budget_history_bytes(room));
+}
+
+bool recovery_must_wait(struct node *node, struct room *room, struct span delta)
+{
+    struct weft_id at;
+    if (is_batch_full(node) && room->doc &&
+        (room->cuts.size > 0 ||
+         weft_doc_check_delta(&at, room->doc, NULL, 0, delta.data, delta.size) == WEFT_CONFLICT))
+        room->copy_commits = node->metrics.commits + 1;
+    return node->metrics.commits < room->copy_commits;
 }
 
 void recovery_announce(struct node *node, struct span name)

@@ -19,6 +19,13 @@ uint64_t recovery_bytes(struct node *node);
 bool recovery_charge(struct node *node, const struct room *room, uint64_t bytes);
 /// Estimates the size of a recovery copy of the whole document in bytes.
 uint64_t recovery_size(const struct room *room);
+/// Returns whether a client may begin a copy of the whole document now: there is memory for it, and
+/// the pending batch has no large copy yet.
+bool recovery_may_begin(struct node *node, const struct room *room);
+/// Returns whether a client's edit must wait for the next batch, because it may begin a copy and
+/// this batch has a large one. Later edits of the room then wait too, so that none overtakes it.
+/// @param delta Untrusted.
+bool recovery_must_wait(struct node *node, struct room *room, struct span delta);
 /// Queues a notice to peers that a document's recovery copies grew, so that they fetch the new
 /// parts. Also calls journal_mark_slot().
 /// @param name Empty: of all documents.

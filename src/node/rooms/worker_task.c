@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/spans.h"
+#include "doc/history/history_size.h"
 #include "node/basics/basics.h"
 #include "node/rooms/edit_from_version.h"
 #include "node/rooms/quota.h"
@@ -15,7 +16,41 @@
 
 // --------------------------------------------------------------------------------- in the worker
 
-static enum weft_status use_copy(struct task *task, struct span name)
+/// An allocator with a limit. Unlike an edit, an export can fail at any point and harm nobody.
+struct allotment {
+    struct weft_allocator parent;
+    uint64_t used_bytes;
+    uint64_t limit_bytes;
+    bool is_exceeded;
+};
+
+static void *allot(void *context, void *old, size_t old_size, size_t new_size)
+{
+    struct allotment *allotment = context;
+    uint64_t used_bytes = allotment->used_bytes - old_size + new_size;
+    if (new_size > old_size && used_bytes > allotment->limit_bytes) {
+        allotment->is_exceeded = true;
+        return NULL;
+    }
+    void *bytes = allotment->parent.resize(allotment->parent.context, old, old_size, new_size);
+    if (bytes || new_size == 0)
+        allotment->used_bytes = used_bytes;
+    return bytes;
+}
+
+static void write_export(struct task *task, struct span name, struct allotment *allotment)
+{
+    if (task->beyond) {
+        allotment->limit_bytes = task->needed_bytes;
+        task->body.allocator = (struct weft_allocator){.context = allotment, .resize = allot};
+    }
+    task->export_status = export_write(&task->body, task->doc, name, &task->options, UINT64_MAX);
+    if (allotment->is_exceeded && task->options.kind == EXPORT_CONTENT)
+        task->export_status = task->beyond;
+    task->body.allocator = allotment->parent; // the body outlives the allotment
+}
+
+static enum weft_status use_copy(struct task *task, struct span name, struct allotment *allotment)
 {
     struct weft_digest digest;
     if (task->kind == TASK_CHECKPOINT)
@@ -26,6 +61,7 @@ static enum weft_status use_copy(struct task *task, struct span name)
         return status;
     if (task->kind == TASK_LOAD) {
         (void)summary_of(name, task->doc, &task->times);
+        (void)history_size_undeleted(task->doc);
         return WEFT_OK;
     }
     if (memcmp(digest.bytes, task->digest.bytes, sizeof(digest.bytes)) != 0)
@@ -33,8 +69,7 @@ static enum weft_status use_copy(struct task *task, struct span name)
     if (task->kind == TASK_EDIT)
         edit_from_version_begin(task->edit, task->doc);
     else
-        task->export_status =
-            export_write(&task->body, task->doc, name, &task->options, UINT64_MAX);
+        write_export(task, name, allotment);
     return WEFT_OK;
 }
 
@@ -55,12 +90,15 @@ static void run(struct worker_task *port, struct store *store)
         drop_copy(task);
         return;
     }
+    struct allotment allotment = {.parent = task->body.allocator, .limit_bytes = UINT64_MAX};
+    if (task->beyond) // a document's readers use its allocator
+        doc_store.allocator = (struct weft_allocator){.context = &allotment, .resize = allot};
     doc_store.store = store;
     task->status = doc_store_load(&task->doc, &task->head, &doc_store, name, task->numbers,
                                   task->number_count, &task->times);
     store->release(store);
     if (task->status == WEFT_OK)
-        task->status = use_copy(task, name);
+        task->status = use_copy(task, name, &allotment);
     if (task->kind != TASK_LOAD && (task->kind != TASK_EDIT || task->status))
         drop_copy(task);
 }
@@ -144,19 +182,10 @@ void task_destroy(struct node *node, struct task *task)
 uint64_t task_estimate_load(struct node *node, const struct document *document, struct span name)
 {
     struct doc_store_head head;
-    struct span entry;
     if (doc_store_head(&head, &node->storage.doc_store, name))
         return 0;
-    uint64_t bytes = head.text_size + head.structure_size * TASK_WEIGHT;
-    if (document_last(document) <= head.through)
-        return bytes;
-    // Reading all entries would take too long, so the one in the middle stands for them.
-    uint32_t first = document_count_through(document, head.through);
-    uint32_t count = document->tail_count - first;
-    struct record_key key = record_key_u64(document_numbers(document)[first + count / 2]);
-    if (node->store->get(node->store, &entry, STORE_JOURNAL, record_key_span(&key)))
-        return 0;
-    return bytes + (uint64_t)count * entry.size;
+    return head.text_size + head.structure_size * TASK_WEIGHT +
+           documents_estimate_tail(node, document, head.through);
 }
 
 bool task_must_load(struct node *node, struct span name)

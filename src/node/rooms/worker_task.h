@@ -39,6 +39,8 @@ struct task {
     struct doc_store doc_store; // without a store
     struct record_key name;
     uint64_t through;              // the copy has the journal entries up to this number
+    uint64_t needed_bytes;         // the memory that it is expected to allocate; 0 for TASK_LOAD
+    enum weft_status beyond;       // TASK_EXPORT: its result beyond that; WEFT_OK: no limit
     struct weft_digest digest;     // TASK_EXPORT, TASK_EDIT: what the copy must have
     struct export_options options; // TASK_EXPORT; its version is in `version`
     struct weft_buffer version;

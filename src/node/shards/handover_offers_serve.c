@@ -7,6 +7,7 @@
 #include "node/rooms/edit_pipeline.h"
 #include "node/rooms/epoch.h"
 #include "node/rooms/heal_equivocation.h"
+#include "node/rooms/memory_budget.h"
 #include "node/rooms/room.h"
 #include "node/rooms/stage_edits.h"
 #include "node/shards/contacts.h"
@@ -121,7 +122,9 @@ static enum weft_status take_parts(struct node *node, struct peer_list parts)
         if (part.type == PEER_COPIES && recovery_sync_receive(node, part.entries))
             continue;
         if (part.type != PEER_PART || slot_is_shared(part.document) ||
-            !shard_map_wants(node, part.document) || room_open(node, part.document, &room))
+            !shard_map_wants(node, part.document) ||
+            memory_budget_defers_peers(node, part.document) ||
+            room_open(node, part.document, &room))
             return WEFT_BEHIND;
 
         bool is_taken = take_part(node, room, &part);

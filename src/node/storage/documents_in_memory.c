@@ -157,3 +157,18 @@ uint32_t document_count_through(const struct document *document, uint64_t number
     }
     return low;
 }
+
+uint64_t documents_estimate_tail(struct node *node, const struct document *document,
+                                 uint64_t through)
+{
+    struct span entry;
+    if (document_last(document) <= through)
+        return 0;
+    // Reading all entries would take too long, so the one in the middle stands for them.
+    uint32_t first = document_count_through(document, through);
+    uint32_t count = document->tail_count - first;
+    struct record_key key = record_key_u64(document_numbers(document)[first + count / 2]);
+    if (node->store->get(node->store, &entry, STORE_JOURNAL, record_key_span(&key)))
+        return 0;
+    return (uint64_t)count * entry.size;
+}

@@ -53,4 +53,10 @@ static inline uint64_t document_last(const struct document *document)
                                             : 0;
 }
 
+/// Estimates the bytes of a document's journal entries after the number `through`.
+/// @param document May be NULL.
+/// @return 0 if they cannot be read.
+uint64_t documents_estimate_tail(struct node *node, const struct document *document,
+                                 uint64_t through);
+
 #endif

@@ -13,6 +13,7 @@
 #include "node/rooms/checkpoint.h"
 #include "node/rooms/edit_pipeline.h"
 #include "node/rooms/epoch.h"
+#include "node/rooms/memory_budget.h"
 #include "node/rooms/room.h"
 #include "node/rooms/stage_edits.h"
 #include "node/shards/contacts.h"
@@ -233,7 +234,8 @@ static bool is_due(const struct node *node, const struct fetch *fetch)
 static bool prepare(struct node *node, struct fetch *fetch)
 {
     assert(fetch->ticket == 0);
-    if (is_being_fetched(node, fetch) || waits_for_disk(node, fetch))
+    if (is_being_fetched(node, fetch) || waits_for_disk(node, fetch) ||
+        memory_budget_defers_peers(node, fetch_name(fetch)))
         return false;
     if (has_arrived(node, fetch)) {
         end_fetch(node, fetch, true);
@@ -497,6 +499,8 @@ static void receive(struct node *node, struct fetch *fetch, const struct member 
     fetch->refused = message->type == expected && message->response == PEER_STATUS_LATER;
     if (message->type != expected || message->response != PEER_STATUS_OK)
         retry_or_give_up(node, fetch);
+    else if (memory_budget_defers_peers(node, fetch_name(fetch)))
+        fetch->not_before_ms = node->now_ms + PULL_MEMORY_MS;
     else if (expected == PEER_COPIES)
         receive_copies(node, fetch, message);
     else if (expected == PEER_CHAINS)

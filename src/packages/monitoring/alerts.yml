@@ -69,7 +69,9 @@ groups:
     labels: {severity: ticket}
     annotations:
       summary: "The history of {{ $labels.document }} has used half of what {{ $labels.instance }} allows"
-      runbook: "At the limit, the document gets no more edits. `weft renew DIR DOC` drops only its history."
+      runbook: >-
+        At the limit, the document gets no more edits. `weft renew DIR DOC` drops only its history. If it is mostly
+        current text, give all nodes more memory.
   - alert: WeftIncomplete
     expr: increase(weft_documents_incomplete_total[1h]) > 0
     labels: {severity: ticket}

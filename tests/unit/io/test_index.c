@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// io/search/index.h: lists of tags, and how many of SQLite's instructions they take.
+// io/search/index.h: lists of tags, and how many of SQLite's instructions they take. How much of a
+// long text is indexed, and with how much memory.
 #include "io/search/index.h"
 
 #include <stdio.h>
@@ -130,4 +131,104 @@ Test(index, many_documents_with_few_tags_are_listed_cheaply)
     fill("a", 1000, 2, false);
     cr_expect_str_eq(list("a*", "f"), "f0 a998 f1 a999 end");
     cr_expect_lt(steps, 2 * few);
+}
+
+// -------------------------------------------------------------------------------------- long texts
+
+static bool finds(const char *words)
+{
+    struct weft_buffer patterns;
+    struct weft_buffer hits;
+    uint64_t next;
+    weft_buffer_init(&patterns, NULL);
+    weft_buffer_init(&hits, NULL);
+    cr_assert_eq(span_push(&patterns, span_of_text("*")), WEFT_OK);
+    struct search_query query = {
+        .words = span_of_text(words), .patterns = &patterns, .with_others = true, .limit = 1};
+    cr_assert_eq(index_query(&hits, &next, opened, &query), SQLITE_OK);
+    bool is_found = hits.size > 0;
+    weft_buffer_finish(&patterns);
+    weft_buffer_finish(&hits);
+    return is_found;
+}
+
+/// Indexes a text between the words "first" and "last".
+/// @param write Writes the piece with this number, of up to 15 bytes, and returns its size.
+static void put_long(uint32_t count, int (*write)(char *out, uint32_t number))
+{
+    char *text = malloc(16 * (size_t)count + 16);
+    char *end = stpcpy(text, "first ");
+    for (uint32_t i = 0; i < count; i++)
+        end += write(end, i);
+    strcpy(end, " last");
+    struct search_document document = {.name = span_of_text("long"),
+                                       .label = span_of_text("long"),
+                                       .text = span_of_text(text),
+                                       .words_max = 30000,
+                                       .changed_ms = 1};
+    cr_assert_eq(index_put(opened, &document), SQLITE_OK);
+    cr_assert_eq(index_commit(opened, 1), SQLITE_OK);
+    free(text);
+}
+
+static int write_new_word(char *out, uint32_t number)
+{
+    return sprintf(out, "w%06ux ", number);
+}
+
+static int write_repeated_word(char *out, uint32_t number)
+{
+    return write_new_word(out, number % 25000);
+}
+
+static int write_ideograph(char *out, uint32_t number)
+{
+    uint32_t c = 0x4e00 + (uint32_t)((uint64_t)number * number % 1000000007 % 20000);
+    return sprintf(out, "%c%c%c", 0xe0 | c >> 12, 0x80 | (c >> 6 & 63), 0x80 | (c & 63));
+}
+
+Test(index, a_text_is_indexed_until_it_has_too_many_different_words)
+{
+    put_long(60000, write_repeated_word);
+    cr_expect(finds("first") && finds("last"));
+    for (uint32_t i = 7270; i < 7290; i++) { // the tokenizer's first piece ends among these
+        char word[16];
+        write_new_word(word, i);
+        cr_expect(finds(word), "%s", word);
+    }
+    put_long(40000, write_new_word);
+    cr_expect(finds("w029900x") && !finds("w030500x") && !finds("last"));
+}
+
+static int write_word_with_comma(char *out, uint32_t number)
+{
+    return sprintf(out, "w%06ux,", number);
+}
+
+Test(index, a_long_text_without_spaces_loses_no_word)
+{
+    put_long(10000, write_word_with_comma);
+    for (uint32_t i = 3600; i < 7300; i++) {
+        char word[16];
+        write_new_word(word, i);
+        cr_assert(finds(word), "%s", word);
+    }
+}
+
+static int write_ligatures(char *out, uint32_t number)
+{
+    return sprintf(out, "%06u\ufdfa\ufdfa ", number); // each folds to 33 bytes
+}
+
+Test(index, a_long_word_counts_as_several)
+{
+    put_long(20000, write_ligatures);
+    cr_expect(finds("first") && finds("014000") && !finds("last"));
+}
+
+Test(index, ideographs_without_spaces_take_little_memory)
+{
+    put_long(1500000, write_ideograph);
+    cr_expect(finds("first") && !finds("last"));
+    cr_expect_lt(sqlite3_memory_highwater(0), 20 << 20);
 }

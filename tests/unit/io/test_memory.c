@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // How much memory a container leaves to a process, read from files as the kernel writes them.
-// How much freed memory the process keeps.
+// How much the process uses, and how much freed memory it keeps.
 #include <criterion/criterion.h>
 #include <ftw.h>
 #include <malloc.h>
@@ -8,10 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "io/system/memory_limit.h"
 
 static char folder[] = "/tmp/weft-memory-XXXXXX";
+static struct memory_monitor monitor;
 
 /// Writes a file below the folder, and the folders above it.
 static void put(const char *name, const char *text)
@@ -48,7 +50,9 @@ static uint64_t limit(const char *groups, const char *file_a, const char *limit_
         put(file_a, limit_a);
     if (file_b != NULL)
         put(file_b, limit_b);
-    uint64_t found = memory_system_limit_in(folder, folder);
+    memory_monitor_init(&monitor, folder, folder);
+    uint64_t found = monitor.port.limit_bytes;
+    memory_monitor_finish(&monitor);
     nftw(folder, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
     memcpy(folder + strlen(folder) - 6, "XXXXXX", 6);
     return found;
@@ -77,28 +81,62 @@ Test(memory, a_container_limit_is_found_wherever_it_is_mounted)
         machine, "no limit");
 }
 
-Test(memory, freed_memory_between_live_blocks_is_given_back_after_much_growth)
+Test(memory, socket_buffers_count_in_a_control_group_of_version_2)
 {
-    enum { BLOCK_BYTES = 64 << 10, BLOCK_COUNT = 2400 }; // 150 MiB
-    static char *volatile blocks[BLOCK_COUNT];
-    uint64_t base_bytes = 0;
+    cr_assert_not_null(mkdtemp(folder));
+    put("self/cgroup", "0::/\n");
+    put("self/statm", "9000 1500 500 100 0 2000 0\n");
+    put("fs/cgroup/memory.stat", "anon 4096000\nfile 2048000\nkernel 901120\nkernel_stack 163840\n"
+                                 "pagetables 81920\npercpu 960\nsock 7000000\nvmalloc 8192\n");
+    memory_monitor_init(&monitor, folder, folder);
+    memory_monitor_tick(&monitor);
+    cr_expect_eq(monitor.port.read(&monitor.port, UINT64_MAX),
+                 1000 * (uint64_t)sysconf(_SC_PAGESIZE) + 7000000);
+    memory_monitor_finish(&monitor);
+    nftw(folder, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
+}
+
+enum { BLOCK_BYTES = 64 << 10, BLOCK_COUNT = 2400 }; // 150 MiB
+static char *volatile blocks[BLOCK_COUNT];
+
+/// Leaves freed memory between live blocks, where only a trim gives it back.
+static void fragment(void)
+{
     memory_retain();
+    memory_monitor_init(&monitor, "/proc", "/none");
     for (size_t i = 0; i < BLOCK_COUNT; i++) {
         blocks[i] = malloc(BLOCK_BYTES);
         cr_assert_not_null(blocks[i]);
         memset(blocks[i], 1, BLOCK_BYTES);
     }
-    bool is_glibc = mallinfo2().uordblks >= (size_t)BLOCK_COUNT * BLOCK_BYTES;
+    if (mallinfo2().uordblks < (size_t)BLOCK_COUNT * BLOCK_BYTES)
+        cr_skip_test("a sanitizer has replaced malloc");
     for (size_t i = 0; i < BLOCK_COUNT; i++)
         if (i % 16 != 15)
             free(blocks[i]);
-    uint64_t nearly_as_much = 100 << 20;
-    memory_trim(&nearly_as_much);
-    memory_trim(&base_bytes);
-    for (size_t i = 15; i < BLOCK_COUNT; i += 16)
-        free(blocks[i]);
-    if (!is_glibc)
-        cr_skip_test("a sanitizer has replaced malloc");
-    cr_expect_eq(nearly_as_much, 100 << 20, "it has not grown enough");
-    cr_expect(base_bytes > 0 && base_bytes < 50 << 20, "%zu bytes stay", (size_t)base_bytes);
+}
+
+static uint64_t read_anew(uint64_t trim_bytes)
+{
+    monitor.read_ms = 0;
+    return monitor.port.read(&monitor.port, trim_bytes);
+}
+
+Test(memory, freed_memory_between_live_blocks_is_given_back_after_much_growth)
+{
+    fragment();
+    monitor.trimmed_bytes = 100 << 20;
+    memory_monitor_tick(&monitor);
+    cr_expect_gt(read_anew(UINT64_MAX), 150 << 20, "it has not grown enough");
+    monitor.trimmed_bytes = 0;
+    memory_monitor_tick(&monitor);
+    cr_expect_lt(read_anew(UINT64_MAX), 50 << 20);
+}
+
+Test(memory, freed_memory_does_not_cause_a_shortage)
+{
+    fragment();
+    cr_expect_gt(read_anew(200 << 20), 150 << 20);
+    uint64_t bytes = read_anew(100 << 20);
+    cr_expect(bytes > 9 << 20 && bytes < 50 << 20, "%zu bytes stay", (size_t)bytes);
 }

@@ -412,6 +412,60 @@ Test(access, the_limits_for_documents_do_not_keep_people_from_being_locked_out)
     cr_expect_str_eq(a->response.body, "{\"in_force\":2,\"of\":2}\n");
 }
 
+/// Returns a long name that it has not returned before. Valid until the next call.
+static const char *new_name(void)
+{
+    static char name[100000];
+    static uint32_t count;
+    cr_assert_lt(count, 100, "the list has no limit");
+    snprintf(name, sizeof(name), "%0*u", (int)sizeof(name) - 1, count++);
+    return name;
+}
+
+static bool is_refused_for_memory(struct rig *rig)
+{
+    rig_wait(rig, 1100); // a revocation is answered when its second is over
+    if (rig->response.status == 200)
+        return false;
+    cr_assert(rig->response.status == 413 && strstr(rig->response.body, "more memory"));
+    return true;
+}
+
+Test(access, the_list_stays_within_the_memory_and_lockouts_are_the_last_to_be_refused)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    uint32_t counts[3] = {0};
+    rig->gauge.limit_bytes = 32 << 20;
+    rig_restart(rig);
+    cr_assert_eq(grant(rig, "eve", RIGHT_READ, "notes"), 200);
+    cr_assert_eq(call_as(rig, MANAGER, &endpoint_put_text, "bob"), 201);
+    while (grant(rig, new_name(), RIGHT_READ, "notes") == 200)
+        counts[0]++;
+    cr_assert(is_refused_for_memory(rig));
+    for (; revoke_links(rig, "bob manage:bob", "bob"), !is_refused_for_memory(rig); counts[1]++)
+        cr_assert_eq(revoke(rig, new_name()), 200);
+    // Deleting or erasing a document revokes its links.
+    call_as(rig, "bob manage:bob", &endpoint_delete_document, "bob");
+    cr_assert(is_refused_for_memory(rig));
+    call_as(rig, "bob manage:bob", &endpoint_erase_document, "bob");
+    cr_assert(is_refused_for_memory(rig));
+    while (revoke(rig, new_name()) == 200)
+        counts[2]++;
+    cr_assert(is_refused_for_memory(rig));
+    call_as(rig, MANAGER, &endpoint_delete_document, "bob");
+    cr_assert(is_refused_for_memory(rig));
+    cr_assert_eq(call_as(rig, MANAGER, &endpoint_get_text, "bob"), 200);
+    call_as(rig, MANAGER, &endpoint_erase_document, "bob");
+    cr_assert_not(is_refused_for_memory(rig));
+    cr_assert_eq(call_as(rig, MANAGER, &endpoint_get_text, "bob"), 404);
+    cr_assert(counts[0] > 20 && counts[1] > 4 && counts[2] > 4);
+    cr_assert_eq(grant(rig, "eve", RIGHT_NONE, "notes"), 200);
+
+    rig->gauge.limit_bytes *= 2;
+    rig_restart(rig);
+    cr_assert_eq(revoke(rig, "eve"), 200);
+}
+
 Test(access, a_full_disk_still_locks_people_out)
 {
     struct rig *rig = rig_start_guarded("a", NULL);

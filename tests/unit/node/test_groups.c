@@ -103,6 +103,37 @@ Test(groups, preparing_changes_no_right_whatever_happens_to_the_list)
     principal_release(rig->node, prepared);
 }
 
+Test(groups, a_shortage_limits_what_preparing_copies_and_changes_no_right)
+{
+    enum { GROUPS = 16, GRANTS = 64 };
+    struct rig *rig = rig_start_guarded("a", NULL);
+    char credential[256] = "17";
+    rig->gauge.limit_bytes = 1 << 30;
+    rig_restart(rig);
+    for (uint32_t group = 0; group < GROUPS; group++) {
+        sprintf(credential + strlen(credential), " group:%u", group);
+        grant_group(rig, group, RIGHT_READ, patterns[group * PATTERN_COUNT / GROUPS]);
+        for (uint32_t i = 1; i < GRANTS; i++) {
+            char name[16];
+            snprintf(name, sizeof(name), "e%u", i);
+            grant_group(rig, group, RIGHT_READ, name);
+        }
+    }
+
+    // The first one notices the shortage, without a tick.
+    struct principal *first = verify(rig, credential);
+    struct principal *second = verify(rig, credential);
+    rig->used_bytes = 600 << 20;
+    size_t before = rig->memory.used;
+    principal_prepare(rig->node, first);
+    size_t between = rig->memory.used;
+    principal_prepare(rig->node, second);
+    cr_assert_lt(rig->memory.used - between, (between - before) * 2 / 3);
+    expect_alike(rig->node, first, second);
+    principal_release(rig->node, first);
+    principal_release(rig->node, second);
+}
+
 Test(groups, a_grant_to_view_hides_no_later_grant_to_read)
 {
     struct rig *rig = rig_start_guarded("a", NULL);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include <weft/history.h>
 #include <weft/labels.h>
 #include <weft/rich.h>
 
@@ -216,12 +217,13 @@ Test(large_requests, notes_count_before_anything_has_read_them)
     cr_assert_not(import());
 }
 
-Test(large_requests, a_text_that_is_larger_than_the_share_still_takes_a_small_import)
+Test(large_requests, a_text_that_nearly_fills_the_share_still_takes_a_small_import)
 {
-    static uint8_t text[SHARE + 1];
+    static uint8_t text[SHARE / 10 * 9];
     struct span body = {memset(text, 'a', sizeof(text)), sizeof(text)};
     cr_assert_eq(submit(&endpoint_put_text, (struct request_params){.body = body}), 201);
     begin_history();
+    replace(7, 0, 0, 'b', SHARE / 5);
     cr_assert(import());
 }
 
@@ -318,6 +320,29 @@ Test(large_requests, an_undo_does_not_write_one_text_very_many_times)
             cr_assert(undo_bot(""));
     }
     cr_assert_not(undo_bot("16 MiB"));
+}
+
+Test(large_requests, an_undo_is_not_charged_for_deletes_that_are_cancelled_or_for_undeletes)
+{
+    enum { LENGTH = 1000000 };
+    for (uint64_t restorer = 1; restorer <= 7; restorer += 6) { // the program itself, or a person
+        struct weft_buffer version;
+        restart(96 << 20);
+        begin_with_bot(LENGTH);
+        weft_buffer_init(&version, NULL);
+        OK(weft_doc_version(&version, author.doc));
+        for (int i = 0; i < 20; i++) {
+            replace(1, 0, LENGTH, 'b', 0);
+            OK(weft_doc_set_agent(author.doc, restorer));
+            OK(weft_doc_restore(author.doc, version.data, version.size));
+        }
+        replace(1, 0, LENGTH, 'b', 0);
+        weft_buffer_finish(&version);
+        cr_assert(import());
+        cr_assert(undo_bot(""));
+        submit(&endpoint_get_digest, (struct request_params){0});
+        cr_assert(strstr(rig->response.body, "\"length\":1000000,"), "%s", rig->response.body);
+    }
 }
 
 Test(large_requests, a_program_that_has_filled_the_share_by_rewriting_can_be_undone)

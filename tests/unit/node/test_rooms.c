@@ -327,20 +327,23 @@ Test(rooms, a_large_history_is_named_before_it_is_refused_and_a_renewal_cures_it
     cr_assert(rig->response.status == 200 && named->percent == 0);
 }
 
-Test(rooms, documents_over_their_share_of_memory_cannot_grow)
+Test(rooms, the_largest_documents_cannot_grow_while_all_together_use_too_much)
 {
     enum { BYTES = 4 << 20 };
-    struct rig *rig = rig_start("a", &(struct node_limits){.documents_bytes_max = BYTES / 2}, NULL);
+    struct node_limits limits = {.documents_bytes_max = BYTES / 2 * 3};
+    struct rig *rig = rig_start("a", &limits, NULL);
     struct author ann;
     author_init(&ann, document, 7);
     rig_greet(rig, 0, 0);
     uint32_t room = rig_join(rig, 0, document);
-    char *text = malloc(BYTES + 1);
+    char *text = calloc(BYTES + 1, 1);
     memset(text, 'x', BYTES);
-    text[BYTES] = '\0';
     rig_put(rig, document, text);
-    free(text);
     cr_assert_eq(rig->response.status, 201);
+    rig_join(rig, 0, "second");
+    rig_put(rig, "second", text);
+    cr_assert_eq(rig->response.status, 201);
+    free(text);
     author_type(&ann, rig, 0, room, "more");
     rig_settle(rig);
     const struct wire_message *error = rig_find(rig, 0, WIRE_ERROR);

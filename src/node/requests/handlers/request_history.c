@@ -16,8 +16,8 @@
 #include "node/requests/export.h"
 #include "node/requests/request.h"
 #include "node/rooms/edit_from_version.h"
-#include "node/rooms/history_growth.h"
 #include "node/rooms/line_quota.h"
+#include "node/rooms/memory_budget.h"
 #include "node/rooms/room.h"
 
 // ----------------------------------------------------------------------------------------- parsing
@@ -207,14 +207,11 @@ static enum weft_status check_undo(struct node *node, struct room *room, struct 
                    "more than the document has ever had; choose a later time";
         return WEFT_LIMIT;
     }
-    if (!growth_allows_undo(node, room, extent.runs, extent.bytes)) {
-        *problem = "this undo needs more memory than max_documents_bytes allows; choose a later "
-                   "time, or raise that limit";
-        return WEFT_LIMIT;
-    }
-    if (!line_quota_limits_undeleting(node, room))
-        return WEFT_OK;
-    enum weft_status status = line_quota_try(node, room, undo_steps, undoing);
+    uint64_t bytes = memory_budget_estimate_runs(extent.runs, extent.bytes);
+    enum weft_status status = memory_budget_check_edit(problem, node, room, LARGE_EDIT_UNDO, bytes);
+    if (status || !line_quota_limits_undeleting(node, room))
+        return status;
+    status = line_quota_try(node, room, undo_steps, undoing);
     if (status == WEFT_LIMIT)
         *problem = LINE_QUOTA_PROBLEM;
     return status;

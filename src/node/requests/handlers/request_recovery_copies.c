@@ -26,7 +26,7 @@
 #include "node/requests/request.h"
 #include "node/rooms/edit_pipeline.h"
 #include "node/rooms/heal_equivocation.h"
-#include "node/rooms/history_growth.h"
+#include "node/rooms/memory_budget.h"
 #include "node/rooms/recovery_copy_quota.h"
 #include "node/rooms/stage_edits.h"
 #include "node/storage/doc_store.h"
@@ -102,6 +102,14 @@ void handle_list_copies(struct node *node, struct request_id id,
     request_respond_page(node, id, &json);
 }
 
+/// Returns the largest copy that the node has memory for now, counted like RECOVERY_READ_BYTES.
+static uint64_t copy_bytes_max(struct node *node)
+{
+    // Restoring it needs further copies.
+    uint64_t bytes = memory_budget_space(node, 3 * RECOVERY_READ_BYTES) / 3;
+    return memory_budget_is_short(node) && bytes > MEMORY_SMALL_BYTES ? MEMORY_SMALL_BYTES : bytes;
+}
+
 void handle_get_copy(struct node *node, struct request_id id, const struct request_params *params)
 {
     struct response_headers head = {0};
@@ -112,9 +120,12 @@ void handle_get_copy(struct node *node, struct request_id id, const struct reque
         return;
     }
     weft_buffer_init(&body, &node->allocator);
-    enum weft_status status = doc_store_recovery_text(
-        &body, &node->storage.doc_store, params->document, &epoch, RECOVERY_READ_BYTES);
-    if (status) {
+    uint64_t bytes_max = copy_bytes_max(node);
+    enum weft_status status = doc_store_recovery_text(&body, &node->storage.doc_store,
+                                                      params->document, &epoch, bytes_max);
+    if (status == WEFT_LIMIT && bytes_max < RECOVERY_READ_BYTES) {
+        request_refuse_memory(node, id);
+    } else if (status) {
         request_refuse(node, id, request_code_of(status),
                        status == WEFT_NOT_FOUND ? "no such recovery copy"
                        : status == WEFT_LIMIT ? "read it from the directory: weft recovery cat DIR"
@@ -157,9 +168,11 @@ static enum weft_status gather(struct weft_doc **doc_out, struct times *times, s
 {
     struct span name = {options->name, options->name_size};
     struct weft_mark late;
-    enum weft_status status =
-        doc_store_recovery_document(doc_out, &late, times, &node->storage.doc_store, name,
-                                    &options->epoch, RECOVERY_READ_BYTES);
+    uint64_t bytes_max = copy_bytes_max(node);
+    enum weft_status status = doc_store_recovery_document(
+        doc_out, &late, times, &node->storage.doc_store, name, &options->epoch, bytes_max);
+    if (status == WEFT_LIMIT && bytes_max < RECOVERY_READ_BYTES)
+        return WEFT_NO_MEMORY;
     if (status == WEFT_OK && node->guard)
         status = sender_record_late(node, name, *doc_out, late);
     if (delta.size == 0)
@@ -433,6 +446,11 @@ static enum weft_status apply_copy(struct node *node, struct room *room,
     status = check_size(node, room, copy->doc, span_of_buffer(&delta));
     if (status)
         goto out;
+    status =
+        request_check_share(node, params, LARGE_EDIT_RECOVERY,
+                            memory_budget_estimate_delta(node, room, span_of_buffer(&delta), 0));
+    if (status)
+        goto out;
     status = weft_doc_apply(&result, room->doc, WEFT_APPLY_STRICT, delta.data, delta.size);
 out:
     weft_buffer_finish(&delta);
@@ -468,11 +486,11 @@ enum weft_status handle_restore_copy(struct node *node, const struct request_par
         return WEFT_RANGE;
     if (was_renewed(node, room, epoch))
         return WEFT_INVALID;
-    if (!growth_allows_delta(node, room, params->body, 0)) {
-        node->requests.outcome.problem = GROWTH_DELTA_TOO_LARGE;
-        return WEFT_LIMIT;
-    }
-    enum weft_status status = read_copy(&copy, node, room, &epoch, params->body);
+    enum weft_status status = request_check_share(
+        node, params, LARGE_EDIT_IMPORT, memory_budget_estimate_delta(node, room, params->body, 0));
+    if (status)
+        return status;
+    status = read_copy(&copy, node, room, &epoch, params->body);
     if (status == WEFT_OK)
         status = apply_copy(node, room, params, &copy);
     else if (status == WEFT_NOT_FOUND)
@@ -611,9 +629,15 @@ enum weft_status handle_import_history(struct node *node, const struct request_p
     enum weft_status status = check_target(node, room, params);
     if (status)
         return status;
-    if (archive_read_history(&delta, NULL, params->body) == WEFT_OK &&
-        !growth_allows_delta(node, room, delta, params->body.size - delta.size))
-        return refuse_import(node, WIRE_TOO_LARGE, GROWTH_DELTA_TOO_LARGE);
+    if (archive_read_history(&delta, NULL, params->body) == WEFT_OK) {
+        uint64_t bytes =
+            memory_budget_estimate_delta(node, room, delta, params->body.size - delta.size);
+        status = request_check_share(node, params, LARGE_EDIT_IMPORT, bytes);
+        if (status)
+            return status;
+        if (!memory_budget_admits(node, bytes) || !memory_budget_has_space(node, 2 * bytes))
+            return WEFT_NO_MEMORY;
+    }
     times_init(&times, &node->allocator);
     status = archive_read_history(&delta, &times, params->body);
     if (!may_set_times(node, params))

@@ -75,6 +75,8 @@ static enum weft_status read_body(struct format_content *content_out, struct nod
     *content_out = (struct format_content){0};
     if (params->format == DOC_FORMAT_HTML)
         return refuse(node, WEFT_UNSUPPORTED, "HTML cannot be written; send Markdown or JSON");
+    if (!memory_budget_admits_conversion(node))
+        return WEFT_NO_MEMORY;
     if (!export_fits(doc, DOC_FORMAT_RICH_JSON)) // a plain document becomes rich
         return refuse(node, WEFT_LIMIT, EXPORT_TOO_LARGE);
     enum weft_status status =
@@ -82,10 +84,13 @@ static enum weft_status read_body(struct format_content *content_out, struct nod
     if (status == WEFT_OK &&
         !request_allows_text(node, params, weft_rich_tree_stats(content_out->tree).text_bytes))
         return refuse(node, WEFT_LIMIT, "the document would be larger than max_document_bytes");
-    if (status == WEFT_OK)
-        return request_check_lines(node, params, export_count_document_lines(doc),
-                                   export_count_lines(span_of_buffer(&content_out->tree->text)));
-    return refuse(node, status, content_out->problem);
+    if (status)
+        return refuse(node, status, content_out->problem);
+    status = request_check_share(node, params, LARGE_EDIT_TEXT, params->body.size);
+    if (status)
+        return status;
+    return request_check_lines(node, params, export_count_document_lines(doc),
+                               export_count_lines(span_of_buffer(&content_out->tree->text)));
 }
 
 enum weft_status request_put_rich(struct node *node, const struct request_params *params,

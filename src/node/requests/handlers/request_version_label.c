@@ -58,16 +58,32 @@ static bool collect_label(void *context, const struct weft_label *label)
     return !list->json->failed;
 }
 
-/// A label of a few bytes may stand for a long version, so only the latest ones are spelled out.
-static void put_labels(struct label_list *list)
+/// Lists the labels, oldest first. A label of a few bytes may stand for a long version, so only the
+/// latest ones are spelled out.
+/// @return Whether all were listed. If they do not fit, the oldest ones are left out.
+static bool put_labels(struct label_list *list)
 {
+    const struct weft_doc *doc = list->room->doc;
     const struct weft_label *labels = (const void *)list->labels.data;
+    struct weft_buffer *out = list->json->out;
     size_t count = list->labels.size / sizeof(*labels);
+    size_t start = out->size;
+    size_t spelled = count;
+    for (uint64_t bytes = 0; spelled > 0 && bytes < LIST_LABEL_BYTES;)
+        bytes += labels_linked_bytes(doc, labels[--spelled].id);
+
+    // Only writing them shows how many fit.
     size_t first = count;
-    for (uint64_t bytes = 0; first > 0 && bytes < LIST_LABEL_BYTES;)
-        bytes += labels_linked_bytes(list->room->doc, labels[--first].id);
-    for (size_t i = 0; i < count && !list->json->failed; i++)
-        put_label(list, &labels[i], i >= first || labels_is_whole(list->room->doc, labels[i].id));
+    while (first > 0 && out->size < LIST_LABELS_BYTES_MAX && !list->json->failed) {
+        first--;
+        put_label(list, &labels[first], first >= spelled || labels_is_whole(doc, labels[first].id));
+    }
+
+    out->size = start;
+    list->count = 0;
+    for (size_t i = first; i < count && !list->json->failed; i++)
+        put_label(list, &labels[i], i >= spelled || labels_is_whole(doc, labels[i].id));
+    return first == 0;
 }
 
 void handle_list_labels(struct node *node, struct request_id id,
@@ -84,9 +100,9 @@ void handle_list_labels(struct node *node, struct request_id id,
     if (weft_doc_digest(&digest, room->doc) ||
         weft_doc_visit_labels(room->doc, collect_label, &list))
         json.failed = true;
-    put_labels(&list);
+    bool is_whole = put_labels(&list);
     weft_buffer_finish(&list.labels);
-    json_raw(&json, "]}");
+    json_raw(&json, is_whole ? "]}" : "],\"incomplete\":true}");
     struct response_headers head = response_headers_of(&room->head.epoch, &digest);
     request_respond_json(node, id, 200, &json, &head, room_on_disk(room) ? "durable" : NULL);
 }

@@ -4,11 +4,14 @@
 #include <weft/rich.h>
 
 #include "codec/format_level.h"
+#include "doc/diff/diff_words.h"
 #include "node/access/access_list.h"
+#include "node/access/principal.h"
 #include "node/requests/request.h"
 #include "node/rooms/edit_pipeline.h"
 #include "node/rooms/epoch.h"
 #include "node/rooms/heal_equivocation.h"
+#include "node/rooms/memory_budget.h"
 #include "node/rooms/node_agents.h"
 #include "node/rooms/room.h"
 #include "node/storage/doc_store.h"
@@ -28,6 +31,39 @@ static enum weft_status begin_empty(struct weft_doc *doc, uint64_t agent)
     if (status)
         return status;
     return weft_doc_delete(doc, WEFT_SCALARS, 0, 1);
+}
+
+/// Checks that a document stays within its share when a body replaces its text. Only if the worst
+/// case does not fit does this compare the texts.
+static enum weft_status check_share(struct node *node, const struct request_params *params,
+                                    const struct weft_doc *doc)
+{
+    struct span text = params->body;
+    uint64_t old_size = weft_doc_length(doc, WEFT_UTF8);
+    struct edits_extent worst = {(old_size < text.size ? old_size : text.size) / 2, old_size,
+                                 text.size};
+    if (!request_check_share(node, params, LARGE_EDIT_TEXT,
+                             memory_budget_estimate_edits(doc, worst)))
+        return WEFT_OK;
+    node->requests.outcome.problem = NULL;
+
+    struct weft_buffer old;
+    struct weft_buffer edits;
+    weft_buffer_init(&old, &node->allocator);
+    weft_buffer_init(&edits, &node->allocator);
+    enum weft_status status = weft_doc_text(&old, doc);
+    if (status == WEFT_OK)
+        status = diff_words(&edits, span_of_buffer(&old), text);
+    const struct diff_words_edit *all = (const void *)edits.data;
+    struct edits_extent extent = {.count = edits.size / sizeof(*all)};
+    for (size_t i = 0; i < extent.count; i++) {
+        extent.deleted += (uint64_t)(all[i].old_end - all[i].old_start);
+        extent.inserted_bytes += (uint64_t)(all[i].new_end - all[i].new_start);
+    }
+    weft_buffer_finish(&edits);
+    weft_buffer_finish(&old);
+    uint64_t bytes = memory_budget_estimate_edits(doc, extent);
+    return status ? status : request_check_share(node, params, LARGE_EDIT_TEXT, bytes);
 }
 
 enum weft_status request_change_text(struct node *node, const struct request_params *params,
@@ -52,6 +88,10 @@ enum weft_status request_change_text(struct node *node, const struct request_par
         if (request_check_lines(node, params, lines, export_count_lines(params->body)))
             return WEFT_LIMIT;
     }
+
+    status = params->json ? WEFT_OK : check_share(node, params, doc);
+    if (status)
+        return status;
 
     if (params->json)
         status = request_apply_patch(node, params, doc);
@@ -134,14 +174,16 @@ enum weft_status handle_create_document(struct node *node, const struct request_
 {
     if (request_has_rich_body(params, room->doc))
         return request_create_rich(node, params, room);
-    return create_text(node, room, params->body, agent);
+    uint64_t added_bytes = weft_doc_stats(room->doc).atoms == 0 ? params->body.size : 0;
+    enum weft_status status = request_check_share(node, params, LARGE_EDIT_TEXT, added_bytes);
+    return status ? status : create_text(node, room, params->body, agent);
 }
 
 // ----------------------------------------------------------------------------------- DELETE, RENEW
 
 /// Revokes the links to a document, so that they do not open a later one with the same name. The
 /// revocation comes before the deletion in this node's feed, and is in the same batch.
-static enum weft_status revoke_links(struct node *node, struct span name)
+static enum weft_status revoke_links(struct node *node, struct span name, enum list_growth growth)
 {
     static const struct span none;
     struct room *list = node->access.list;
@@ -152,9 +194,13 @@ static enum weft_status revoke_links(struct node *node, struct span name)
     if (heal_is_cut(list, node_agents_get(node, list, none, none)))
         node_agents_rotate(node);
     uint64_t before = weft_doc_stats(list->doc).atoms;
-    struct access_change change = {.verb = ACCESS_REVOKE, .pattern = name};
+    struct access_change change = {.verb = ACCESS_REVOKE, .pattern = name, .growth = growth};
     enum weft_status status =
         access_list_edit(node, &change, node_agents_get(node, list, none, none));
+    if (status == WEFT_RANGE) {
+        node->requests.outcome.problem = ACCESS_LIST_TOO_LARGE;
+        return WEFT_LIMIT;
+    }
     if (weft_doc_stats(list->doc).atoms == before)
         return status;
     if (status)
@@ -165,10 +211,14 @@ static enum weft_status revoke_links(struct node *node, struct span name)
 }
 
 /// Ends a document's links and its epoch.
-static enum weft_status end_document(struct node *node, struct room *room, bool erases)
+static enum weft_status end_document(struct node *node, const struct request_params *params,
+                                     struct room *room, bool erases)
 {
+    enum list_growth growth = erases ? LIST_GROWTH_ERASURE : LIST_GROWTH_ANY_REVOCATION;
+    if (node->guard && principal_right(node, params->principal, span_of_text("*")) != RIGHT_MANAGE)
+        growth = LIST_GROWTH_OWN_REVOCATION;
     struct weft_epoch next = epoch_next(node, room, erases);
-    enum weft_status status = revoke_links(node, document_name(room->document));
+    enum weft_status status = revoke_links(node, document_name(room->document), growth);
     if (status)
         return status;
     return epoch_begin(node, room, &next, true, (struct span){0});
@@ -178,11 +228,12 @@ static enum weft_status end_document(struct node *node, struct room *room, bool 
 enum weft_status handle_delete_document(struct node *node, const struct request_params *params,
                                         struct room *room, uint64_t agent)
 {
-    (void)params;
     (void)agent;
     if (!room_has_content(room))
         return WEFT_NOT_FOUND;
-    return end_document(node, room, false);
+    if (!memory_budget_has_space(node, memory_budget_history_bytes(room)))
+        return WEFT_NO_MEMORY;
+    return end_document(node, params, room, false);
 }
 
 static bool found_copy(void *context, const struct doc_store_recovery *copy)
@@ -204,7 +255,7 @@ enum weft_status handle_erase_document(struct node *node, const struct request_p
                              &was_used) == WEFT_OK &&
         !was_used)
         return WEFT_NOT_FOUND;
-    return end_document(node, room, true);
+    return end_document(node, params, room, true);
 }
 
 /// Starts the next epoch with the same content.
@@ -221,6 +272,10 @@ enum weft_status handle_renew_document(struct node *node, const struct request_p
             "edits; upgrade this node, or force it";
         return WEFT_UNSUPPORTED;
     }
+    // The text is in memory once more, and in the batch and the store.
+    if (!memory_budget_has_space(node, memory_budget_history_bytes(room) +
+                                           3 * weft_doc_length(room->doc, WEFT_UTF8)))
+        return WEFT_NO_MEMORY;
     enum weft_status status = epoch_renew(&node->requests.outcome.left_out, node, room, room->doc);
     if (status || weft_doc_stats(room->doc).atoms > 0)
         return status;

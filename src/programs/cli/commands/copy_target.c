@@ -186,7 +186,7 @@ int copy_state_fetch(struct copy_state *state, struct remote *remote)
 /// Returns whether a refusal is about memory, which the size of the operations says little about.
 static bool names_memory_limit(struct span answer)
 {
-    static const char name[] = "max_documents_bytes";
+    static const char name[] = "more memory than";
     return answer.size > 0 && memmem(answer.data, answer.size, name, strlen(name));
 }
 
