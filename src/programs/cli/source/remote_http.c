@@ -10,11 +10,15 @@
 
 #include "base/spans.h"
 #include "io/curl_loader.h"
+#include "io/system/clock.h"
+#include "node/node.h"
 #include "programs/cli/credential.h"
 
 #define CONNECT_S 5L
 #define REDIRECTS_MAX 12
 #define REDIRECT_PAUSE_US 250000 // after two redirects in a row, until the shards' maps agree
+#define SHORTAGE_WAIT_MS 60000U  // for a node that is short of memory
+#define SHORTAGE_PAUSE_US 1000000
 #define NOT_RUNNING "no node is running in %s; start it, or give another node's URL"
 #define NO_CURL "libcurl.so.4 cannot be loaded; install it (libcurl4 on Debian)"
 
@@ -354,10 +358,55 @@ static int report_failure(const struct remote *remote, CURLcode code, const char
     return print_error(EXIT_UNREACHABLE, "%s: %s", remote->where, why);
 }
 
+/// Returns whether the node has done nothing, because it is short of memory for now.
+static bool is_short_of_memory(const struct remote *remote)
+{
+    char detail[REMOTE_DETAIL_BYTES];
+    if (!remote_is(remote, 503, "too_many"))
+        return false;
+    remote_problem(detail, remote, "detail");
+    return strcmp(detail, NODE_MEMORY_SHORT) == 0;
+}
+
+/// @return false if a signal has ended the pause.
+static bool pause_unlocked(const struct remote *remote)
+{
+    if (remote->lock)
+        pthread_mutex_unlock(remote->lock);
+    int result = usleep(SHORTAGE_PAUSE_US);
+    if (remote->lock)
+        pthread_mutex_lock(remote->lock);
+    return result == 0;
+}
+
+/// Repeats a request until a shortage is over. All requests of this process share the time for
+/// that, so that a folder of large files does not wait a minute for each.
+static CURLcode outlast_shortage(struct remote *remote, const struct remote_request *request,
+                                 char error_out[CURL_ERROR_SIZE])
+{
+    static _Atomic uint64_t end_ms; // 0: no shortage
+    CURLcode code = CURLE_OK;
+    uint64_t deadline_ms = end_ms;
+    if (deadline_ms == 0) {
+        end_ms = deadline_ms = clock_monotonic_ms() + SHORTAGE_WAIT_MS;
+        print_error(EXIT_OK, "%s is short of memory; waiting for up to a minute", remote->where);
+    }
+    while (code == CURLE_OK && is_short_of_memory(remote)) {
+        if (clock_monotonic_ms() >= deadline_ms || !pause_unlocked(remote))
+            return code;
+        code = perform(remote, request, error_out);
+    }
+    end_ms = 0;
+    return code;
+}
+
 int remote_call(struct remote *remote, const struct remote_request *request)
 {
     char error[CURL_ERROR_SIZE];
     CURLcode code = perform(remote, request, error);
+    if (code == CURLE_OK && !request->optional && !remote->is_impatient &&
+        is_short_of_memory(remote))
+        code = outlast_shortage(remote, request, error);
     if (code != CURLE_OK && request->optional)
         return EXIT_UNREACHABLE;
     return code == CURLE_OK ? EXIT_OK : report_failure(remote, code, error);

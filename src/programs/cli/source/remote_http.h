@@ -36,6 +36,7 @@ struct remote {
     char base[REMOTE_URL_BYTES]; // http://HOST:PORT without a slash at the end, or the directory
     char socket[UNIX_SOCKET_PATH_BYTES]; // for a directory; otherwise empty
     int directory_fd;                    // keeps `socket` valid
+    bool is_impatient; // never wait for memory, because the caller tries again later
     // Requests go below /shard/NAME/; empty: they have no prefix.
     char shard[SHARD_NAME_BYTES_MAX + 1];
     pthread_mutex_t *lock;        // the caller holds it, except while a request waits; NULL: none
@@ -89,7 +90,8 @@ int remote_init(struct remote *remote, const char *source);
 int remote_init_other(struct remote *remote, const char *url);
 void remote_finish(struct remote *remote);
 
-/// Sends a request and waits for the answer.
+/// Sends a request and waits for the answer. Repeats it for up to a minute while the node is short
+/// of memory, unless remote->is_impatient.
 /// @return EXIT_OK if there was an answer, whatever its status; EXIT_UNREACHABLE, EXIT_USAGE or
 /// EXIT_REFUSED after printing the reason.
 int remote_call(struct remote *remote, const struct remote_request *request);
