@@ -314,6 +314,7 @@ async function theDocsExampleRunsInAPageAndARefusedSiteGetsAnError() {
   await writeFile(join(folder, "notes.html"), body);
   const file = await visitPage(pathToFileURL(join(folder, "notes.html")));
   assert.match(await file.told, /unreachable: ws:.* refuses files as pages: serve them over http$/);
+  await until("the file's refusal is logged", async () => /origin="null".*\n/.test(await cluster.log(node)));
   const logged = (await cluster.log(node)).match(/origin_refused.*/g);
   assert.equal(logged.length, 2);
   assert.match(logged[0], /origin="http:\/\/site\.test:\d+" see=--allow-origin/);

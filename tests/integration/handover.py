@@ -231,8 +231,7 @@ def lost_shard_waits_for_the_operator():
         for node in lost:
             wait_until(lambda node=node: node.get(node.document(MOVING[0])).status == 404, 30, "an empty shard")
         for event in ("accept_lost_slots_set", "loss_accepted"):
-            if event not in lost[1].tail(200):
-                raise Failed(f"{event} was not logged: {lost[1].tail(200)}")
+            wait_until(lambda event=event: event in lost[1].tail(200), 10, f"{event} is logged")
 
 
 def directory_keeps_its_shard():

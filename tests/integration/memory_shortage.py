@@ -8,14 +8,14 @@ import re
 import subprocess
 
 from support.cluster import BINARY, Cluster, Failed, environment, wait_until, weft
-from support.tap import run
+from support.tap import run, slow
 
 LARGE = "A line of a long book.\n" * 100_000
 
 
 class Gauge:
     def __init__(self, node, file):
-        self.node, self.file = node, file
+        self.node, self.file, self.limit = node, file, None
         file.write_text(f"0 {0:020} 0\n", encoding="ascii")
         node.env = {"LD_PRELOAD": os.environ["WEFT_MEMORY_READING"], "STATM": str(file),
                     "ASAN_OPTIONS": environment().get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
@@ -26,13 +26,18 @@ class Gauge:
         wanted = f"\nweft_memory_short {is_short:d}\n".encode()
         wait_until(lambda: wanted in self.node.get("/metrics", port=9340).body, 20, wanted)
 
+    def calibrate(self):
+        """Finds out how much memory the node has. Only the log tells, and it lags behind the metric."""
+        self.set(1 << 50, True)
+        line = wait_until(lambda: re.search(r"memory_short .* memory=(\d+) ", self.node.tail(100, "\n")), 20,
+                          "the shortage is logged")
+        self.limit = int(line[1])
+        self.set(0, False)
+
     @contextlib.contextmanager
     def shortage(self):
-        """Makes the node use 5/8 of its memory, which only the log tells."""
-        self.set(1 << 50, True)
-        memory = int(re.findall(r"memory_short .* memory=(\d+)", self.node.tail(100, "\n"))[-1])
-        self.set(0, False)
-        self.set(memory // 8 * 5, True)
+        """Makes the node use 5/8 of its memory."""
+        self.set(self.limit // 8 * 5, True)
         yield
         self.set(0, False)
 
@@ -47,6 +52,7 @@ def synced_folder():
         (folder / "book.txt").write_text(LARGE)
         (folder / "note.txt").write_text("A note.\n")
         weft("sync", cluster.start()[0].url, folder)
+        gauge.calibrate()
         yield cluster[0], gauge, folder
 
 
@@ -68,7 +74,7 @@ def a_command_waits():
             command = commands.enter_context(syncing(node, folder))
             if "short of memory; waiting" not in (line := command.stderr.readline()) or not node.ready():
                 raise Failed(f"it said {line!r}")
-        if command.wait(60) != 0 or node.text("book.txt") != LARGE + "The end.\n":
+        if command.wait(60 * slow()) != 0 or node.text("book.txt") != LARGE + "The end.\n":
             raise Failed(command.stderr.read())
 
 
