@@ -40,7 +40,8 @@ sysroot() {
 }
 
 # Builds the program of the packages in build-ARCHITECTURE/build: portable_build ARCHITECTURE. Even for this machine's
-# own architecture it is a cross build, so that no library of this machine gets in.
+# own architecture it is a cross build, so that no library of this machine gets in. Debian's cross compilers are too old
+# for C23, so clang compiles, with their linker and their runtime.
 portable_build() {
   local folder=build-$1 root=$PWD/build-$1/root triplet
   triplet=$(dpkg-architecture -a "$1" -q DEB_HOST_GNU_TYPE 2>/dev/null)
@@ -48,7 +49,7 @@ portable_build() {
   sysroot "$folder" "$1"
   [ -e "$folder/build/build.ninja" ] || cat >"$folder/cross.ini" <<EOT
 [binaries]
-c = ['$triplet-gcc', '--sysroot=$root', '-B$root/usr/lib/$triplet']
+c = ['clang-22', '--target=$triplet', '--gcc-toolchain=/usr', '--sysroot=$root', '-B$root/usr/lib/$triplet']
 ar = '$triplet-ar'
 strip = '$triplet-strip'
 objcopy = '$triplet-objcopy'

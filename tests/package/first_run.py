@@ -122,6 +122,7 @@ def on_ubuntu():
             "dpkg-query": "", "npm": "", "ninja": "", "systemctl": "", "sudo": 'exec "$@"',
             "apt-get": 'case "$*" in *chromium*) exit 100; esac',
             "meson": 'echo "$@" >>build/build.ninja',
+            "node": "echo v26.0.0",
             "python3": "echo 7 0 0",  # counts the results
         }.items():
             add_tool(env, name, body)
@@ -131,6 +132,28 @@ def on_ubuntu():
 
         add_tool(env, "chromium", "")
         assert "7 passed, 0 failed, 0 skipped" in output("bash", folder / "dev", "test", env=env)
+
+
+def old_tools():
+    """with an old GCC, ./dev builds with clang and meson alone says why it cannot; the tests refuse an old Node.js"""
+    with other_machine() as (folder, env):
+        dev = shutil.copy(SOURCE / "dev", folder)
+        for name, body in {"meson": 'echo "$CC" >>build/build.ninja', "ninja": "", "clang-22": "", "npm": "",
+                           "node": "echo v18.20.4"}.items():
+            add_tool(env, name, body)
+        for version, chosen, wanted in (("12", {}, "clang-22"), ("16.2.0", {}, "cc"), ("12", {"CC": "mine"}, "mine")):
+            add_tool(env, "cc", f"echo {version}")
+            shutil.rmtree(folder / "build", ignore_errors=True)
+            output(dev, "build", env=env | chosen)
+            assert (folder / "build/build.ninja").read_text(encoding="ascii").split()[0] == wanted, (version, chosen)
+        refused = subprocess.run([dev, "test"], env=env, capture_output=True, text=True, check=False)
+        assert refused.returncode != 0 and "needs Node.js 26" in refused.stderr, refused
+
+    if int(output("/usr/bin/gcc", "-dumpversion").split(".")[0]) < 16:
+        with tempfile.TemporaryDirectory() as build:
+            refused = subprocess.run(["meson", "setup", build, SOURCE], env=os.environ | {"CC": "/usr/bin/gcc"},
+                                     capture_output=True, text=True, check=False)
+            assert refused.returncode != 0 and "needs GCC 16 or clang 22" in refused.stdout, refused
 
 
 def release_knows_its_name():
@@ -194,16 +217,18 @@ def left_out():
     with other_machine() as (folder, env):
         add_tool(env, "pkg-config", 'case "$*" in *criterion*) exit 1; esac; exec /usr/bin/pkg-config "$@"')
         add_tool(env, "ninja", f'exec "{shutil.which("ninja")}" "$@"')
-        said = output(shutil.which("meson"), "setup", folder, SOURCE, env=env)
+        said = output(shutil.which("meson"), "setup", folder, SOURCE, env=env | {"CC": "clang-22"})
         lines = [line for line in said.splitlines() if "left out" in line]
         assert all(any(name in line for line in lines) for name in ("Criterion", "Node.js")), said
 
 
 def only_libweft():
     """with musl or 32 bits, meson sets up libweft alone, and says what the program needs"""
-    if not shutil.which("musl-gcc") or not shutil.which("clang"):
-        raise Skip("needs musl-gcc and clang")
-    for compiler, lacking in ((["musl-gcc"], "glibc"), (["clang", "--target=i686-linux-gnu"], "64 bits")):
+    musl = list(Path("/usr/include").glob("*-linux-musl"))
+    if not musl or not shutil.which("clang-22"):
+        raise Skip("needs musl's headers and clang 22")
+    for options, lacking in ((["-nostdlibinc", f"-isystem{musl[0]}"], "glibc"), (["--target=i686-linux-gnu"], "64 bits")):
+        compiler = ["clang-22", *options]
         with tempfile.TemporaryDirectory() as top:
             cross, build = Path(top, "cross.ini"), Path(top, "build")
             cross.write_text(f"[binaries]\nc = {compiler}\npkgconfig = 'pkg-config'\n"
@@ -256,5 +281,5 @@ def hardened():
         assert word in said, word
 
 
-run(up_and_down, own_services, renamed_package, on_ubuntu, release_knows_its_name, old_pids, left_out, only_libweft,
-    newer_clang, tarball_in_a_repository, hardened, bench_lists_all, bench_installs_on_demand)
+run(up_and_down, own_services, renamed_package, on_ubuntu, old_tools, release_knows_its_name, old_pids, left_out,
+    only_libweft, newer_clang, tarball_in_a_repository, hardened, bench_lists_all, bench_installs_on_demand)

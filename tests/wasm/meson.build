@@ -11,14 +11,14 @@ if core_found and wasm_node.found()
     suite: ['golden', 'full'], timeout: 120, protocol: 'tap')
 endif
 
-big_endian_gcc = find_program('s390x-linux-gnu-gcc', required: false)
+big_endian_linker = find_program('s390x-linux-gnu-gcc', required: false) # clang uses its linker and its runtime
 big_endian_run = find_program('qemu-s390x', required: false)
-if big_endian_gcc.found() and big_endian_run.found()
+if core_clang.found() and big_endian_linker.found() and big_endian_run.found()
   big_endian_history = custom_target('big_endian_history',
     input: base_sources + crdt_sources + codec_sources + doc_sources + rich_sources +
            files('../../src/web/core/blake2b.c', 'history.c'),
     output: 'big_endian_history',
-    command: [big_endian_gcc, '-static', '-std=c11', '-D_GNU_SOURCE', '-O1',
+    command: [core_clang, '--target=s390x-linux-gnu', '-static', '-std=c23', '-D_GNU_SOURCE', '-O1',
               '-I', meson.project_source_root() / 'include', '-I', meson.project_source_root() / 'src',
               '-I', meson.project_source_root() / 'src/web/core/libc', '@INPUT@', '-o', '@OUTPUT@'])
   test('big_endian', find_program('big_endian.sh'),
