@@ -3,8 +3,6 @@
 #ifndef WEFT_BENCH_CORE_MEASURE_H
 #define WEFT_BENCH_CORE_MEASURE_H
 
-#include <stdbool.h>
-
 #include "bench/trace/trace.h"
 
 enum { MEASURE_RUNS_MAX = 101 };

@@ -17,7 +17,6 @@
 #ifndef WEFT_BENCH_CLIENT_CLIENT_H
 #define WEFT_BENCH_CLIENT_CLIENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

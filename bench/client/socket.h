@@ -4,7 +4,6 @@
 #ifndef WEFT_BENCH_CLIENT_SOCKET_H
 #define WEFT_BENCH_CLIENT_SOCKET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <weft/memory.h>

@@ -4,8 +4,6 @@
 #ifndef WEFT_BENCH_CLIENT_URL_H
 #define WEFT_BENCH_CLIENT_URL_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 #include "io/address.h"
 

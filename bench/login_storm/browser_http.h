@@ -7,8 +7,6 @@
 #ifndef WEFT_BENCH_LOGIN_STORM_BROWSER_HTTP_H
 #define WEFT_BENCH_LOGIN_STORM_BROWSER_HTTP_H
 
-#include <stdbool.h>
-
 #include "bench/login_storm/connection.h"
 
 #define BROWSER_LINKS 6

@@ -3,8 +3,6 @@
 #ifndef WEFT_BENCH_SERVE_FIGURES_H
 #define WEFT_BENCH_SERVE_FIGURES_H
 
-#include <stdbool.h>
-
 #include <jansson.h>
 
 #include "bench/latency.h"

@@ -4,8 +4,6 @@
 #ifndef WEFT_BENCH_SERVE_HTTP_CLIENT_H
 #define WEFT_BENCH_SERVE_HTTP_CLIENT_H
 
-#include <stdbool.h>
-
 #include <netinet/in.h>
 
 #include <openssl/ssl.h>

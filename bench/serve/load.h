@@ -9,7 +9,6 @@
 #ifndef WEFT_BENCH_SERVE_LOAD_H
 #define WEFT_BENCH_SERVE_LOAD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <netinet/in.h>

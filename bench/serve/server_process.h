@@ -3,7 +3,6 @@
 #ifndef WEFT_BENCH_SERVE_SERVER_PROCESS_H
 #define WEFT_BENCH_SERVE_SERVER_PROCESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <netinet/in.h>

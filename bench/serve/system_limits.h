@@ -3,7 +3,6 @@
 #ifndef WEFT_BENCH_SERVE_SYSTEM_LIMITS_H
 #define WEFT_BENCH_SERVE_SYSTEM_LIMITS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /// Returns how many connections one process may hold.

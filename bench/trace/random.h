@@ -4,7 +4,6 @@
 #ifndef WEFT_TRACE_RANDOM_H
 #define WEFT_TRACE_RANDOM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct random {

@@ -16,7 +16,6 @@
 #ifndef WEFT_TRACE_TRACE_H
 #define WEFT_TRACE_TRACE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #ifndef WEFT_BASE_DATETIME_H
 #define WEFT_BASE_DATETIME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define TIME_BYTES 32 // a formatted time and its NUL

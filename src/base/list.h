@@ -11,7 +11,6 @@
 #define WEFT_BASE_LIST_H
 
 #include <assert.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 struct list_node {

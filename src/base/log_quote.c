@@ -3,7 +3,6 @@
 #include "base/log_quote.h"
 
 #include <assert.h>
-#include <stdbool.h>
 
 void quote_text(char *out, size_t size, struct span text)
 {

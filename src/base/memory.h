@@ -4,8 +4,6 @@
 #ifndef WEFT_BASE_MEMORY_H
 #define WEFT_BASE_MEMORY_H
 
-#include <stdbool.h>
-
 #include <weft/memory.h>
 
 /// Counts the bytes that are allocated through it. Must not move while an allocator from

@@ -4,8 +4,6 @@
 #ifndef WEFT_BASE_UTF8_H
 #define WEFT_BASE_UTF8_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 
 /// The length of a text in the three units of the API.

@@ -9,8 +9,6 @@
 #ifndef WEFT_CODEC_ARRIVAL_TIMES_H
 #define WEFT_CODEC_ARRIVAL_TIMES_H
 
-#include <stdbool.h>
-
 #include <weft/memory.h>
 #include <weft/status.h>
 

@@ -8,7 +8,6 @@
 #ifndef WEFT_CODEC_CLUSTER_IDS_H
 #define WEFT_CODEC_CLUSTER_IDS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

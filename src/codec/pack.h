@@ -7,7 +7,6 @@
 #ifndef WEFT_CODEC_PACK_H
 #define WEFT_CODEC_PACK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

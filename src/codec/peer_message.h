@@ -8,7 +8,6 @@
 #ifndef WEFT_CODEC_PEER_MESSAGE_H
 #define WEFT_CODEC_PEER_MESSAGE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

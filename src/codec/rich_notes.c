@@ -60,7 +60,7 @@ static const struct {
 
 // clang-format on
 
-_Static_assert(sizeof(table) / sizeof(table[0]) == NOTES_WORD_COUNT, "the table is complete");
+static_assert(sizeof(table) / sizeof(table[0]) == NOTES_WORD_COUNT, "the table is complete");
 
 struct span notes_word(uint32_t index)
 {

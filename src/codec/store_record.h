@@ -23,7 +23,6 @@
 #ifndef WEFT_CODEC_STORE_RECORD_H
 #define WEFT_CODEC_STORE_RECORD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

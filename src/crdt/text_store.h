@@ -52,7 +52,7 @@ struct text_page {
 /// The length of text in each unit, indexed by enum weft_unit. Aligned, so that it is passed in
 /// registers.
 struct weight {
-    _Alignas(void *) uint32_t units[3];
+    alignas(void *) uint32_t units[3];
 };
 
 struct text {

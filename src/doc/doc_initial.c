@@ -3,7 +3,7 @@
 #include "base/utf8.h"
 #include "doc/doc_impl.h"
 
-_Static_assert(RGA_INITIAL_SIZE_MAX == WEFT_INITIAL_RUN_BYTES, "the public header names it");
+static_assert(RGA_INITIAL_SIZE_MAX == WEFT_INITIAL_RUN_BYTES, "the public header names it");
 
 // Returns the longest start of `text` that fits into one run: whole characters, at most
 // RGA_INITIAL_SIZE_MAX bytes.

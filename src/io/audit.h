@@ -12,7 +12,6 @@
 #ifndef WEFT_IO_AUDIT_H
 #define WEFT_IO_AUDIT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

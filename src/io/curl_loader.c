@@ -11,7 +11,6 @@
 #include <dlfcn.h>
 #include <pthread.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -38,7 +37,7 @@ static void load(void)
         "curl_easy_setopt", "curl_easy_getinfo", "curl_easy_perform", "curl_easy_strerror",
         "curl_easy_escape", "curl_free",         "curl_slist_append", "curl_slist_free_all",
     };
-    _Static_assert(sizeof(names) / sizeof(names[0]) == sizeof(libcurl) / sizeof(void *), "all");
+    static_assert(sizeof(names) / sizeof(names[0]) == sizeof(libcurl) / sizeof(void *), "all");
     void *library = dlopen("libcurl.so.4", RTLD_NOW | RTLD_LOCAL);
     for (size_t i = 0; library && i < sizeof(names) / sizeof(names[0]); i++)
         ((void **)&libcurl)[i] = dlsym(library, names[i]); // POSIX allows this cast

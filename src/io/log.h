@@ -10,7 +10,6 @@
 #ifndef WEFT_IO_LOG_H
 #define WEFT_IO_LOG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <weft/status.h>

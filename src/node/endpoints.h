@@ -6,7 +6,6 @@
 #ifndef WEFT_NODE_ENDPOINTS_H
 #define WEFT_NODE_ENDPOINTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

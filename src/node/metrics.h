@@ -5,7 +5,6 @@
 #ifndef WEFT_NODE_METRICS_H
 #define WEFT_NODE_METRICS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define METRICS_BUCKETS 20 // upper bounds 1, 2, 4 ... 2^18 ms, then the rest

@@ -7,7 +7,6 @@
 #ifndef WEFT_NODE_STATE_H
 #define WEFT_NODE_STATE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

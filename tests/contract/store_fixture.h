@@ -3,7 +3,6 @@
 #ifndef WEFT_CONTRACT_STORE_FIXTURE_H
 #define WEFT_CONTRACT_STORE_FIXTURE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <weft/status.h>

@@ -12,7 +12,6 @@
 #ifndef WEFT_TESTS_GOLDEN_H
 #define WEFT_TESTS_GOLDEN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -15,7 +15,6 @@
 #ifndef WEFT_SIM_ACK_LEDGER_H
 #define WEFT_SIM_ACK_LEDGER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

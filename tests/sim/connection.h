@@ -9,7 +9,6 @@
 #ifndef WEFT_SIM_CONNECTION_H
 #define WEFT_SIM_CONNECTION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

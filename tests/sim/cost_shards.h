@@ -3,7 +3,6 @@
 #ifndef WEFT_SIM_COST_SHARDS_H
 #define WEFT_SIM_COST_SHARDS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /// Lets one person type at each node, each in a document of their own. Prints the edits a second,

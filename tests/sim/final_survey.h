@@ -8,7 +8,6 @@
 #ifndef WEFT_SIM_FINAL_SURVEY_H
 #define WEFT_SIM_FINAL_SURVEY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <weft/memory.h>

@@ -3,7 +3,6 @@
 #ifndef WEFT_SIM_SCENARIOS_H
 #define WEFT_SIM_SCENARIOS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /// Runs one scenario, or all for "".

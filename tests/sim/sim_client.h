@@ -9,7 +9,6 @@
 #ifndef WEFT_SIM_CLIENT_H
 #define WEFT_SIM_CLIENT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "codec/wire.h"

@@ -10,7 +10,6 @@
 #ifndef WEFT_SIM_DISK_H
 #define WEFT_SIM_DISK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "node/ports.h"

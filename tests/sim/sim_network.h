@@ -10,7 +10,6 @@
 #ifndef WEFT_SIM_NETWORK_H
 #define WEFT_SIM_NETWORK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ack_ledger.h"

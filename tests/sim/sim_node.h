@@ -10,7 +10,6 @@
 #ifndef WEFT_SIM_NODE_H
 #define WEFT_SIM_NODE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "node/node.h"

@@ -3,7 +3,6 @@
 #ifndef WEFT_SIM_PRESENCE_H
 #define WEFT_SIM_PRESENCE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #ifndef WEFT_SIM_REQUEST_H
 #define WEFT_SIM_REQUEST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

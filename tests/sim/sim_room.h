@@ -9,7 +9,6 @@
 #ifndef WEFT_SIM_ROOM_H
 #define WEFT_SIM_ROOM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <weft/weft.h>

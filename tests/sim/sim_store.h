@@ -12,7 +12,6 @@
 #ifndef WEFT_SIM_STORE_H
 #define WEFT_SIM_STORE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,6 @@
 #ifndef WEFT_SIM_WORLD_H
 #define WEFT_SIM_WORLD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

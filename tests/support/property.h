@@ -11,7 +11,6 @@
 #ifndef WEFT_TESTS_PROPERTY_H
 #define WEFT_TESTS_PROPERTY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <weft/status.h>

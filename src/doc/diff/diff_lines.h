@@ -14,7 +14,6 @@
 #ifndef WEFT_DOC_DIFF_LINES_H
 #define WEFT_DOC_DIFF_LINES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,7 +2,6 @@
 #include "doc/diff/diff_myers.h"
 
 #include <assert.h>
-#include <stdbool.h>
 
 #include "base/memory.h"
 

@@ -19,8 +19,6 @@
 #ifndef WEFT_DOC_DIFF_WORDS_H
 #define WEFT_DOC_DIFF_WORDS_H
 
-#include <stdbool.h>
-
 #include <weft/memory.h>
 #include <weft/status.h>
 

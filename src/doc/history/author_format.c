@@ -10,8 +10,8 @@
 #define THROUGH ", through "
 #define PASSED_ON ", passed on by "
 
-_Static_assert(2 * WEFT_NAME_BYTES_MAX + sizeof(PASSED_ON) - 1 <= WEFT_AUTHOR_BYTES_MAX,
-               "the text has room for two names");
+static_assert(2 * WEFT_NAME_BYTES_MAX + sizeof(PASSED_ON) - 1 <= WEFT_AUTHOR_BYTES_MAX,
+              "the text has room for two names");
 
 bool author_text_is_nameless(struct span name)
 {

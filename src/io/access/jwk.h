@@ -9,7 +9,6 @@
 #ifndef WEFT_IO_ACCESS_JWK_H
 #define WEFT_IO_ACCESS_JWK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

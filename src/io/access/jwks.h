@@ -10,7 +10,6 @@
 #ifndef WEFT_IO_ACCESS_JWKS_H
 #define WEFT_IO_ACCESS_JWKS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

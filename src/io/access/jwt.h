@@ -8,7 +8,6 @@
 #ifndef WEFT_IO_ACCESS_JWT_H
 #define WEFT_IO_ACCESS_JWT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include <jansson.h>

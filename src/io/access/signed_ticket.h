@@ -11,7 +11,6 @@
 #ifndef WEFT_IO_ACCESS_SIGNED_TICKET_H
 #define WEFT_IO_ACCESS_SIGNED_TICKET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

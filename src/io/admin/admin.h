@@ -9,7 +9,6 @@
 #ifndef WEFT_IO_ADMIN_ADMIN_H
 #define WEFT_IO_ADMIN_ADMIN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

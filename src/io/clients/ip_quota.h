@@ -17,7 +17,6 @@
 #ifndef WEFT_IO_CLIENTS_IP_QUOTA_H
 #define WEFT_IO_CLIENTS_IP_QUOTA_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/list.h"

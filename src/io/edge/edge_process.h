@@ -11,7 +11,6 @@
 #ifndef WEFT_IO_EDGE_EDGE_PROCESS_H
 #define WEFT_IO_EDGE_EDGE_PROCESS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include <weft/status.h>

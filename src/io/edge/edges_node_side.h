@@ -16,7 +16,6 @@
 #ifndef WEFT_IO_EDGE_EDGES_NODE_SIDE_H
 #define WEFT_IO_EDGE_EDGES_NODE_SIDE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,6 @@
 #ifndef WEFT_IO_HTTP_ASSETS_H
 #define WEFT_IO_HTTP_ASSETS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/bytes.h"

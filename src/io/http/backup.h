@@ -7,7 +7,6 @@
 #ifndef WEFT_IO_HTTP_BACKUP_H
 #define WEFT_IO_HTTP_BACKUP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <weft/status.h>

@@ -7,7 +7,6 @@
 #ifndef WEFT_IO_HTTP_CHUNKS_H
 #define WEFT_IO_HTTP_CHUNKS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

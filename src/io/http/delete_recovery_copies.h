@@ -5,7 +5,6 @@
 #ifndef WEFT_IO_HTTP_DELETE_RECOVERY_COPIES_H
 #define WEFT_IO_HTTP_DELETE_RECOVERY_COPIES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -8,7 +8,6 @@
 #ifndef WEFT_IO_HTTP_GZIP_H
 #define WEFT_IO_HTTP_GZIP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <weft/memory.h>

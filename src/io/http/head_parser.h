@@ -11,7 +11,6 @@
 #ifndef WEFT_IO_HTTP_HEAD_PARSER_H
 #define WEFT_IO_HTTP_HEAD_PARSER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
 #ifndef WEFT_IO_HTTP_ORIGIN_H
 #define WEFT_IO_HTTP_ORIGIN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "io/http/head_parser.h"

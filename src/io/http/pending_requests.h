@@ -4,7 +4,6 @@
 #ifndef WEFT_IO_HTTP_PENDING_REQUESTS_H
 #define WEFT_IO_HTTP_PENDING_REQUESTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <weft/status.h>

@@ -4,7 +4,6 @@
 #ifndef WEFT_IO_PEERS_ADDRESS_H
 #define WEFT_IO_PEERS_ADDRESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <nng/nng.h>

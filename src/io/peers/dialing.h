@@ -3,7 +3,6 @@
 #ifndef WEFT_IO_PEERS_DIALING_H
 #define WEFT_IO_PEERS_DIALING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <nng/nng.h>

@@ -24,7 +24,6 @@
 #ifndef WEFT_IO_PEERS_LOOPBACK_RELAY_H
 #define WEFT_IO_PEERS_LOOPBACK_RELAY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

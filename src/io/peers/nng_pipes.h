@@ -5,7 +5,6 @@
 #define WEFT_IO_PEERS_NNG_PIPES_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <nng/nng.h>

@@ -6,7 +6,6 @@
 #ifndef WEFT_IO_PEERS_OUTBOX_H
 #define WEFT_IO_PEERS_OUTBOX_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <nng/nng.h>

@@ -8,7 +8,6 @@
 #define WEFT_IO_PEERS_THREAD_MAILBOX_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include <uv.h>

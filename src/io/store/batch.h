@@ -9,7 +9,6 @@
 #ifndef WEFT_IO_STORE_BATCH_H
 #define WEFT_IO_STORE_BATCH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -22,7 +22,7 @@ enum {
 };
 
 /// The id that LMDB gets on this thread; 0: the real one.
-static _Thread_local pid_t reported_number;
+static thread_local pid_t reported_number;
 
 /// Replaces libc's function in the whole process.
 __attribute__((visibility("default"))) pid_t getpid(void)

@@ -23,7 +23,6 @@
 #include <lmdb.h>
 #include <pthread.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "io/store/batch.h"

@@ -16,7 +16,6 @@
 #ifndef WEFT_IO_STORE_PAGE_READER_H
 #define WEFT_IO_STORE_PAGE_READER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -14,7 +14,6 @@
 #ifndef WEFT_IO_STORE_STORE_LMDB_H
 #define WEFT_IO_STORE_STORE_LMDB_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

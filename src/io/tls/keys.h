@@ -4,7 +4,6 @@
 #ifndef WEFT_IO_TLS_KEYS_H
 #define WEFT_IO_TLS_KEYS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include <openssl/ssl.h>

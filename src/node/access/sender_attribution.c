@@ -15,7 +15,7 @@
 #include "node/storage/documents_in_memory.h"
 #include "node/storage/journal.h"
 
-_Static_assert(PERSON_BYTES == WEFT_PERSON_BYTES, "receipts hold the ids of credentials");
+static_assert(PERSON_BYTES == WEFT_PERSON_BYTES, "receipts hold the ids of credentials");
 
 void sender_set_name(struct sender *sender, struct span name)
 {
@@ -135,7 +135,7 @@ enum weft_status sender_record_late(const struct node *node, struct span documen
     enum weft_status status = weft_doc_digest(&digest, copy);
     if (status)
         return status;
-    _Static_assert(sizeof(name) == PERSON_BYTES, "the name serves as an id that no person has");
+    static_assert(sizeof(name) == PERSON_BYTES, "the name serves as an id that no person has");
     memcpy(sender.person, name, PERSON_BYTES);
     // The agent depends only on the copy, so restoring it twice adds nothing. Nodes with different
     // marks write different receipts, so the mark stays clear of the lowest bit, which is always 1.

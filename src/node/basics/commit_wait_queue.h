@@ -10,7 +10,6 @@
 #ifndef WEFT_NODE_COMMIT_WAIT_QUEUE_H
 #define WEFT_NODE_COMMIT_WAIT_QUEUE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

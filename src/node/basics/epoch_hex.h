@@ -4,8 +4,6 @@
 #ifndef WEFT_NODE_EPOCH_HEX_H
 #define WEFT_NODE_EPOCH_HEX_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 #include "codec/wire.h"
 

@@ -21,7 +21,6 @@
 #ifndef WEFT_NODE_EPOCH_ID_H
 #define WEFT_NODE_EPOCH_ID_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <weft/doc.h>

@@ -4,7 +4,6 @@
 #ifndef WEFT_NODE_JSON_H
 #define WEFT_NODE_JSON_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <weft/memory.h>

@@ -8,7 +8,6 @@
 #ifndef WEFT_NODE_SHARED_FRAME_H
 #define WEFT_NODE_SHARED_FRAME_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

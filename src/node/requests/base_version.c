@@ -37,7 +37,7 @@ enum {
     HEARD_MS = 3000,
 };
 
-_Static_assert(2 * TOKEN_SIZE_MAX <= NODE_VERSION_BYTES_MAX, "a token fits into its header");
+static_assert(2 * TOKEN_SIZE_MAX <= NODE_VERSION_BYTES_MAX, "a token fits into its header");
 
 static uint64_t hash_of(struct span name, struct span bytes)
 {

@@ -14,7 +14,7 @@ enum {
     CLEARED_PERCENT = 25, // a document takes less memory after it was loaded again
 };
 
-_Static_assert(METRICS_NAME_BYTES > RECORD_NAME_BYTES_MAX, "the metrics can name any document");
+static_assert(METRICS_NAME_BYTES > RECORD_NAME_BYTES_MAX, "the metrics can name any document");
 
 static uint32_t measure_percent(const struct node *node, const struct room *room)
 {

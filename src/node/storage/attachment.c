@@ -15,7 +15,7 @@
 #define END '\n'
 #define NO_DIGIT 0x80U
 
-_Static_assert(FILE_SLICE_BYTES % (WEFT_INITIAL_RUN_BYTES / 4 * 3) == 0, "slices are whole runs");
+static_assert(FILE_SLICE_BYTES % (WEFT_INITIAL_RUN_BYTES / 4 * 3) == 0, "slices are whole runs");
 
 static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 

@@ -13,8 +13,6 @@
 #ifndef WEFT_PROGRAMS_CLI_DIFF_TEXT_H
 #define WEFT_PROGRAMS_CLI_DIFF_TEXT_H
 
-#include <stdbool.h>
-
 #include <weft/history.h>
 
 /// How to show a difference.

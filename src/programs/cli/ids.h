@@ -4,8 +4,6 @@
 #ifndef WEFT_PROGRAMS_CLI_IDS_H
 #define WEFT_PROGRAMS_CLI_IDS_H
 
-#include <stdbool.h>
-
 #include <weft/doc.h>
 
 #define ID_BYTES 48 // a formatted id and its NUL

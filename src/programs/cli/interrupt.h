@@ -4,8 +4,6 @@
 #ifndef WEFT_PROGRAMS_CLI_INTERRUPT_H
 #define WEFT_PROGRAMS_CLI_INTERRUPT_H
 
-#include <stdbool.h>
-
 void interrupt_watch(void);
 bool interrupted(void);
 

@@ -22,7 +22,7 @@ static char directory[PATH_MAX];
 /// Removes a directory and all that is in it, with functions that a signal handler may call.
 static void remove_tree(int parent, const char *name)
 {
-    _Alignas(struct dirent64) char entries[2048];
+    alignas(struct dirent64) char entries[2048];
     int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0)
         return;

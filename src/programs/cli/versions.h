@@ -13,8 +13,6 @@
 #ifndef WEFT_PROGRAMS_CLI_VERSIONS_H
 #define WEFT_PROGRAMS_CLI_VERSIONS_H
 
-#include <stdbool.h>
-
 #include <jansson.h>
 
 #include <weft/doc.h>

@@ -10,7 +10,6 @@
 #ifndef WEFT_PROGRAMS_CONFIG_CONFIG_H
 #define WEFT_PROGRAMS_CONFIG_CONFIG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #ifndef WEFT_PROGRAMS_CONFIG_CONFIG_VALUE_H
 #define WEFT_PROGRAMS_CONFIG_CONFIG_VALUE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

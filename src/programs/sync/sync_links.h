@@ -9,8 +9,6 @@
 #ifndef WEFT_PROGRAMS_SYNC_LINKS_H
 #define WEFT_PROGRAMS_SYNC_LINKS_H
 
-#include <stdbool.h>
-
 #include <jansson.h>
 
 struct sync;

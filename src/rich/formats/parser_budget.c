@@ -21,9 +21,9 @@ struct allocation {
 };
 
 // The library passes no context to its allocator.
-static _Thread_local struct parser_budget *active_budget;
+static thread_local struct parser_budget *active_budget;
 
-_Noreturn void parser_budget_stop(enum weft_status status, const char *problem)
+[[noreturn]] void parser_budget_stop(enum weft_status status, const char *problem)
 {
     active_budget->status = status;
     active_budget->problem = problem;

@@ -36,6 +36,6 @@ void parser_budget_finish(struct parser_budget *budget);
 void parser_budget_step(struct parser_budget *budget);
 /// Sets `status` and `problem` of this thread's budget, and jumps to its `exit`.
 /// @param problem A static text, or NULL.
-_Noreturn void parser_budget_stop(enum weft_status status, const char *problem);
+[[noreturn]] void parser_budget_stop(enum weft_status status, const char *problem);
 
 #endif

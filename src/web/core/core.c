@@ -4,8 +4,8 @@
 
 #include <stddef.h>
 
-_Static_assert(sizeof(void *) == 4, "a handle is a u32");
-_Static_assert(offsetof(struct core_answer, numbers) == 40, "core.js reads it there");
+static_assert(sizeof(void *) == 4, "a handle is a u32");
+static_assert(offsetof(struct core_answer, numbers) == 40, "core.js reads it there");
 
 struct core_answer core_answer;
 

@@ -3,7 +3,6 @@
 // STATM names stands for /proc/self/statm. Includes nothing of weft. Linux with glibc.
 #include <fcntl.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -8,7 +8,7 @@
 
 void *__libc_malloc(size_t size);
 
-static _Thread_local int64_t *countdown __attribute__((tls_model("initial-exec")));
+static thread_local int64_t *countdown __attribute__((tls_model("initial-exec")));
 
 __attribute__((constructor)) static void map_countdown(void)
 {

@@ -4,7 +4,6 @@
 // leaves it microseconds. Includes nothing of weft. Linux with glibc.
 #include <dlfcn.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -14,8 +13,8 @@
 
 int pthread_mutex_unlock(pthread_mutex_t *mutex)
 {
-    static _Thread_local int (*unlock)(pthread_mutex_t *);
-    static _Thread_local unsigned seed;
+    static thread_local int (*unlock)(pthread_mutex_t *);
+    static thread_local unsigned seed;
     if (!unlock)
         *(void **)&unlock = dlsym(RTLD_NEXT, "pthread_mutex_unlock");
     int code = unlock(mutex);

@@ -2,7 +2,6 @@
 // Unit tests of doc/diff/diff_myers.h: correct, minimal against the textbook table, bounded, out of
 // memory.
 #include <criterion/criterion.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -7,7 +7,6 @@
 #define WEFT_TESTS_UNIT_IO_BLOCKING_H
 
 #include <errno.h>
-#include <stdbool.h>
 #include <sys/socket.h>
 
 /// Returns what recv() returns, but never fails with EINTR.

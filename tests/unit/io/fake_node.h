@@ -6,7 +6,6 @@
 #ifndef WEFT_TESTS_UNIT_IO_FAKE_NODE_H
 #define WEFT_TESTS_UNIT_IO_FAKE_NODE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define FAKE_CLIENTS_MAX 1100U

@@ -6,7 +6,6 @@
 #define WEFT_PROGRAMS_CLI_REMOTE_HTTP_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

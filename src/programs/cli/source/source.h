@@ -8,7 +8,6 @@
 #ifndef WEFT_PROGRAMS_CLI_SOURCE_H
 #define WEFT_PROGRAMS_CLI_SOURCE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <weft/doc.h>
