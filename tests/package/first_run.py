@@ -227,7 +227,8 @@ def only_libweft():
     musl = list(Path("/usr/include").glob("*-linux-musl"))
     if not musl or not shutil.which("clang-22"):
         raise Skip("needs musl's headers and clang 22")
-    for options, lacking in ((["-nostdlibinc", f"-isystem{musl[0]}"], "glibc"), (["--target=i686-linux-gnu"], "64 bits")):
+    systems = {"glibc": ["-nostdlibinc", f"-isystem{musl[0]}"], "64 bits": ["--target=i686-linux-gnu"]}
+    for lacking, options in systems.items():
         compiler = ["clang-22", *options]
         with tempfile.TemporaryDirectory() as top:
             cross, build = Path(top, "cross.ini"), Path(top, "build")

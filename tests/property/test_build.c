@@ -178,7 +178,7 @@ static struct weft_run make_run(struct random *random, struct maker makers[AUTHO
 
 Test(build, invalid_duplicate_and_early_runs_are_handled_the_same_in_bulk)
 {
-    static const uint8_t text[LENGTH_MAX] = "aaaaa"; // what undeletes bring back is right, too
+    static const uint8_t text[] = "aaaaa"; // what undeletes bring back is right, too
     for (struct property p = property_start("built of anything", 2000); property_next(&p);) {
         struct weft_run runs[DELTA_RUNS_MAX];
         struct maker makers[AUTHORS] = {{0}};
