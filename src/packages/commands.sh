@@ -73,6 +73,7 @@ EOT
 package() {
   local architecture
   [ $# -gt 0 ] || set -- amd64 arm64
+  need_node
   build_with_package
   has_pages || fail "the packages would have no pages; run ./dev install to fetch their dependencies"
   ninja_in build packaged

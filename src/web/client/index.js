@@ -25,7 +25,6 @@ export * from "./types.js";
 const DOCUMENTS_MAX = 64; // on one socket: the default of a node's max_rooms_per_client
 const TOKENS_MAX = 12; // on one socket. A node accepts 16, and a function may return several
 
-let random = globalThis.crypto; // node 18 has it elsewhere
 const cores = new Map(); // name or URL of a module -> promise of its one Core
 const connections = new Set(); // see sessionFor()
 const closedTokens = new Map(); // user and name -> the token of a document that was closed with unsent edits
@@ -34,7 +33,7 @@ let tabsOfAll = null; // a channel that announces which user signed out
 
 // Returns a random positive number below 2^63, unique in practice.
 function drawAgent() {
-  const [drawn] = random.getRandomValues(new BigUint64Array(1));
+  const [drawn] = crypto.getRandomValues(new BigUint64Array(1));
   return drawn >> 1n || 1n;
 }
 
@@ -54,7 +53,6 @@ async function loadModule(source) {
 
 // All documents of a page share the memory of one Core. base: the option `modules`.
 async function loadCore(name, own, base) {
-  random ??= (await ofNode("node:crypto")).webcrypto;
   const url = base && new URL(`./${name}.wasm`, base);
   const key = url?.href ?? name;
   if (!cores.has(key)) {

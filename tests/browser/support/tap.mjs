@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Runs tests in order and reports the results as TAP. A test is a function whose name says what it shows. A failure
 // does not stop the other tests. A test that cannot run here returns the reason.
-import { webcrypto } from "node:crypto";
-
-globalThis.crypto ??= webcrypto; // the page's modules need it, and Node.js 18 lacks it
 
 export const diagnostic = (text) => console.log(String(text).replace(/^/gm, "# "));
 
