@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // A search over all documents, with or without shards. It follows which ones change, and indexes their words.
 //
-//   node search.mjs http://127.0.0.1:9338 8080        (Node.js 18 or newer)
+//   node search.mjs http://127.0.0.1:9338 8080        (Node.js 26 or newer)
 //   curl 'http://127.0.0.1:8080/?q=shopping'          ["notes","todo"]
 import { createServer } from "node:http";
 import { followChanges } from "../../src/web/client/list.js"; // in your own program: "weft-client/list"

@@ -14,7 +14,9 @@ const ts = createRequire(new URL("../../src/web/package.json", import.meta.url))
 const path = (name) => fileURLToPath(new URL(name, import.meta.url));
 const folder = join(dirname(process.env.WEFT_CORE), "../weft-client");
 const types = join(folder, "index.d.ts"), listTypes = join(folder, "list.d.ts"), user = path("types.ts");
-const paths = { "weft-client": [types], "*": [path("../../src/web/node_modules/*")] };
+// A package that is found through `paths` loses its `exports`, and only they name Monaco's types.
+const paths = { "weft-client": [types], "*": [path("../../src/web/node_modules/*")],
+  "monaco-editor": [path("../../src/web/node_modules/monaco-editor/esm/vs/index.d.ts")] };
 
 // As `tsc --noEmit --strict`.
 const program = ts.createProgram([user, types, listTypes], { noEmit: true, strict: true, noUnusedLocals: true,

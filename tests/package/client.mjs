@@ -57,7 +57,7 @@ async function thePackageSurvivesInstallingAnotherOne() {
   await writeFile(join(folder, "index.html"), HTML("/app.js"));
   await writeFile(join(folder, "app.js"), APP);
   npm("install", archive);
-  npm("install", "vite@6", "webpack@5", "react@19", "react-dom@19");
+  npm("install", "vite@8", "webpack@5", "react@19", "react-dom@19");
 }
 
 async function typesCompileWithAnyModuleResolution() {

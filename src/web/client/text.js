@@ -21,7 +21,7 @@ function inRange(call, index, count) {
   } catch (error) {
     if (error.status !== "RANGE") throw error;
     const place = count > 0 ? `${index} to ${index + count}` : index;
-    throw new RangeError(`weft: ${place} is outside the text or inside a surrogate pair`);
+    throw new RangeError(`weft: ${place} is outside the text or inside a surrogate pair`, { cause: error });
   }
 }
 
