@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
 // doc.rich, doc.data and doc.comments, without an editor: they sync, are saved, and survive a renewal.
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 
 import { Cluster, until } from "../browser/support/cluster.mjs";
 import { run } from "../browser/support/tap.mjs";
-import { Device, next, synced } from "./support.mjs";
+import { Device, next, synced, WebSocket } from "./support.mjs";
 
 const cluster = await Cluster.start(1), [node] = cluster.nodes;
 const devices = [];
@@ -41,6 +42,27 @@ async function theRichPartsLoadOnDemandAndKeepTheEditsSoFar() {
   assert.deepEqual([doc.rich.isRich, await node.text("on-demand")], [false, "plain"]);
   assert(doc.undo.undo() && doc.undo.undo());
   assert.deepEqual([doc.data.toJSON(), doc.text.length], [{}, 0]);
+}
+
+// Loading them moves the document to another core, while the old one is still being read for the node.
+async function theRichPartsCanLoadWhileOfflineEditsAreSent() {
+  let held = []; // the large frames, so that the node confirms none of the edits
+  class Holding extends WebSocket {
+    send = (frame) => (held !== null && (held.length > 0 || frame.length > 10000) ?
+      held.push(super.send.bind(this, frame.slice())) : super.send(frame));
+  }
+  const at = device(), doc = await at.open("backlog", { WebSocket: Holding, connect: false });
+  const written = randomBytes(400000).toString("hex");
+  doc.text.insert(0, written);
+  doc.connect();
+  await until("the first edits are on their way", () => held.length > 0);
+  await doc.loadRich();
+  for (const send of held) send();
+  held = null;
+  await until("all are sent", () => at.errors.length > 0 || doc.synced);
+  assert.deepEqual(at.errors, []);
+  await doc.flush();
+  assert(await node.text("backlog") === written);
 }
 
 async function dataMergesKeyByKey() {
@@ -205,7 +227,8 @@ async function formattingThatCannotBeWrittenAgainIsInTheRecoveryCopy() {
 }
 
 await run([
-  theRichPartsLoadOnDemandAndKeepTheEditsSoFar, dataMergesKeyByKey, commentsWorkOnPlainTextAndBelongToTheirAuthors,
+  theRichPartsLoadOnDemandAndKeepTheEditsSoFar, theRichPartsCanLoadWhileOfflineEditsAreSent,
+  dataMergesKeyByKey, commentsWorkOnPlainTextAndBelongToTheirAuthors,
   dataEventsAndTheFeedNameTheKeysThatChanged, oneValueIsReadAndSetWithoutDecodingTheOthers,
   renewingADocumentWithoutTextDoesNotDeleteIt,
   theHistoryShowsAndRestoresFormatting, notesWrittenOfflineSurviveAReload,
