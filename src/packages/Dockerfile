@@ -10,7 +10,7 @@ COPY src/web/package.json src/web/package-lock.json src/web/
 RUN npm ci --prefix src/web --omit=dev --ignore-scripts --no-audit --no-fund
 
 COPY . .
-RUN meson setup build -Dtests=disabled -Dwasm=enabled -Dweb=enabled && ninja -C build weft && \
+RUN CC=clang-22 meson setup build -Dtests=disabled -Dwasm=enabled -Dweb=enabled && ninja -C build weft && \
     strip build/weft build/weft-bench
 # Lists the packages of the libraries that the programs are linked with.
 RUN objdump -p build/weft build/weft-bench | awk '$1 == "NEEDED" {print "*-linux-gnu/" $2}' | \

@@ -122,7 +122,7 @@ def on_ubuntu():
             "dpkg-query": "", "npm": "", "ninja": "", "systemctl": "", "sudo": 'exec "$@"',
             "apt-get": 'case "$*" in *chromium*) exit 100; esac',
             "meson": 'echo "$@" >>build/build.ninja',
-            "node": "echo v26.0.0",
+            "node": "echo v26.0.0", "cc": "echo 16",
             "python3": "echo 7 0 0",  # counts the results
         }.items():
             add_tool(env, name, body)
@@ -148,8 +148,10 @@ def old_tools():
             assert (folder / "build/build.ninja").read_text(encoding="ascii").split()[0] == wanted, (version, chosen)
         refused = subprocess.run([dev, "test"], env=env, capture_output=True, text=True, check=False)
         assert refused.returncode != 0 and "needs Node.js 26" in refused.stderr, refused
+        refused = subprocess.run([dev, "test", "full"], env=env, capture_output=True, text=True, check=False)
+        assert refused.returncode != 0 and "needs GCC 16" in refused.stderr, refused
 
-    if int(output("/usr/bin/gcc", "-dumpversion").split(".")[0]) < 16:
+    if shutil.which("/usr/bin/gcc") and int(output("/usr/bin/gcc", "-dumpversion").split(".")[0]) < 16:
         with tempfile.TemporaryDirectory() as build:
             refused = subprocess.run(["meson", "setup", build, SOURCE], env=os.environ | {"CC": "/usr/bin/gcc"},
                                      capture_output=True, text=True, check=False)

@@ -139,7 +139,7 @@ int cli_run(int argc, char **argv)
         return wants_help ? EXIT_OK : EXIT_USAGE;
     }
     if (strcmp(argv[1], "--version") == 0) {
-        char name[] = "version";
+        static char name[] = "version";
         argv[1] = name;
         return cli_run(argc, argv);
     }
