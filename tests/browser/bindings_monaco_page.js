@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The page for bindings_monaco.mjs. It loads all of Monaco except its workers.
-import "monaco-editor/esm/vs/editor/editor.all.js";
-import * as monaco from "monaco-editor/esm/vs/editor/editor.api.js";
+import "monaco-editor/features/register.all.js";
+import * as monaco from "monaco-editor/editor.js";
 import { bindMonaco } from "../../src/web/bindings/monaco.js";
 import { serve } from "./support/bindings_page.js";
 
