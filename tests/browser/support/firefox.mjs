@@ -104,6 +104,10 @@ export async function launchFirefox(options) {
       "apz.max_tap_time": 60000, // on a busy machine, the driver needs more than 300 ms to lift the finger
       "dom.user_activation.transient.timeout": 60000, // a click that takes over 5 s would open no file picker
       "ui.primaryPointerCapabilities": 6, "ui.allPointerCapabilities": 6 } }); // a mouse: it is fine, and hovers
+  // Playwright sends this command for each context, and Debian's Firefox lacks it. Our emulateMedia() does without.
+  const session = browser._connection.toImpl(browser)._browserSession, send = session.send.bind(session);
+  session.send = async (method, parameters) =>
+    (method === "emulation.setMediaFeaturesOverride" ? {} : send(method, parameters));
   const newContext = browser.newContext.bind(browser);
   browser.newContext = async ({ permissions, ...device } = {}) => {
     const context = await newContext(device), newPage = context.newPage.bind(context);
