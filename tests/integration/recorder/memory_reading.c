@@ -17,3 +17,10 @@ int open64(const char *path, int flags, ...)
         path = getenv("STATM");
     return openat64(AT_FDCWD, path, flags, mode);
 }
+
+// With _FORTIFY_SOURCE, clang and a newer glibc call this for an open() without a mode.
+int __open64_2(const char *path, int flags);
+int __open64_2(const char *path, int flags)
+{
+    return open64(path, flags, 0);
+}
