@@ -433,6 +433,41 @@ async function aViewerKeepsTheSelectionWhileOthersWriteAroundIt() {
   }
 }
 
+async function aReaderFollowsLinksAndSelectsAcrossThem() {
+  if (IS_PHONE || BROWSER !== "chromium") return "it needs both a mouse and a touch screen";
+  const image = "data:image/gif;base64,R0lGODlhAQABAIAAAP///wAAACH5BAEAAAAALAAAAAABAAEAAAICRAEAOw==";
+  await create("Prices", "Tea is free\n");
+  await create("Guide", `*Please* read **[[Prices]]**\n\n[![badge](${image})](?doc=Prices)\n\n![map](${image})\n`);
+  const enter = async (options) => {
+    const page = await colleague("Vera", "read", "Guide", options);
+    await page.waitForSelector("#comments[aria-label]", { state: "attached" });
+    await page.$$eval(`${TEXT} img[alt]`, (all) => all.forEach(({ style }) => (style.width = style.height = "60px")));
+    return page;
+  };
+  const opensPricesOnce = async (page, act) => {
+    await act();
+    await page.waitForSelector(`${TEXT} >> text=Tea is free`);
+    await page.goBack();
+    await page.waitForSelector(`${TEXT} >> text=Please`);
+  };
+
+  const page = await enter(), word = (tag) => page.locator(`${TEXT} ${tag}`);
+  await word("em").hover();
+  await page.mouse.down();
+  await word("strong").hover();
+  await page.mouse.up();
+  await word("[alt=map]").click();
+  await becomes(() => page.$eval(TEXT, ({ editor }) => editor.state.selection.node?.attrs.alt), "map");
+  expect(page.url().includes("doc=Guide"), "selecting text opened a link");
+  await opensPricesOnce(page, () => word("[alt=badge]").click());
+  await opensPricesOnce(page, () => word("strong").click());
+
+  const phone = await enter(PHONE);
+  await opensPricesOnce(phone, () => phone.tap(`${TEXT} [alt=badge]`));
+  await opensPricesOnce(phone, () => phone.tap(`${TEXT} strong`));
+  await leave(page, phone);
+}
+
 async function thePageSaysWhatScreenReadersMiss() {
   await create("Costs", "Start\n\n- [x] Tea\n\n| What | Who | Cost |\n|-|-|-|\n| Jam | Ada | |\n");
   const page = await open("Ada", "Costs"), says = (words) => becomes(() => page.textContent("#spoken"), words);
@@ -514,7 +549,8 @@ await runWithTeam([aMentionAndItsReplyAppearUnderForMe, editingACommentChangesWh
   findHasOptionsAndDrawsOnlyWhatIsNearTheScreen, linksToDocumentsOpenInTheSameTabAndShareOffersTheAddress,
   theCaretBeginsAtTheTopAndEnterRestylesOnlyItsSurroundings,
   aViewerGetsTheTitleButNotThePlainEditor, changingEveryParagraphTakesWorkInProportionToTheText,
-  aViewerKeepsTheSelectionWhileOthersWriteAroundIt, thePageSaysWhatScreenReadersMiss,
+  aViewerKeepsTheSelectionWhileOthersWriteAroundIt, aReaderFollowsLinksAndSelectsAcrossThem,
+  thePageSaysWhatScreenReadersMiss,
   lockedTextIsADocumentAndTakesCommentsFromTheKeyboard, dialogsFitOrScrollInLowWindows,
   restorePromisesTheHistoryOnlyToManagers],
 { nodes: 2 });
