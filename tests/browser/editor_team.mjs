@@ -251,6 +251,15 @@ async function slashKnowsCommonNamesAndOnlyCodeLoadsGrammars() {
   await leave(page, phone);
 }
 
+async function codeWithoutALanguageIsGuessed() {
+  await create("Code", '```\n{"rooms": [1, 2, 3], "seats": 60, "free": true}\n```\n\n' +
+    "```\na:hover { color: #fff; margin: 0 1px; }\n```\n");
+  const page = await open("Ada", "Code");
+  await becomes(() => texts(page, `${TEXT} .hljs-attr`), ['"rooms"', '"seats"', '"free"']);
+  await becomes(() => texts(page, `${TEXT} .hljs-attribute`), ["color", "margin"]);
+  await leave(page);
+}
+
 async function tablesFitTheirContentAlsoInPrint() {
   const rowOf = (cells) => `| ${cells.join(" | ")} |\n`;
   const tableOf = (head, ...rows) => [head, head.map(() => "---"), ...rows].map(rowOf).join("");
@@ -545,7 +554,7 @@ async function restorePromisesTheHistoryOnlyToManagers() {
 await runWithTeam([aMentionAndItsReplyAppearUnderForMe, editingACommentChangesWhomItMentions,
   aMentionRevealsNothing, documentsMoveToFoldersAndGetStars,
   aReloadKeepsTheModeTheDraftsAndThePlace, anInputMethodReplacesASelectionWhileSuggesting,
-  slashKnowsCommonNamesAndOnlyCodeLoadsGrammars, tablesFitTheirContentAlsoInPrint,
+  slashKnowsCommonNamesAndOnlyCodeLoadsGrammars, codeWithoutALanguageIsGuessed, tablesFitTheirContentAlsoInPrint,
   findHasOptionsAndDrawsOnlyWhatIsNearTheScreen, linksToDocumentsOpenInTheSameTabAndShareOffersTheAddress,
   theCaretBeginsAtTheTopAndEnterRestylesOnlyItsSurroundings,
   aViewerGetsTheTitleButNotThePlainEditor, changingEveryParagraphTakesWorkInProportionToTheText,

@@ -3,7 +3,7 @@
 import bash from "highlight.js/lib/languages/bash";
 import c from "highlight.js/lib/languages/c";
 import csharp from "highlight.js/lib/languages/csharp";
-import css from "highlight.js/lib/languages/css";
+import stockCss from "highlight.js/lib/languages/css";
 import diff from "highlight.js/lib/languages/diff";
 import go from "highlight.js/lib/languages/go";
 import ini from "highlight.js/lib/languages/ini";
@@ -29,6 +29,13 @@ import { createLowlight } from "lowlight";
 const LENGTH_MAX = 20000; // longer code stays plain, because each edit colours all of it again
 const GUESSED_FROM = 2000; // characters
 const RELEVANCE_MIN = 4; // below this, a guess is mostly wrong
+
+// highlight.js 11.13 counts each number as a sign of CSS, so it would take most JSON for that.
+function css(hljs) {
+  const grammar = stockCss(hljs);
+  for (const mode of grammar.contains ?? []) if (mode.scope === "number") mode.relevance = 0;
+  return grammar;
+}
 
 // Only the most common languages are guessed, because each further one makes a wrong guess more likely.
 const COMMON = { bash, c, css, go, java, javascript, json, python, rust, sql, typescript, xml, yaml };
