@@ -20,7 +20,7 @@ int main(int argc, char **argv)
         command.run = implementations[i].run;
         int words = command_match(command.name, argc, argv);
         if (words > 0)
-            return command_run(&command, argc - words, argv + words);
+            return command_run(&command, argc - words, argv + words, nullptr);
     }
     return print_error(EXIT_USAGE, "weft-bench is a part of weft; run weft bench, weft trace or "
                                    "weft replay instead");

@@ -236,9 +236,9 @@ static void show_edits(struct crowd *crowd)
         local += made - start;
         bytes += crowd->delta.size;
     }
-    show_us("an edit anywhere", local / EDITS);
-    show_us("  its message made", tell / EDITS);
-    show_us("  its message applied", receive / EDITS);
+    show_us("an edit anywhere", local / (double)EDITS);
+    show_us("  its message made", tell / (double)EDITS);
+    show_us("  its message applied", receive / (double)EDITS);
     show_size("  its message", bytes / EDITS);
 }
 

@@ -128,8 +128,8 @@ static bool open_context(struct socket *socket)
     memset(&info, 0, sizeof(info));
     info.port = CONTEXT_PORT_NO_LISTEN;
     info.protocols = protocols;
-    info.gid = (gid_t)-1;
-    info.uid = (uid_t)-1;
+    info.gid = (typeof(info.gid))-1;
+    info.uid = (typeof(info.uid))-1;
     info.user = socket;
     info.timeout_secs = 5;
     info.fd_limit_per_thread = FDS_MAX;

@@ -179,7 +179,7 @@ function compareMerges() {
   const page = new URL("../../docs/reference/merges.md", import.meta.url);
   const rows = String(execFileSync(process.execPath, [fileURLToPath(new URL("merges.mjs", import.meta.url))]));
   process.stdout.write(rows);
-  fs.writeFileSync(page, fs.readFileSync(page, "utf8").replace(/(^\|.*\n)+/m, () => rows));
+  fs.writeFileSync(page, fs.readFileSync(page, "utf8").replace(/^\| what people do .*\n(\|.*\n)+/m, () => rows));
 }
 
 function generateTrace() {

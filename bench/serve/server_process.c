@@ -75,7 +75,7 @@ static uint16_t free_port(void)
     int code = -1;
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     for (int i = 0; i < PORTS && code != 0; i++) {
-        last = last == 0 ? (uint16_t)getpid() % PORTS : (last + 1) % PORTS;
+        last = (uint16_t)((last == 0 ? (uint16_t)getpid() : last + 1) % PORTS);
         address.sin_port = htons(PORT_FIRST + last);
         int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
         code = bind(fd, (const struct sockaddr *)&address, sizeof(address));

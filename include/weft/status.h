@@ -20,9 +20,16 @@ extern "C" {
     X(STORAGE, 9, "the store could not complete the operation")                                    \
     X(BEHIND, 10, "the document lacks operations of that version")
 
+#if (defined(__cplusplus) && __cplusplus >= 201703L) ||                                            \
+    (defined(__STDC_VERSION__) && __STDC_VERSION__ >= 202311L)
+#define WEFT_NODISCARD [[nodiscard]]
+#else
+#define WEFT_NODISCARD
+#endif
+
 /// The result of a call that can fail. Other results are written to the first parameter
 /// (`..._out`), which stays unchanged if the call fails, unless the function says otherwise.
-enum weft_status {
+enum WEFT_NODISCARD weft_status {
 #define WEFT_STATUS_ENUM(name, value, text) WEFT_##name = (value),
     WEFT_STATUS_MAP(WEFT_STATUS_ENUM)
 #undef WEFT_STATUS_ENUM

@@ -14,7 +14,7 @@
 #include <weft/version.h>
 
 #define WEFT_VERSION_MAJOR 1
-#define WEFT_VERSION_MINOR 5
+#define WEFT_VERSION_MINOR 6
 #define WEFT_VERSION_PATCH 0
 
 #endif

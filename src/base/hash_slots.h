@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Hash slots: every document belongs to one of 1,024, and every slot to one shard. The slot is the
 // CRC-32 (zlib's) of the document's name, modulo 1,024, which HAProxy can compute too. See
-// docs/decisions/0130-shards.md. May include: base/bytes.h.
+// docs/decisions/cluster.md#shards. May include: base/bytes.h.
 #ifndef WEFT_BASE_HASH_SLOTS_H
 #define WEFT_BASE_HASH_SLOTS_H
 

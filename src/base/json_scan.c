@@ -309,7 +309,7 @@ enum weft_status json_scan_quote(struct weft_buffer *out, struct span text)
             *at++ = (uint8_t)escapes[known - escaped];
         } else {
             memcpy(at, byte < 0x10 ? "\\u000" : "\\u001", 5);
-            at[5] = (uint8_t) "0123456789abcdef"[byte & 0xf];
+            at[5] = (uint8_t)"0123456789abcdef"[byte & 0xf];
             at += 6;
         }
     }

@@ -117,10 +117,7 @@ struct pack_field {
     const struct pack_kind *kind; // NULL at the end of a list of fields
     size_t offset;
 };
-#define PACK_FIELD(type, member, kind)                                                             \
-    {                                                                                              \
-        &(kind), offsetof(struct type, member)                                                     \
-    }
+#define PACK_FIELD(type, member, kind) {&(kind), offsetof(struct type, member)}
 
 /// Reads `elements` elements into a struct. Skips elements that `fields` does not know.
 void pack_read_fields(struct pack_reader *reader, void *value, const struct pack_field *fields,

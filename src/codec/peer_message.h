@@ -149,7 +149,7 @@ struct peer_message {
     uint32_t flags;             // HEARTBEAT, PRESENCE
     struct span name;           // HEARTBEAT
     struct span gossip_address; // HEARTBEAT
-    struct span pull_address;   // HEARTBEAT
+    struct span pull_address;   // HEARTBEAT; repeats gossip_address
     struct span client_address; // HEARTBEAT
     struct peer_list members;   // HEARTBEAT
     struct peer_list feeds;     // HEARTBEAT, SYNCED, PULL_RANGE, RANGE, CHANGED

@@ -19,10 +19,7 @@ enum {
     TYPE_MAX = 15,
 };
 
-#define WORD(text)                                                                                 \
-    {                                                                                              \
-        text, sizeof(text) - 1                                                                     \
-    }
+#define WORD(text) {text, sizeof(text) - 1}
 
 // clang-format off
 // This table is part of the format and must never change. Quoted entries are JSON strings.

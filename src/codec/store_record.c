@@ -182,11 +182,13 @@ static const struct pack_field entry_fields[] = {
     PACK_FIELD(record_entry, epoch, later_epoch),
     PACK_FIELD(record_entry, delta, pack_kind_bin),
     PACK_FIELD(record_entry, wall_ms, pack_kind_later_u64),
+    PACK_FIELD(record_entry, deleted_by, pack_kind_later_str),
     {NULL, 0}};
 
 enum weft_status record_entry_encode(struct weft_buffer *out, const struct record_entry *entry)
 {
-    return pack_encode_struct(out, entry, entry_fields, entry->wall_ms ? 7 : 6);
+    uint32_t count = entry->deleted_by.size > 0 ? 8 : entry->wall_ms ? 7 : 6;
+    return pack_encode_struct(out, entry, entry_fields, count);
 }
 
 enum weft_status record_entry_decode(struct record_entry *entry_out, struct span value)
@@ -219,6 +221,7 @@ static const struct pack_field document_fields[] = {
     PACK_FIELD(record_document, comments, pack_kind_u32),
     PACK_FIELD(record_document, folder, pack_kind_later_str),
     PACK_FIELD(record_document, summarized, pack_kind_later_u64),
+    PACK_FIELD(record_document, path, pack_kind_later_str),
     {NULL, 0}};
 
 enum weft_status record_document_encode(struct weft_buffer *out,
@@ -227,6 +230,7 @@ enum weft_status record_document_encode(struct weft_buffer *out,
     bool has_notes =
         document->title.size > 0 || document->trashed || document->rich || document->comments > 0;
     uint32_t count = !document->listed                          ? 10
+                     : document->path.size > 0                  ? 20
                      : document->summarized > document->through ? 19
                      : document->folder.size > 0                ? 18
                      : has_notes                                ? 17
@@ -352,12 +356,16 @@ static const struct pack_field recovery_fields[] = {
     {&branch, 0},
     PACK_FIELD(record_recovery, cuts, pack_kind_bin),
     PACK_FIELD(record_recovery, kept, pack_kind_later_bin),
+    PACK_FIELD(record_recovery, deleted_by, pack_kind_later_str),
     {NULL, 0}};
 
 enum weft_status record_recovery_encode(struct weft_buffer *out,
                                         const struct record_recovery *recovery)
 {
-    uint32_t count = recovery->kept.size > 0 ? 5 : recovery->cuts.size > 0 ? 4 : 3;
+    uint32_t count = recovery->deleted_by.size > 0 ? 6
+                     : recovery->kept.size > 0     ? 5
+                     : recovery->cuts.size > 0     ? 4
+                                                   : 3;
     return pack_encode_struct(out, recovery, recovery_fields, count);
 }
 

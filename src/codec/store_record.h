@@ -111,7 +111,8 @@ struct record_entry {
     struct weft_epoch epoch;
     struct span document;
     struct span delta;
-    uint64_t wall_ms; // when it entered the cluster, by that node's clock; 0: unknown
+    uint64_t wall_ms;       // when it entered the cluster, by that node's clock; 0: unknown
+    struct span deleted_by; // RECORD_EPOCH: who has deleted the document; empty: unknown
 };
 WEFT_MUST_USE enum weft_status record_entry_encode(struct weft_buffer *out,
                                                    const struct record_entry *entry);
@@ -150,6 +151,7 @@ struct record_document {
     // The members from `wall_ms` on include the journal up to this number, or up to `through` if
     // that is greater. It is not written then.
     uint64_t summarized;
+    struct span path; // the value `weft/path`; written only if it is not empty
 };
 WEFT_MUST_USE enum weft_status record_document_encode(struct weft_buffer *out,
                                                       const struct record_document *document);
@@ -206,7 +208,8 @@ struct record_recovery {
     // key contains the copy's name.
     bool branch;
     struct weft_epoch epoch;
-    struct span cuts; // beside the times: those that the epoch had when it ended
+    struct span deleted_by; // beside the times: who has deleted the document; empty: unknown
+    struct span cuts;       // beside the times: those that the epoch had when it ended
     struct span kept; // beside the times: the version whose text `epoch` began with; empty: unknown
 };
 WEFT_MUST_USE enum weft_status record_recovery_encode(struct weft_buffer *out,

@@ -279,8 +279,8 @@ uint32_t btree_index(struct btree *tree, enum weft_unit unit, struct btree_at at
         index += slot_units(tree, leaf, i, unit);
     if (at.slot < leaf->count && leaf_visible(leaf, at.slot) && at.offset > 0)
         index += unit == WEFT_SCALARS
-                     ? at.offset
-                     : text_weigh(tree->text, leaf->iv[at.slot], at.offset).units[unit];
+                     ? (uint32_t)at.offset
+                     : text_weigh(tree->text, leaf->iv[at.slot], (uint32_t)at.offset).units[unit];
     uint32_t child = at.leaf;
     uint32_t parent = leaf->parent;
     while (parent != BTREE_NONE) {

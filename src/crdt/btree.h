@@ -204,7 +204,7 @@ static inline void btree_count(struct btree *tree, uint32_t leaf, struct weight 
 static inline void btree_extend(struct btree *tree, struct btree_at slot, uint32_t extra,
                                 struct weight weight)
 {
-    btree_leaf(tree, slot.leaf)->len[slot.slot] += extra;
+    btree_leaf(tree, slot.leaf)->len[slot.slot] += (uint16_t)extra;
     btree_count(tree, slot.leaf, weight);
 }
 

@@ -238,7 +238,7 @@ static void close_slots(struct btree *tree, struct btree_leaf *leaf, uint32_t sl
 static void set_slot(struct btree_leaf *leaf, uint32_t slot, uint32_t length_bits, uint32_t iv,
                      uint32_t op)
 {
-    leaf->len[slot] = length_bits;
+    leaf->len[slot] = (uint16_t)length_bits;
     leaf->iv[slot] = iv;
     leaf->op[slot] = op;
 }
@@ -264,10 +264,11 @@ struct btree_at btree_insert(struct btree *tree, struct btree_at at, uint32_t op
         } else {
             // inside a slot: [head] [new] [rest]
             uint32_t state = leaf->len[slot] & BTREE_TOMBSTONE;
-            uint32_t rest = leaf_length(leaf, slot) - at.offset;
+            uint32_t rest = leaf_length(leaf, slot) - (uint32_t)at.offset;
             open_slots(tree, leaf, slot + 1, 2);
-            set_slot(leaf, slot + 2, rest | state, leaf->iv[slot] + at.offset, leaf->op[slot]);
-            leaf->len[slot] = at.offset | state;
+            set_slot(leaf, slot + 2, rest | state, leaf->iv[slot] + (uint32_t)at.offset,
+                     leaf->op[slot]);
+            leaf->len[slot] = (uint16_t)(at.offset | state);
             slot++;
         }
     } else {
@@ -302,11 +303,11 @@ static uint32_t delete_whole(struct btree *tree, struct btree_leaf *leaf, uint32
     bool after = slot + 1 < leaf->count && joins(leaf, slot, slot + 1);
     leaf->len[slot] |= BTREE_TOMBSTONE;
     if (after) {
-        leaf->len[slot] += leaf_length(leaf, slot + 1);
+        leaf->len[slot] += (uint16_t)leaf_length(leaf, slot + 1);
         close_slots(tree, leaf, slot + 1, 1);
     }
     if (before) {
-        leaf->len[slot - 1] += leaf_length(leaf, slot);
+        leaf->len[slot - 1] += (uint16_t)leaf_length(leaf, slot);
         close_slots(tree, leaf, slot, 1);
         slot--;
     }
@@ -318,13 +319,13 @@ static uint32_t delete_head(struct btree *tree, struct btree_leaf *leaf, uint32_
                             uint32_t length)
 {
     if (slot > 0 && joins(leaf, slot, slot - 1)) {
-        leaf->len[slot - 1] += length;
+        leaf->len[slot - 1] += (uint16_t)length;
         slot--;
     } else {
         open_slots(tree, leaf, slot, 1);
         set_slot(leaf, slot, length | BTREE_TOMBSTONE, leaf->iv[slot + 1], leaf->op[slot + 1]);
     }
-    leaf->len[slot + 1] -= length;
+    leaf->len[slot + 1] -= (uint16_t)length;
     leaf->iv[slot + 1] += length;
     return slot;
 }
@@ -335,13 +336,13 @@ static uint32_t delete_tail(struct btree *tree, struct btree_leaf *leaf, uint32_
 {
     uint32_t kept = leaf->len[slot] - length;
     if (slot + 1 < leaf->count && joins(leaf, slot, slot + 1)) {
-        leaf->len[slot + 1] += length;
+        leaf->len[slot + 1] += (uint16_t)length;
         leaf->iv[slot + 1] -= length;
     } else {
         open_slots(tree, leaf, slot + 1, 1);
         set_slot(leaf, slot + 1, length | BTREE_TOMBSTONE, leaf->iv[slot] + kept, leaf->op[slot]);
     }
-    leaf->len[slot] = kept;
+    leaf->len[slot] = (uint16_t)kept;
     return slot + 1;
 }
 
@@ -353,7 +354,7 @@ static uint32_t delete_middle(struct btree *tree, struct btree_leaf *leaf, uint3
     uint32_t iv = leaf->iv[slot];
     uint32_t op = leaf->op[slot];
     open_slots(tree, leaf, slot + 1, 2);
-    leaf->len[slot] = offset;
+    leaf->len[slot] = (uint16_t)offset;
     set_slot(leaf, slot + 1, length | BTREE_TOMBSTONE, iv + offset, op);
     set_slot(leaf, slot + 2, rest, iv + offset + length, op);
     return slot + 1;
@@ -365,7 +366,7 @@ struct btree_at btree_delete(struct btree *tree, struct btree_at at, uint32_t le
     bool head = at.offset == 0;
     bool tail = at.offset + length == leaf->len[at.slot];
     assert(leaf_visible(leaf, at.slot) && length <= leaf->len[at.slot] - at.offset);
-    struct weight weight = text_weigh(tree->text, leaf->iv[at.slot] + at.offset, length);
+    struct weight weight = text_weigh(tree->text, leaf->iv[at.slot] + (uint32_t)at.offset, length);
     if (!head || !tail) {
         make_space(tree, &at, 2);
         leaf = btree_leaf(tree, at.leaf);
@@ -378,7 +379,7 @@ struct btree_at btree_delete(struct btree *tree, struct btree_at at, uint32_t le
     else if (tail)
         slot = delete_tail(tree, leaf, at.slot, length);
     else
-        slot = delete_middle(tree, leaf, at.slot, at.offset, length);
+        slot = delete_middle(tree, leaf, at.slot, (uint32_t)at.offset, length);
     for (int unit = 0; unit < 3; unit++)
         weight.units[unit] = 0 - weight.units[unit];
     btree_count(tree, at.leaf, weight);
@@ -407,15 +408,15 @@ void btree_undelete(struct btree *tree, struct btree_at at, uint32_t length)
     uint32_t slot = at.slot;
     uint32_t iv = leaf->iv[slot];
     uint32_t op = leaf->op[slot];
-    uint32_t rest = leaf_length(leaf, slot) - at.offset - length;
+    uint32_t rest = leaf_length(leaf, slot) - (uint32_t)at.offset - length;
     assert(!leaf_visible(leaf, slot) && at.offset + length <= leaf_length(leaf, slot));
-    open_slots(tree, leaf, slot, (at.offset > 0) + (rest > 0));
+    open_slots(tree, leaf, slot, (uint32_t)(at.offset > 0) + (rest > 0));
     if (at.offset > 0)
-        set_slot(leaf, slot++, at.offset | BTREE_TOMBSTONE, iv, op);
-    set_slot(leaf, slot, length, iv + at.offset, op);
+        set_slot(leaf, slot++, (uint32_t)at.offset | BTREE_TOMBSTONE, iv, op);
+    set_slot(leaf, slot, length, iv + (uint32_t)at.offset, op);
     if (rest > 0)
-        set_slot(leaf, slot + 1, rest | BTREE_TOMBSTONE, iv + at.offset + length, op);
-    btree_count(tree, at.leaf, text_weigh(tree->text, iv + at.offset, length));
+        set_slot(leaf, slot + 1, rest | BTREE_TOMBSTONE, iv + (uint32_t)at.offset + length, op);
+    btree_count(tree, at.leaf, text_weigh(tree->text, iv + (uint32_t)at.offset, length));
     if (goes_on(leaf, slot))
         join_next(tree, leaf, slot);
     if (slot > 0 && goes_on(leaf, slot - 1))

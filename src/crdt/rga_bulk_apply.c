@@ -272,7 +272,7 @@ static void emit(struct filling *filling, uint32_t row, uint32_t first, uint32_t
         uint32_t slot = filling->count++;
         filling->row[slot] = row;
         filling->iv[slot] = iv;
-        filling->len[slot] = length | (bits_at(deleted, iv) ? BTREE_TOMBSTONE : 0);
+        filling->len[slot] = (uint16_t)(length | (bits_at(deleted, iv) ? BTREE_TOMBSTONE : 0));
         iv += length;
         if (filling->count == BTREE_LOAD_SLOTS)
             flush(filling);

@@ -81,7 +81,7 @@ static struct btree_at place_right(const struct rga *rga, struct btree_at parent
 {
     const struct btree_leaf *leaf = btree_leaf(&rga->tree, parent.leaf);
     const struct op *op = oplog_at(&rga->log, leaf->op[parent.slot]);
-    uint32_t next = parent.offset + 1;
+    uint32_t next = (uint32_t)parent.offset + 1;
     if (next < leaf_length(leaf, parent.slot)) {
         // the parent's successor is in the same slot
         struct op_key successor = op_right_key(op, leaf->iv[parent.slot] + next - op->iv);
@@ -314,7 +314,7 @@ static bool is_in_subtree(const struct rga *rga, struct btree_at at, struct btre
 // Given is_in_inner_subtree(), returns the element that was inserted directly after `top` if that
 // holds for it too, or else `top`. Any other inner child of `top` is newer and comes
 // first. So an outer child of this element is behind the text of the line, but before the lines
-// that are attached to `top` (docs/decisions/0273).
+// that are attached to `top` (docs/decisions/rich-text.md#streamed-lists).
 static struct btree_at find_first_element(struct rga *rga, struct btree_at end, struct btree_at top)
 {
     uint32_t offset;

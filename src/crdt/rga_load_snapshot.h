@@ -147,7 +147,7 @@ static inline void rga_load_set_slot(struct btree_leaf *leaf, uint32_t index, ui
                                      uint32_t length, bool deleted)
 {
     leaf->op[index] = row;
-    leaf->len[index] = length | (deleted ? BTREE_TOMBSTONE : 0);
+    leaf->len[index] = (uint16_t)(length | (deleted ? BTREE_TOMBSTONE : 0));
 }
 /// Takes the slots of the last leaf.
 /// @return WEFT_OK, WEFT_MALFORMED (the slots are not exactly all elements in their states) or

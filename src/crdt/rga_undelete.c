@@ -13,7 +13,7 @@ static void show_elements(struct rga *rga, const struct rga_targets *piece)
     while (length > 0) {
         struct btree_at at = btree_locate(&rga->tree, piece->op, iv);
         const struct btree_leaf *leaf = btree_leaf(&rga->tree, at.leaf);
-        uint32_t here = leaf_length(leaf, at.slot) - at.offset;
+        uint32_t here = leaf_length(leaf, at.slot) - (uint32_t)at.offset;
         here = here < length ? here : length;
         uint64_t index = 0;
         if (rga->observer.call)

@@ -28,7 +28,7 @@ void rga_hide(struct rga *rga, struct atom_range elements)
         struct btree_at at =
             btree_locate(&rga->tree, piece.op, piece.op->iv + (seq - piece.op->seq));
         const struct btree_leaf *leaf = btree_leaf(&rga->tree, at.leaf);
-        uint32_t here = leaf_length(leaf, at.slot) - at.offset;
+        uint32_t here = leaf_length(leaf, at.slot) - (uint32_t)at.offset;
         here = here < piece.end - seq ? here : piece.end - seq;
         if (leaf_visible(leaf, at.slot)) {
             uint64_t index = 0;

@@ -131,7 +131,8 @@ void text_index(struct text *text, uint32_t elements, uint32_t size)
     uint32_t end = element + elements;
     uint32_t offset = page->size;
     if (size == elements) { // ASCII
-        for (uint32_t i = (element + SAMPLE_MASK) & ~SAMPLE_MASK; i < end; i += SAMPLE_MASK + 1)
+        for (uint32_t i = (element + SAMPLE_MASK) & ~(uint32_t)SAMPLE_MASK; i < end;
+             i += SAMPLE_MASK + 1)
             page_set_sample(page, i, offset + (i - element));
         return;
     }

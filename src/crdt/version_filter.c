@@ -207,8 +207,8 @@ bool version_filter_walk_next(struct version_filter_walk *walk,
     const struct btree_leaf *leaf = btree_leaf(&rga->tree, at->leaf);
     struct version_filter_piece piece = {
         .op = oplog_at(&rga->log, leaf->op[at->slot]),
-        .iv = leaf->iv[at->slot] + at->offset,
-        .length = leaf_length(leaf, at->slot) - at->offset,
+        .iv = leaf->iv[at->slot] + (uint32_t)at->offset,
+        .length = leaf_length(leaf, at->slot) - (uint32_t)at->offset,
         .present = leaf_visible(leaf, at->slot),
     };
     for (int i = 0; i < 2 && walk->filters[i]; i++)

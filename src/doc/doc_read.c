@@ -119,9 +119,9 @@ enum weft_status weft_doc_read(const struct weft_doc *doc, enum weft_unit unit, 
             continue;
         }
         if (leaf_visible(leaf, at.slot)) {
-            uint32_t here = leaf->len[at.slot] - at.offset;
+            uint32_t here = leaf->len[at.slot] - (uint32_t)at.offset;
             here = here < left ? here : (uint32_t)left;
-            struct span text = text_view(&rga->text, leaf->iv[at.slot] + at.offset, here);
+            struct span text = text_view(&rga->text, leaf->iv[at.slot] + (uint32_t)at.offset, here);
             chunk(context, text.data, text.size);
             left -= here;
         }
@@ -201,6 +201,7 @@ enum weft_status weft_doc_cursor_index(uint64_t *index_out, const struct weft_do
     const struct btree_leaf *leaf = btree_leaf(&rga->tree, at.leaf);
     *index_out = btree_index(&rga->tree, unit, at);
     if (cursor.side == WEFT_AFTER && leaf_visible(leaf, at.slot))
-        *index_out += text_weigh(&rga->text, leaf->iv[at.slot] + at.offset, 1).units[unit];
+        *index_out +=
+            text_weigh(&rga->text, leaf->iv[at.slot] + (uint32_t)at.offset, 1).units[unit];
     return WEFT_OK;
 }

@@ -27,10 +27,11 @@ enum weft_status weft_text_reader_create(struct weft_text_reader **reader_out,
 {
     const struct rga *rga = doc_rga(doc);
     const struct btree *tree = &rga->tree;
-    struct weft_text_reader *reader = memory_alloc(&doc->memory->parent, size_of(tree->slots));
+    uint32_t slots = (uint32_t)tree->slots;
+    struct weft_text_reader *reader = memory_alloc(&doc->memory->parent, size_of(slots));
     if (!reader)
         return WEFT_NO_MEMORY;
-    *reader = (struct weft_text_reader){.doc = doc, .capacity = tree->slots};
+    *reader = (struct weft_text_reader){.doc = doc, .capacity = slots};
     for (uint32_t i = tree->first; i != BTREE_NONE; i = btree_leaf(tree, i)->next) {
         const struct btree_leaf *leaf = btree_leaf(tree, i);
         for (uint32_t slot = 0; slot < leaf->count; slot++)

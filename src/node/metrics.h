@@ -56,6 +56,7 @@ struct node_metrics {
     uint64_t slots_lost;      // that its shard serves, although no node holds them
     uint64_t documents_incomplete; // found since the start
     uint64_t documents_bytes;      // memory of loaded documents
+    uint32_t access_list_percent;  // of the size at which grants begin to be refused
     bool memory_short;             // see node/rooms/memory_budget.h
     uint64_t requests;             // active, including streams
     uint64_t watchers;

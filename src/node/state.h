@@ -13,6 +13,7 @@
 #include "base/bytes.h"
 #include "codec/wire.h"
 #include "node/access/access.h"
+#include "node/basics/slabs.h"
 #include "node/clients/clients.h"
 #include "node/members/cluster.h"
 #include "node/metrics.h"
@@ -32,11 +33,14 @@ enum node_flag {
     NODE_COPYING = 32,        // this node has joined a cluster: what its clients have is incomplete
     NODE_MAP_CHANGED = 64,    // slots may have moved
     NODE_SLOTS_CHANGED = 128, // this node answers for other slots than before
+    NODE_DRAIN_DUE = 256,     // this node wants to leave, and must take no more edits
 };
 
 struct node {
     // The outside world.
     struct weft_allocator allocator;
+    struct weft_allocator long_lived; // for small objects that outlive rooms; it uses `slabs`
+    struct slabs slabs;
     struct clock *clock;
     struct entropy *entropy;
     struct store *store;
@@ -55,7 +59,6 @@ struct node {
     uint32_t task_bytes_min;
     char name[PEER_NAME_BYTES_MAX + 1];
     char gossip_address[PEER_NAME_BYTES_MAX + 1];
-    char pull_address[PEER_NAME_BYTES_MAX + 1];
     char client_address[PEER_NAME_BYTES_MAX + 1];
     char build[PEER_NAME_BYTES_MAX + 1];
     char shard[SHARD_NAME_BYTES_MAX + 1];

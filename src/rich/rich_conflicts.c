@@ -120,6 +120,27 @@ static enum weft_status add_formatting(struct side *side, struct rich_index *ind
                             : add_range(&side->boxes, box, box + 1);
 }
 
+// Checking off or indenting an item changes the box around its line, so that line counts as
+// formatted. The other side may have taken it out of the box, so its current parent says nothing.
+static enum weft_status add_lines_of_boxes(struct side *side, struct rich_index *index)
+{
+    for (uint32_t number = 0; side->boxes.size > 0 && number < index->notes.count; number++) {
+        const struct rich_note *note = rich_note_at(index, number);
+        if (note->form != WEFT_NOTE_SET || !has_atom(side, note->atom))
+            continue;
+        const struct rich_pair *parent =
+            rich_index_note_pair(index, number, NOTES_PARENT, WEFT_RICH_REF);
+        uint64_t box = parent ? rich_index_box(index, parent->ref, false) : RICH_NONE;
+        if (!overlaps(&side->boxes, box, box + 1) ||
+            rich_index_box(index, note->refs[0], false) != RICH_NONE)
+            continue;
+        uint64_t rank = rich_marks_rank(index->rga, note->refs[0]);
+        if (add_range(&side->elements, rank, rank + 1))
+            return WEFT_NO_MEMORY;
+    }
+    return WEFT_OK;
+}
+
 static enum weft_status read_sides(struct scan *scan)
 {
     for (int i = 0; i < CONFLICT_SIDES; i++) {
@@ -139,20 +160,40 @@ static enum weft_status read_sides(struct scan *scan)
             return WEFT_NO_MEMORY;
     }
     for (int i = 0; i < CONFLICT_SIDES; i++) {
-        join_ranges(&scan->sides[i].elements);
         join_ranges(&scan->sides[i].boxes);
+        if (add_lines_of_boxes(&scan->sides[i], scan->index))
+            return WEFT_NO_MEMORY;
+        join_ranges(&scan->sides[i].elements);
     }
     return WEFT_OK;
 }
 
-// Checking off or indenting an item changes the box around its line.
 static bool has_formatted(const struct side *side, struct rich_index *index,
                           struct rich_moved moved)
 {
-    uint64_t box = rich_lines_parent(index, moved.first);
-    return overlaps(&side->boxes, box, box + 1) ||
-           overlaps(&side->elements, rich_marks_rank(index->rga, moved.first),
+    return overlaps(&side->elements, rich_marks_rank(index->rga, moved.first),
                     rich_marks_rank(index->rga, moved.first + moved.length - 1) + 1);
+}
+
+static void read_first_byte(void *byte_out, const uint8_t *text, size_t size)
+{
+    if (size > 0)
+        *(uint8_t *)byte_out = text[0];
+}
+
+// Cutting all the text of a line leaves its line break, and so its box, out of the move.
+static bool has_formatted_emptied_line(const struct scan *scan, const struct conflict_hunk *hunk,
+                                       enum conflict_side mover)
+{
+    const struct conflict_search *search = scan->search;
+    struct rich_moved line = {.first = rich_index_atom(scan->index->rga, hunk->first), .length = 1};
+    if (hunk->sides[mover].text.size > 0 || !rich_lines_is_typed(scan->index, line.first))
+        return false;
+    uint8_t next = '\n';
+    if (hunk->range.end < weft_doc_length(search->doc, search->unit) &&
+        weft_doc_read(search->doc, search->unit, hunk->range.end, 1, read_first_byte, &next))
+        return false;
+    return next == '\n' && has_formatted(&scan->sides[!mover], scan->index, line);
 }
 
 // ------------------------------------------------------------------------------------------ tables
@@ -196,7 +237,8 @@ static enum weft_status add_copy(struct conflict_hunk *hunk, struct scan *scan, 
     if (status || !conflicts_find_range(&copy, scan->search, first, last) || copy.start == copy.end)
         return status;
     hunk->sides[mover].has_moved = true;
-    hunk->is_conflict |= hunk->sides[!mover].has_changed || has_formatted(other, index, moved);
+    hunk->is_conflict |= hunk->sides[!mover].has_changed || has_formatted(other, index, moved) ||
+                         has_formatted_emptied_line(scan, hunk, mover);
     return add_range(&scan->copies, copy.start, copy.end);
 }
 

@@ -676,7 +676,7 @@ static enum weft_status read_note(struct reading *reading, uint32_t offset)
         status = read_pairs(reading, head.pair_count);
     if (status == WEFT_NO_MEMORY)
         return status;
-    note.form = head.form;
+    note.form = (uint8_t)head.form;
     note.sides = head.sides;
     for (uint32_t i = 0; i < notes_ref_count(head.form); i++)
         note.refs[i] = resolve(reading, head.refs[i]);

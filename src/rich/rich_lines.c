@@ -12,7 +12,7 @@ enum { LATER_SLOTS_MAX = 1024 }; // see skip_joined()
 enum weft_rich_shape rich_lines_parse_shape(struct span json)
 {
     for (enum weft_rich_shape shape = WEFT_SHAPE_PRE; shape <= WEFT_SHAPE_CELL; shape++)
-        if (span_equal(json, notes_word(NOTES_SHAPE_FIRST + shape - WEFT_SHAPE_PRE)))
+        if (span_equal(json, notes_word(NOTES_SHAPE_FIRST + (uint32_t)(shape - WEFT_SHAPE_PRE))))
             return shape;
     return WEFT_SHAPE_PLAIN;
 }

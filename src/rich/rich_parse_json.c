@@ -391,7 +391,7 @@ static enum weft_status put_suffix(struct weft_buffer *out, struct span value)
     uint8_t suffix[9] = {'/'};
     uint32_t hash = span_hash(SPAN_HASH_START, value);
     for (size_t i = sizeof(suffix) - 1; i > 0; i--, hash >>= 4)
-        suffix[i] = (uint8_t) "0123456789abcdef"[hash & 0xf];
+        suffix[i] = (uint8_t)"0123456789abcdef"[hash & 0xf];
     return weft_buffer_append(out, suffix, sizeof(suffix));
 }
 

@@ -221,7 +221,7 @@ static enum weft_status diff_pieces(struct weft_buffer *edits, const struct rich
                                     struct span old, struct span new)
 {
     struct diff_lines lines = {0};
-    struct diff_box rest = {0, (int32_t)old.size, 0, (int32_t) new.size};
+    struct diff_box rest = {0, (int32_t)old.size, 0, (int32_t)new.size};
     if (!diff_lines_find(&lines, &edits->allocator,
                          (struct diff_pair){old.data, new.data, 1, false}, rest))
         return WEFT_NO_MEMORY;

@@ -1,14 +1,10 @@
 // SPDX-License-Identifier: MIT
-// Tells images, mentions and links apart, although their text may be equal (docs/decisions/0343).
-// They are called targets here, and each is known by a hash of its address.
+// Tells images, mentions and links apart, although their text may be equal
+// (docs/decisions/merging.md#targets). They are called targets here, and each is known by a hash of
+// its address.
 //
-// Five tests decide whether two images are the same. Step 1 of a merge (merge_doc.h) compares
-//   1. the address, but no description or width: rich_node_address(), on which this file builds;
-//   2. the type, so that Markdown takes no image for a mention: copy_typed_text().
-// Step 2 compares
-//   3. all values and marks, when it merges by blocks: hash_node();
-//   4. the values that both have, before it drops one as a copy: merge_rich_compare();
-//   5. otherwise only the text, in which all images are equal: merge.h, rewrites_same_text().
+// Two images are the same if they have the same address, whatever their descriptions and widths:
+// rich_node_address(). Markdown also compares their types, so that it takes no image for a mention.
 // May include: base, rich/rich_tree.h.
 #ifndef WEFT_RICH_TARGETS_H
 #define WEFT_RICH_TARGETS_H

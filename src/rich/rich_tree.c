@@ -23,7 +23,7 @@ struct span rich_tree_shape_json(enum weft_rich_shape shape)
 {
     if (shape == WEFT_SHAPE_PLAIN)
         return (struct span){NULL, 0};
-    return notes_word(NOTES_SHAPE_FIRST + shape - WEFT_SHAPE_PRE);
+    return notes_word(NOTES_SHAPE_FIRST + (uint32_t)(shape - WEFT_SHAPE_PRE));
 }
 
 // Returns the next character of a name in lower case, without underscores; -1 at its end.

@@ -578,7 +578,8 @@ static enum weft_status visit_inline(struct visit *visit, const struct block *li
 static enum weft_status load_hole(struct visit *visit, const struct block *hole)
 {
     struct span type = rich_index_json(visit->index, hole->subject, NOTES_TYPE);
-    struct span shape = notes_word(NOTES_SHAPE_FIRST + WEFT_SHAPE_CELL - WEFT_SHAPE_PRE);
+    struct span shape =
+        notes_word(NOTES_SHAPE_FIRST + (uint32_t)(WEFT_SHAPE_CELL - WEFT_SHAPE_PRE));
     struct weft_id column = rich_index_id(visit->index, atom_of(visit, hole->column));
     struct weft_rich_value values[] = {
         rich_values_make_ref(NOTES_COLUMN, column),
@@ -600,7 +601,7 @@ static enum weft_status correct_spans(struct visit *visit, const struct block *c
     struct weft_rich_value *values = (void *)visit->values.data;
     visit->numbers.size = 0;
     enum weft_status status = weft_buffer_reserve(&visit->numbers, 2 * sizeof("4294967295"));
-    for (int i = 0; i < 2 && status == WEFT_OK; i++) {
+    for (uint32_t i = 0; i < 2 && status == WEFT_OK; i++) {
         const struct weft_rich_value *found =
             rich_values_search(rich_values_of(&visit->values), notes_word(NOTES_COLSPAN + i));
         size_t start = visit->numbers.size;

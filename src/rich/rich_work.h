@@ -4,7 +4,7 @@
 // A mark is stored once, but every piece of text that it covers repeats it. So a document's size
 // says little about what it costs: 40 marks of 15 kB on 2,400 pieces are 1.4 GB. *Work* counts what
 // a pass handles: the bytes of each node's values and marks, and a few for each node, value and
-// stored mark. See docs/decisions/0345.
+// stored mark. See docs/decisions/limits.md#work.
 //
 // May include: weft/.
 #ifndef WEFT_RICH_WORK_H

@@ -11,7 +11,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import ts from "typescript";
+import { API } from "typescript/sync";
 
 const web = dirname(fileURLToPath(import.meta.url));
 const [archivePath, depfilePath] = process.argv.slice(2);
@@ -32,18 +32,34 @@ const MODULES = {
   "bindings/tiptap": ["bindings/tiptap.js", "bindings/tiptap_commands.d.ts"],
 };
 
-const { options } = ts.parseJsonConfigFileContent(ts.readConfigFile(configPath, ts.sys.readFile).config, ts.sys, web);
+const ts = new API({ cwd: web });
+const { options } = ts.parseConfigFile(configPath);
 const roots = [...Object.values(MODULES).flat(), "environment.d.ts"].map((source) => join(web, source));
 const program = ts.createProgram(roots, { ...options, noEmit: false, declaration: true, emitDeclarationOnly: true });
+
+/**
+ * tsc leaves the sentences above a typedef in their comment. This copies them to the type that it has become.
+ * @param {string} text
+ */
+function describeTypes(text) {
+  for (const comment of text.match(/\/\*\*.*?\*\//gs) ?? []) {
+    const [, sentences, name] = /^\/\*\*\n([^@]+\n) \* @typedef \{.*?\} (\w+)[^{}\n]*\n/s.exec(comment) ?? [];
+    if (name)
+      text = text.replace(new RegExp(`^export type ${name}\\b`, "m"), (type) => `/**\n${sentences} */\n${type}`);
+  }
+  return text;
+}
 
 // Returns the public declarations of a source. tsc strips internal parts only from TypeScript, hence two passes.
 function declare(source) {
   if (source.endsWith(".d.ts")) return readFileSync(join(web, source), "utf8");
-  let all = "";
-  const { diagnostics } = program.emit(program.getSourceFile(join(web, source)), (_, text) => (all = text));
-  if (all === "") throw new Error(`${source}: ${diagnostics.map(({ messageText }) => messageText).join("\n")}`);
+  const { diagnostics, outputFiles } = program.getDeclarationEmit([join(web, source)]);
+  const [{ text: all = "" } = {}] = outputFiles.values();
+  if (all === "") throw new Error(`${source}: ${diagnostics.map(({ text }) => text).join("\n")}`);
   // Each @typedef has become a type with the same documentation, and #private would make classes impossible to fake.
-  const plain = all.replace(/\/\*\*((?!\*\/).)*@(typedef|import)\b.*?\*\//gs, "").replaceAll("#private;", "");
+  const plain = describeTypes(all)
+    .replace(/\/\*\*((?!\*\/).)*@(typedef|import)\b.*?\*\//gs, "")
+    .replaceAll("#private;", "");
   const { outputText } = ts.transpileDeclaration(plain, { compilerOptions: { stripInternal: true } });
   return outputText.replaceAll("<ArrayBufferLike>", ""); // it is the default, and TypeScript before 5.7 rejects it
 }
@@ -58,8 +74,8 @@ const sources = new Set(Object.values(MODULES).flat());
 for (const source of sources) {
   const text = declare(source);
   write(join("types", source.replace(/\.js$/, ".d.ts")), text);
-  for (const { fileName } of ts.preProcessFile(text).importedFiles)
-    if (fileName.startsWith(".")) sources.add(join(dirname(source), fileName));
+  for (const [, path] of text.matchAll(/\b(?:from |import ?\(?)["'](\.[^"']+)/g))
+    sources.add(join(dirname(source), path));
 }
 for (const [name, ofModule] of Object.entries(MODULES)) {
   const paths = ofModule.map((source) => relative(dirname(name), join("types", source.replace(/\.d\.ts$/, ".js"))));
@@ -67,8 +83,8 @@ for (const [name, ofModule] of Object.entries(MODULES)) {
 }
 execFileSync("tar", ["-C", folder, "-cf", resolve(archivePath), "."]);
 
-const inputs = program
-  .getSourceFiles()
-  .flatMap(({ fileName }) => (fileName.includes("/node_modules/") ? [] : fileName));
+/** @type {string[]} */
+const inputs = program.getSourceFileNames().filter((path) => path.startsWith(web) && !path.includes("/node_modules/"));
+ts.close();
 inputs.push(configPath, join(web, "package-lock.json"));
 writeFileSync(depfilePath, `${archivePath}: ${inputs.map((path) => path.replaceAll(" ", "\\ ")).join(" ")}\n`);

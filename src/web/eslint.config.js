@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // ESLint's rules for all JavaScript in src. Prettier does the layout, and tsc the types.
+// For a test, run this in the repository's root: src/web/node_modules/.bin/eslint -c src/web/eslint.config.js FILE
 import js from "@eslint/js";
 import globals from "globals";
 
@@ -69,5 +70,5 @@ export default [
       ],
     },
   },
-  { files: ["*.mjs"], languageOptions: { globals: globals.node } },
+  { files: ["*.mjs", "tests/**"], languageOptions: { globals: globals.node } },
 ];

@@ -2,7 +2,7 @@
 // The CodeMirror binding, tested on documents without a connection.
 import { caret, composition, lineEnds, randomEdits, testBinding, texts, undoKeys } from "./support/bindings.mjs";
 import { until } from "./support/cluster.mjs";
-import { dropsCurrentText, forgetsACancelledDrag } from "./support/drag.mjs";
+import { dropsCurrentText, forgetsACancelledDrag, keepsChangedTextAtADropInAField } from "./support/drag.mjs";
 import { expect } from "./support/tap.mjs";
 
 // Who types at one place with another does not have their letters in between, whatever is shown when.
@@ -459,6 +459,9 @@ await testBinding("bindings_codemirror_page.js", [
   pastedTextHasUniformLineEndingsAndNoLoneSurrogates,
   function aCancelledDragHasNoEffectOnALaterDrop(page) {
     return forgetsACancelledDrag(page, "codemirror");
+  },
+  function aDropInAnotherFieldKeepsWhatOthersTyped(page) {
+    return keepsChangedTextAtADropInAField(page, "codemirror");
   },
   function aDropMovesTheTextAsItIsThen(page) {
     return dropsCurrentText(page, "codemirror");

@@ -3,7 +3,7 @@
 import {
   caret, composition, halfACharacter, lineEnds, randomEdits, testBinding, texts, undoKeys,
 } from "./support/bindings.mjs";
-import { dropsCurrentText, forgetsACancelledDrag } from "./support/drag.mjs";
+import { dropsCurrentText, forgetsACancelledDrag, keepsChangedTextAtADropInAField } from "./support/drag.mjs";
 import { BROWSER } from "./support/fixture.mjs";
 import { expect } from "./support/tap.mjs";
 
@@ -398,6 +398,9 @@ await testBinding("bindings_textarea_page.js", [
   textThatIsDraggedMovesToWhereItIsDropped,
   function aCancelledDragHasNoEffectOnALaterDrop(page) {
     return forgetsACancelledDrag(page, "textarea");
+  },
+  function aDropInAnotherFieldKeepsWhatOthersTyped(page) {
+    return keepsChangedTextAtADropInAField(page, "textarea");
   },
   function aDropMovesTheTextAsItIsThen(page) {
     return dropsCurrentText(page, "textarea", 2); // the browser deletes and inserts separately

@@ -152,6 +152,158 @@ async function equationsAndRaisedTextKeepTheirMeaning() {
   await leave(page);
 }
 
+async function importsAs(html, markdown, message = "") {
+  const [page, said] = await importFiles(file("page.html", html));
+  await becomes(() => get(nameOf(page)), markdown);
+  assert.equal(said, `Imported 1 document.${message}`);
+  await leave(page);
+}
+
+async function styleSheetsKeepTheirMeaning() {
+  const list = (tag, level, text, start = "") =>
+    `<${tag} class="c9 lst-kix_a1-${level}" ${start}><li>${text}</li></${tag}>`;
+  await importsAs(`<style>p .plain { font-weight: 400 } .b, h2 { font-weight: 700 } .i { font: italic 1em serif }
+    .up { vertical-align: super } .old { text-decoration: line-through } .link { text-decoration: underline }
+    .gone, .wide { display: none } @media screen { .wide { display: inline } } @media print { .i { display: none } }
+    .b::after { display: none }</style><h2>Tank</h2><p><span class="b">Never</span> <span class="b plain">above</span>
+    10<span class="up">3</span> <span class="old">90</span> <span class="old" style="text-decoration: none">70</span>
+    <span class="gone">draft</span><span hidden>note</span><span class="i wide">euros</span>
+    <span class="link"><a href="https://example.org/">shop</a></span></p>` +
+    list("ol", 0, "one", "start=1") + list("ul", 1, "sub") + list("ol", 0, "two", "start=2") +
+    list("ol", 0, "new", "start=1"),
+  "## Tank\n\n**Never** above 10<sup>3</sup> ~~90~~ 70 *euros* [shop](https://example.org/)\n\n" +
+    "1. one\n   - sub\n2. two\n\n1) new\n", " “page.html” lost its hidden text.");
+  await importsAs('<div style="display: none"><p>All of it</p></div><script>show()</script>', "All of it\n");
+}
+
+async function ourWebPagesKeepTheirTasksAndHiddenSource() {
+  const markdown = "- [x] a\n  - [ ] b\n- [ ] c\n\n[note]: https://example.org/\n";
+  await put("tasks", markdown);
+  const page = await colleague("Anna", "write");
+  await page.goto(new URL("?doc=tasks", page.url()).href);
+  await page.waitForSelector(`${TEXT}[contenteditable=true] li`);
+  await importsAs(await download(page, "Web page"), markdown);
+  await leave(page);
+}
+
+async function convertingAPageLoadsNothing() {
+  const page = await colleague("Anna", "write"), asked = [];
+  await page.waitForSelector("#import");
+  page.on("request", (each) => each.url().includes("probe") && asked.push(each.url()));
+  await page.setInputFiles("#import_files", file("page.html", `<link rel="stylesheet" href="/probe1">
+    <style>@import "/probe2"; li { background: url(/probe3); font-weight: bold }</style>
+    <ul class="lst-kix_a-0"><li>a<video poster="/probe4"><img src="/probe5"></video></li></ul>`));
+  await page.waitForSelector(`${TEXT} li strong`);
+  assert.deepEqual(asked, []);
+  await leave(page);
+}
+
+async function ticksOfOtherProgramsAreKept() {
+  const notion = (state, text) => `<ul class="to-do-list"><li><div class="checkbox checkbox-${state}"></div> ` +
+    `<span class="${state}">${text}</span><div class="indented"></div></li></ul>`;
+  const evernote = (checked, text) =>
+    `<li data-checked="${checked}"><div><input type="checkbox" class="list-bullet-todo"></div><div>${text}</div></li>`;
+  await importsAs([
+    '<style>.on { text-decoration: line-through }</style><ul class="inline-task-list"><li class="checked">a' +
+      '<ul class="inline-task-list"><li>b</li></ul></li></ul>',
+    notion("on", "c") + notion("off", "d"),
+    `<ul class="en-todolist">${evernote(true, "e")}${evernote(false, "f")}</ul>`,
+    '<div><input type="checkbox" checked>g</div><div><input type="checkbox" class="en-todo" checked="false">h</div>',
+    `<ul>${evernote(false, "plain")}<li class="checked">too</li></ul>`,
+    '<div>i <input type="checkbox" checked></div><div><input type="checkbox" id="menu"><p>Menu</p></div>',
+  ].join("<hr>"), ["- [x] a\n  - [ ] b", "- [x] c\n- [ ] d", "- [x] e\n- [ ] f", "- [x] g\n- [ ] h", "- plain\n- too",
+    "i ☒\n\nMenu\n"].join("\n\n---\n\n"));
+}
+
+async function pagesOfWordKeepTheirNumbers() {
+  const line = (tag, level, sign, text) => `<${tag} style="mso-list:l0 level${level} lfo1">` +
+    `<span style="mso-list:Ignore">${sign}<span>&nbsp; </span></span>${text}</${tag}>`;
+  await importsAs(line("h2", 2, "4.1", "Keys") + line("p", 1, "1.", "a") + line("p", 1, "2.", "b") +
+    line("p", 1, "1.", "anew") + '<p><span style="mso-highlight:\nyellow">Note</span></p>' +
+    line("p", 1, "c)", "third") + "<p>Then</p>" + line("p", 2, "2.5", "fifth") + line("p", 2, "6.0", "sixth"),
+  "## 4.1 Keys\n\n1. a\n2. b\n\n1) anew\n\n<mark>Note</mark>\n\n3. third\n\nThen\n\n5. fifth\n6. sixth\n");
+}
+
+async function pagesOfEvernoteKeepTheirCode() {
+  await importsAs('<html><svg aria-hidden="true"><symbol><svg><path d="M0 0h1"/></svg></symbol></svg>' +
+    "<en-codeblock><div>if a:</div><div><br></div><div>&nbsp; b</div></en-codeblock>" +
+    '<div><span style="--en-highlight:yellow">Mind</span> <span style="-evernote-highlight:false">this</span></div>' +
+    '<div style="-en-codeblock: true"><div>c</div><div>d</div></div></html>\0',
+  "```\nif a:\n\n  b\n```\n\n<mark>Mind</mark> this\n\n```\nc\nd\n```\n");
+}
+
+async function pagesOfConfluenceKeepTheirEmojiAndLanguages() {
+  await importsAs('<h2>Plan</h2><div>\n  By Anna <img data-emoji-id="1f469-200d-1f527" src="a.png" alt="(blue star)">' +
+    '</div><pre data-syntaxhighlighter-params="brush: sql; gutter: false">select 1</pre>',
+  "## Plan\n\nBy Anna 👩‍🔧\n\n```sql\nselect 1\n```\n");
+}
+
+async function pagesOfNotionKeepTheirTagsAndFoldingHeadings() {
+  await importsAs("<style>.tag { display: inline-block; margin-right: 0.5em }</style>" +
+    '<p><span class="tag">roof</span><span class="tag">urgent</span></p>' +
+    '<details><summary style="font-weight:600;font-size:1.5em">Costs</summary>' +
+    '<p><span class="notion-text-equation-token"><math alttext="x"></math><span>&#xFEFF;</span></span></p></details>',
+  "roof urgent\n\n## Costs\n\n$x$\n");
+}
+
+async function aStepMayBeginWithAnyBlock() {
+  const steps = ["<div><pre>a</pre></div>", "<h3>b</h3>", "\n<blockquote>c</blockquote>",
+    "<table><tr><td>d</td></tr></table>", "<ul><li>e</li></ul>", "f<pre>g</pre>"];
+  const [page] = await importFiles(file("page.html", `<ol>${steps.map((step) => `<li>${step}</li>`).join("")}</ol>`));
+  await page.waitForSelector(`${TEXT} ol`);
+  assert.deepEqual(await page.$eval(TEXT, ({ editor }) => editor.state.doc.children.map((list) =>
+    list.children.map((item) => `${item.childCount} ${item.lastChild.type.name} ${item.textContent}`))),
+  [["2 codeBlock a", "2 heading b", "2 blockquote c", "2 table d", "2 bulletList e", "2 codeBlock fg"]]);
+  await leave(page);
+}
+
+async function definitionsOfLinksLeadToTheNewDocuments() {
+  const [page, said] = await importFiles(zip("wiki.zip", {
+    "Index.md": "See [tags].\n\n[tags]: Tags.md#all\n[unused]: Tags.md\n[gone]: gone.md\n[//]: # (a comment)\n",
+    "Tags.md": "Many",
+  }));
+  assert.equal(said, "Imported 2 documents.");
+  await page.click("a:has-text('Index'):has-text('See')");
+  await page.waitForSelector(`${TEXT} pre`);
+  const text = await get(nameOf(page)), [, link] = /^See \[tags\]\((\?doc=.+)#all\)/.exec(text);
+  assert(text.endsWith(`[tags]: ${link}#all\n[unused]: ${link}\n[gone]: gone.md\n[//]: # (a comment)\n`), text);
+  await leave(page);
+}
+
+async function footnotesKeepTheirLinksAndImages() {
+  const [page, said] = await importFiles(zip("notes.zip", {
+    "Plan.md": "Roof[^1]\n\n[^1]: See [![map](<a map.svg>)](Costs.md), `[code](Costs.md)` and [gone](gone.md).\n" +
+      "    Also ![[a map.svg]], ![x][m] and [c].\n\n[m]: a%20map.svg\n[c]: Costs.md\n",
+    "Costs.md": "Much",
+    "a map.svg": '<svg xmlns="http://www.w3.org/2000/svg" width="4" height="4"/>',
+  }));
+  assert.equal(said, "Imported 2 documents. In “Plan.md”, 1 link won't open: “gone.md”.");
+  await page.click("a:has-text('Plan'):has-text('Roof')");
+  await page.waitForSelector(`${TEXT} pre`);
+  const name = nameOf(page);
+  const [, path, target] =
+    /See \[!\[map\]\([^/]+(\/files\/\w+)\)\]\(\?doc=(.+?)\), `\[code\]\(Costs.md\)` and \[gone\]\(gone.md\)/
+      .exec(await get(name));
+  assert.equal((await request(name, path)).status, 200);
+  assert.equal(await get(target), "Much\n");
+  assert((await get(name))
+    .endsWith(`![](${name}${path}), ![x][m] and [c].\n\n[m]: ${name}${path}\n[c]: ?doc=${target}\n`));
+  assert.match(await download(page, "Markdown"), /^PK[^]*images\/1\.\w+/);
+  await leave(page);
+}
+
+async function aTypedWikiLinkIsNotEscaped() {
+  await put("typed", "See");
+  const page = await colleague("Anna", "write");
+  await page.goto(new URL("?doc=typed", page.url()).href);
+  await page.click(`${TEXT}[contenteditable=true] p`);
+  await page.keyboard.press("End");
+  await page.keyboard.type(" [[Budget]] or `[[code]]` too");
+  await becomes(() => get("typed"), "See [[Budget]] or `[[code]]` too\n");
+  assert.deepEqual(await markedWords(page), ["[[Budget]]: verbatim", "[[code]]: code"]);
+  await leave(page);
+}
+
 async function filesArriveInTheOpenFolderAtOnce() {
   const page = await colleague("Anna", "write");
   await page.waitForSelector("#import");
@@ -449,6 +601,19 @@ async function wordFilesKeepTheLinksOfTheirFields() {
   await leave(page);
 }
 
+async function wordFilesKeepTheirCharacterStyles() {
+  const styled = (format, text) => `<w:r><w:rPr>${format}</w:rPr><w:t>${text}</w:t></w:r>`;
+  const [page, said] = await importFiles(zip("Tank.docx", {
+    "word/styles.xml": part("styles", '<w:style w:type="character" w:styleId="Up"><w:name w:val="Up"/><w:rPr>' +
+      '<w:vertAlign w:val="superscript"/></w:rPr></w:style>'),
+    "word/document.xml": part("document", `<w:body><w:p>${run("10")}${styled('<w:rStyle w:val="Up"/>', "3")}` +
+      `${styled("<w:vanish/>", "draft")}${styled('<w:vanish w:val="0"/>', "l")}</w:p></w:body>`),
+  }));
+  assert.equal(said, "Imported 1 document. “Tank.docx” lost its hidden text.");
+  await becomes(() => get(nameOf(page)), "10<sup>3</sup>l\n");
+  await leave(page);
+}
+
 async function theDocsImportWithTheirLinksAndImages() {
   const filesIn = (folder) => readdirSync(folder, { withFileTypes: true })
     .flatMap((each) => (each.isDirectory() ? filesIn(join(folder, each.name)) : join(folder, each.name)));
@@ -490,6 +655,18 @@ await runWithTeam([
   webPagesKeepTheirWordsAndLines,
   whatABrowserDrawsAroundWordsIsKept,
   equationsAndRaisedTextKeepTheirMeaning,
+  styleSheetsKeepTheirMeaning,
+  ourWebPagesKeepTheirTasksAndHiddenSource,
+  convertingAPageLoadsNothing,
+  ticksOfOtherProgramsAreKept,
+  pagesOfWordKeepTheirNumbers,
+  pagesOfEvernoteKeepTheirCode,
+  pagesOfConfluenceKeepTheirEmojiAndLanguages,
+  pagesOfNotionKeepTheirTagsAndFoldingHeadings,
+  aStepMayBeginWithAnyBlock,
+  definitionsOfLinksLeadToTheNewDocuments,
+  footnotesKeepTheirLinksAndImages,
+  aTypedWikiLinkIsNotEscaped,
   filesArriveInTheOpenFolderAtOnce,
   aWikiKeepsItsLinksAndImages,
   linksToMissingNotesStayAndAreListed,
@@ -504,5 +681,6 @@ await runWithTeam([
   wordFilesAreImported,
   wordFilesKeepTheirFieldsAndNumbers,
   wordFilesKeepTheLinksOfTheirFields,
+  wordFilesKeepTheirCharacterStyles,
   theDocsImportWithTheirLinksAndImages,
 ]);

@@ -107,7 +107,9 @@ async function everybodyFindsTheDocumentsOfAllLinksAndAsksForNoMore() {
     await lists(page, own);
     assert.deepEqual(await poll(page, now), POLL, `${who} polls`);
     const [contract, plan] = [await linkTo("contract"), await linkTo("plan")];
-    assert.deepEqual(await load(page, [contract, plan, plan]), [...LOAD, ...asked].sort(), `${who} with links`);
+    const check = who === "a teammate" ? ["docs"] : []; // once, whether her own link still works
+    assert.deepEqual(await load(page, [contract, plan, plan]), [...LOAD, ...asked, ...check].sort(),
+      `${who} with links`);
     await lists(page, new Set([...own, "contract", "plan"]));
 
     weft("access revoke", "--links plan");
@@ -341,6 +343,8 @@ async function removingForgetsAllLinksToADocument() {
     await page.waitForSelector("text=Nothing found for");
     await syncUntil(page, "the links are forgotten",
       async () => !(await hasLinkTo(page, "lime")) && !(await hasLinkTo(page, "limes/*")));
+    await page.goto(`${node.origin}/?doc=lime`);
+    await page.waitForSelector("#paper [contenteditable=false] >> text=Pear lime"); // an edit could never be sent
     await search(page, "lime");
     await page.waitForSelector("text=Nothing found for");
     await open(page, "lime", key);

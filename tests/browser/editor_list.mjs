@@ -35,8 +35,8 @@ async function twoWordsOfTheLastParagraphFindADocumentAmong300() {
   await inspect(page, "search");
   await search.fill("会议");
   await becomes(() => marks(page), ["会议"]);
-  await search.fill("🎉 €");
-  await page.waitForSelector("#none >> text=no symbols or emoji");
+  await search.fill("?! €");
+  await page.waitForSelector("#none >> text=no punctuation");
   await search.fill("sohne short");
   await becomes(() => marks(page), ["shortlist", "Söhne"]);
   await page.keyboard.press("Enter");

@@ -190,15 +190,6 @@ async function onePrefixNeedsConfirmingIfItMayBeTheWrongOne() {
   await copySalaries(page);
   await page.waitForSelector("text=The copy can't stay with the original.");
   await page.keyboard.press("Escape");
-
-  const json = { right: "none", writable: "all/*" }; // from a node of 1.2.0
-  await page.route("**/v1/access/*", (route) => route.fulfill({ json }));
-  await page.reload();
-  await until("the page has that answer", async () => !(await savedValue(page, "writable")).isComplete);
-  await page.click("#create");
-  await choose(page, "all/", ["all/"]);
-  await write(page, false);
-  await expectCreated("all/");
   await leave(page);
 }
 

@@ -423,7 +423,7 @@ async function aSuggestionThatARenewalLeftOutIsAddedOnlyIfConfirmed() {
 }
 
 async function codeThatARenewalLeftOutKeepsItsIndentation() {
-  const code = ["    if late:", "\t\tcall(Eve)  ", "  done "];
+  const code = ["    if late:", "", "\t\tcall(Eve)  ", "", "", "  done "];
   await create("indented", "The price is open\n");
   const page = await colleague("Ola", "write", "indented");
   await writeOffline(page, "\n```");
@@ -445,8 +445,9 @@ async function aRichCopyIsAddedToAPlainDocumentOnlyIfConfirmed() {
   const page = await colleague("Lea", "write", "flattened");
   await suggestOffline(page, " or 900");
   await returnAfter(page, "900", () => replace("flattened", createPlain));
+  await page.route("**/v1/recovery/**", (route) => route.fulfill({ status: 403 })); // no node restores the operations
   await press(page, "Restore my copy", OFFER);
-  assert.equal(await page.inputValue(FIELD), "The price is open or 900");
+  assert.equal(await page.inputValue(FIELD), "The price is open\n or 900");
   await page.fill(FIELD, "The price is open");
   await confirm(page);
   await becomes(() => textAtNode("flattened"), "Another text\nThe price is open");
@@ -457,6 +458,7 @@ async function aCopyThatLosesNoMarksIsRestoredWithOneClick() {
   const ways = {
     "to-rich": ["write", create], // with its formatting
     "with-operations": ["manage", createPlain],
+    "by-a-writer": ["write", createPlain],
   };
   for (const [name, [right, make]] of Object.entries(ways)) {
     await create(name, "The price is open\n");

@@ -633,7 +633,7 @@ async function struckAndSuggestedWordsAreNeverJoined() {
   }
   await comment(page, sentence, "Why?");
   await becomes(() => page.$eval(TEXT, ({ editor }) => editor.rich.doc.comments.list()[0].data.quote),
-    "We pay 250 euros now.");
+    "We pay 100 euros at once.");
 
   await select(page, "250");
   await page.keyboard.press("Control+f");

@@ -217,6 +217,45 @@ async function aGuestsLinkAsksIfThePersonsLinkHasExpired() {
   await leave(page);
 }
 
+async function aGuestsLinkAsksIfThePersonWasRevoked() {
+  await put("diary", "flyer");
+  const page = await editing(visit(linkTo("diary", "diary", "write", "--name", "Rita")));
+  await setOffline(page, true);
+  await append(page, "Unsent");
+  weft("access revoke", "Rita");
+  await setOffline(page, false);
+  await page.waitForSelector("[data-notice=refused_copies]");
+  const openLink = () => openTab(page, linkTo("flyer", "flyer", "write"));
+  assert.match(await answer(page, "accept", openLink), /^Sign out Rita, .* a guest\?.* recovery copies/);
+  await editing(lastTab(page));
+  await page.goto(addressOf("diary"));
+  await page.waitForSelector("text=You need a link to open this document");
+  assert.equal(await page.locator("[data-notice=refused_copies]").count(), 0);
+  await leave(page);
+}
+
+async function aDocumentStartedAfterALinkHasExpiredOpensOnlyForItsAuthor() {
+  await put("welcome-back");
+  const page = await editing(visit(linkTo("welcome-back", "*", "write", "--name", "Sven", "--for", "1h")));
+  await setOffline(page, true);
+  await page.context().clock.setSystemTime(Date.now() + 2 * 3600 * 1000);
+  await page.context().clearCookies(); // it expires by the real clock
+  await page.goto(node.origin);
+  await page.click("#create");
+  await append(await editing(page), "I resign");
+  await page.$eval(EDITOR, ({ editor }) => editor.rich.doc.flush({ level: "kept" }));
+  const address = page.url(), name = new URL(address).searchParams.get("doc");
+  await page.goto(node.origin);
+  await page.click("#list_online");
+  await page.goto(address);
+  await page.waitForSelector("text=You need a link to open this document");
+  assert.doesNotMatch(await page.innerText("body"), /resign/);
+
+  await page.goto(linkTo("welcome-back", "*", "write", "--name", "Sven"));
+  await becomes(async () => (await (await request(name)).text()).trim(), "I resign");
+  await leave(page);
+}
+
 async function aGuestsLinkAndOnesOwnOnlyAddRights() {
   await put("first", "second", "shared");
   const anna = await editing(visit(linkTo("first", "first", "write", "--name", "Anna")));
@@ -351,6 +390,8 @@ await runWithTeam([
   anotherPersonsLinkAsksFirst,
   anotherPersonsLinkAsksEvenIfTheFirstHasEnded,
   aGuestsLinkAsksIfThePersonsLinkHasExpired,
+  aGuestsLinkAsksIfThePersonWasRevoked,
+  aDocumentStartedAfterALinkHasExpiredOpensOnlyForItsAuthor,
   aGuestsLinkAndOnesOwnOnlyAddRights,
   someoneWhoIsInvitedAgainSeesTheList,
   someoneWhoIsInvitedAgainWithFewerRightsSeesTheList,

@@ -540,14 +540,16 @@ async function dialogsFitOrScrollInLowWindows() {
   await leave(page);
 }
 
-async function restorePromisesTheHistoryOnlyToManagers() {
+async function aWriterRestoresTheHistoryAndAManagerDoublesNothing() {
   await create("Gone", "Our plan\n");
   const ada = await ready(await colleague("Ada", "manage", "Gone")), ben = await open("Ben", "Gone");
   await request("Gone", "", { method: "DELETE" });
   await ada.waitForSelector("#gone >> text=its history back");
-  await ben.waitForSelector("#gone >> text=brings back only the text");
+  await ben.waitForSelector("#gone >> text=can count as yours");
   await ben.click("#gone_back");
   await ada.waitForSelector(`${TEXT} >> text=Our plan`);
+  weft("recovery restore", "Gone", "0".repeat(48));
+  expect(weft("cat", "Gone").match(/Our plan/g).length === 1, "the text is there twice");
   await leave(ada, ben);
 }
 
@@ -561,5 +563,5 @@ await runWithTeam([aMentionAndItsReplyAppearUnderForMe, editingACommentChangesWh
   aViewerKeepsTheSelectionWhileOthersWriteAroundIt, aReaderFollowsLinksAndSelectsAcrossThem,
   thePageSaysWhatScreenReadersMiss,
   lockedTextIsADocumentAndTakesCommentsFromTheKeyboard, dialogsFitOrScrollInLowWindows,
-  restorePromisesTheHistoryOnlyToManagers],
+  aWriterRestoresTheHistoryAndAManagerDoublesNothing],
 { nodes: 2 });

@@ -8,7 +8,6 @@ import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import tls from "node:tls";
 
 import { connect } from "../../src/web/client/index.js";
 import { modules, WebSocket } from "../client/support.mjs";
@@ -22,10 +21,6 @@ const WEFT = `https://[${ADDRESS}]:8443/weft`;
 const WITHOUT_SOCKETS = `https://[${ADDRESS}]:8444/weft`; // the same node, by way of nginx's default settings
 const TEXT = "#paper .cm-content";
 const PATH = `${process.env.PATH}:/usr/sbin`;
-
-// Debian 12's Node.js takes an IPv6 address for a name, and so refuses every certificate for one.
-tls.checkServerIdentity = (_, { raw }) =>
-  (new X509Certificate(raw).checkIP(ADDRESS) ? undefined : new Error(`the certificate is not for ${ADDRESS}`));
 
 const succeeds = (program, ...args) => spawnSync(program, args, { env: { PATH } }).status === 0;
 

@@ -285,7 +285,44 @@ async function signingOutOfflineCountsEditsWithoutWaitingForANode() {
   delete globalThis.indexedDB;
 }
 
+async function signingOutKeepsTheEditsOfOtherTabs() {
+  globalThis.indexedDB = new IDBFactory();
+  const otherTab = await import("../../src/web/client/index.js?another-tab");
+  const at = await begin(), options = { WebSocket, modules, user: "cy", persist: false };
+  const here = connect(at.origin, "here", options);
+  const there = otherTab.connect(at.origin, "there", { ...options, connect: false });
+  await Promise.all([synced(here), there.ready]);
+  there.text.insert(0, "just typed");
+  assert.equal(await forget("cy"), 1);
+  assert.deepEqual([here.destroyed, there.destroyed], [false, false]);
+
+  there.connect();
+  there.text.insert(there.text.length, ", and more");
+  assert.equal(await forget("cy"), 0);
+  assert.deepEqual([there.destroyed, await first.text("there")], [true, "just typed, and more"]);
+  assert.deepEqual(await indexedDB.databases(), []);
+  delete globalThis.indexedDB;
+}
+
+async function signingOutCountsTheEditsOfAClosedTabInAnOpenDocument() {
+  globalThis.indexedDB = new IDBFactory();
+  const at = await begin();
+  const open = () => connect(at.origin, "both", { WebSocket, modules, user: "di", persist: false, connect: false });
+  const here = open(), there = open();
+  await Promise.all([here.ready, there.ready]);
+  there.text.insert(0, "unsent");
+  await until("the tabs agree", () => here.text.length > 0);
+  await there.destroy();
+  assert.equal(await forget("di"), 1);
+  here.connect();
+  assert.equal(await forget("di"), 0);
+  assert.equal(await first.text("both"), "unsent");
+  delete globalThis.indexedDB;
+}
+
 await run([
+  signingOutKeepsTheEditsOfOtherTabs,
+  signingOutCountsTheEditsOfAClosedTabInAnOpenDocument,
   documentsWithSeparateTokensShareASocketAndSendThemWithRequests,
   aTokenIsRenewedOnTheOpenSocketBeforeItExpires,
   editsMadeWithoutATokenAreSentLater,

@@ -104,7 +104,25 @@ async function aBystanderIsNotTold() {
   assert.deepEqual([ada, ben, cem].map(({ told }) => told.length), [1, 1, 0]);
 }
 
-await run([bothAreToldAfterOneWasOffline, editsThatCrossBetweenTwoNodesAreReported, theEditsOfAnEarlierVisitCountToo,
+async function aDeletionInTextThatIsCutAndPastedIsReported() {
+  const line = "You müst not share the key.\n";
+  for (const isOffline of [true, false]) {
+    const [ada, ben] = await meet(`${line}😀 Middle.\nEnd.\n`), copies = [];
+    ada.on("conflict", ({ conflicts: [{ ranges: [, { index, length }], theirs }] }) =>
+      copies.push([theirs.moved, ada.text.toString().slice(index, index + length)]));
+    if (isOffline) ben.disconnect();
+    replace(ada, "not ", "");
+    replace(ben, line, "");
+    replace(ben, "End", `${line}End`);
+    if (isOffline) await ada.flush();
+    ben.connect();
+    await settle(ada, ben);
+    assert.deepEqual([copies, ben.told.length], [[[true, line.trim()]], 1]);
+  }
+}
+
+await run([aDeletionInTextThatIsCutAndPastedIsReported,
+  bothAreToldAfterOneWasOffline, editsThatCrossBetweenTwoNodesAreReported, theEditsOfAnEarlierVisitCountToo,
   soDoThoseThatWereSentWhileTheDocumentWasClosed, anAnswerThatArrivesBeforeTheAckIsNoConflict,
   anEditWhoseAckWasLostStillCounts, aBystanderIsNotTold]);
 await stop();

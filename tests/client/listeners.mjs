@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Programs that edit, undo, reconnect or destroy a document inside its listeners, against real nodes.
 import assert from "node:assert/strict";
-import { webcrypto } from "node:crypto";
 
 import { nextTurn, until } from "../browser/support/cluster.mjs";
 import { run } from "../browser/support/tap.mjs";
@@ -164,14 +163,14 @@ async function aDocumentDestroyedInAListenerEmitsNoMoreEvents() {
 
 // Which random numbers make as good as impossible, and a copied machine that goes on from its memory does not.
 async function twoClientsThatShareAnIdNoticeAndLoseNothing() {
-  const { getRandomValues } = webcrypto, oneId = 123456789n;
+  const { getRandomValues } = crypto, oneId = 123456789n;
   const open = async (node) => {
-    webcrypto.getRandomValues = (numbers) => (numbers instanceof BigUint64Array ? numbers.fill(oneId)
-      : getRandomValues.call(webcrypto, numbers));
+    crypto.getRandomValues = (numbers) => (numbers instanceof BigUint64Array ? numbers.fill(oneId)
+      : getRandomValues.call(crypto, numbers));
     try {
       return await device(node).open("one id");
     } finally {
-      delete webcrypto.getRandomValues;
+      delete crypto.getRandomValues;
     }
   };
   const one = await open(first), two = await open(first);

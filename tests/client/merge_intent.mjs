@@ -361,7 +361,7 @@ async function editMarkdown({ name }, record) {
 
 // -------------------------------------------------------------------------------------------------------------- rules
 
-// Each exception to these rules has its row in docs/reference/guarantees.md.
+// Each exception to these rules has its row in docs/reference/merges.md.
 
 // A program does not say between which two spaces it has put a word. A deleted word may come back right beside it.
 function separate(word, record) {

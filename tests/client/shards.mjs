@@ -5,6 +5,7 @@ import { spawn } from "node:child_process";
 import { createHmac } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -189,6 +190,26 @@ async function aSecureClientIsNeverSentToAnInsecureShard() {
 
 const namesOf = ({ documents }) => documents.map(({ name }) => name);
 
+async function aListComesFromTheFirstOfSeveralNodesThatAnswers() {
+  const names = [nameIn(AT_A, "several/a"), nameIn(AT_B, "several/b")];
+  for (const name of names) await put(name, "text");
+  let silentRequests = 0;
+  const servers = [({ socket }) => socket.destroy(), (_, response) => response.writeHead(503).end(),
+    () => silentRequests++].map((handle) => createServer(handle).listen(0, "127.0.0.1"));
+  await Promise.all(servers.map((server) => once(server, "listening")));
+  const [dead, busy, silent] = servers.map((server) => `http://127.0.0.1:${server.address().port}`);
+  try {
+    const urls = [dead, busy, silent, a.origin.replace("http", "ws")];
+    assert.deepEqual(namesOf(await listDocuments(urls, { token, prefix: "several/" })), names);
+    assert.equal(silentRequests, 1, "later requests go to the node that has answered");
+    await assert.rejects(listDocuments([a.origin, dead]), { status: 401 });
+    await assert.rejects(listDocuments([dead, busy]), { status: 503 });
+    assert.throws(() => listDocuments([]), TypeError);
+  } finally {
+    for (const server of servers) server.close().closeAllConnections();
+  }
+}
+
 async function listsAndSearchesHaveEachDocumentOnceInTheOrderOfOneNode() {
   const names = ["list/a", "list/b", "list/c", "list/\uff5e", "list/😀", "list/😀~pear~"]
     .map((start, index) => nameIn(index % 2 ? AT_A : AT_B, start));
@@ -306,6 +327,7 @@ try {
     listsAndSearchesHaveEachDocumentOnceInTheOrderOfOneNode,
     aFollowerOfAllChangesMissesNoDocumentAndResumes,
     theSearchExampleIndexesAllShards,
+    aListComesFromTheFirstOfSeveralNodesThatAnswers,
     whileAShardIsDownListsSaySoAndItsDocumentsWait,
     aDocumentWhoseShardWasRemovedAsksTheGivenNodesAgain,
   ]);

@@ -228,7 +228,26 @@ async function erasingDeletesTheSavedTextAndAllCopies() {
   await until("a copy of what came after the erasure", async () => (await open.copies()).length === 1);
 }
 
+async function anOpenDocumentIsReadOnlyAfterAnErasureUntilItStartsOver() {
+  const request = (method, path) => fetch(`${first.origin}/v1/docs/reused${path}`, { method });
+  await first.put("reused", "a secret");
+  const doc = await device().open("reused"), other = await device().open("reused");
+  await Promise.all([synced(doc), synced(other)]);
+  await request("DELETE", "");
+  await until("the deletion", () => doc.text.length === 0);
+  assert.deepEqual([doc.erased, doc.access], [false, "manage"]);
+
+  await request("POST", "/erase");
+  await until("the erasure", () => doc.erased && other.erased);
+  assert.throws(() => doc.text.insert(0, "the rest of the secret"), { reason: "forbidden" });
+  doc.startOver();
+  doc.text.insert(0, "new");
+  await until("the other one has the new text", () => other.text.toString() === "new");
+  assert.deepEqual([other.erased, other.access], [false, "manage"]);
+}
+
 await run([
+  anOpenDocumentIsReadOnlyAfterAnErasureUntilItStartsOver,
   erasingDeletesTheSavedTextAndAllCopies,
   aSavedCopyWithCollectedTextIsSkippedWithAWarning,
   damagedRowsAreFetchedAgainAndLaterEditsSurvive,

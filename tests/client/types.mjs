@@ -10,7 +10,9 @@ import * as client from "../../src/web/client/index.js";
 import { run } from "../browser/support/tap.mjs";
 import { IDBFactory, modules, WebSocket } from "./support.mjs";
 
-const ts = createRequire(new URL("../../src/web/package.json", import.meta.url))("typescript");
+const require = createRequire(new URL("../../src/web/package.json", import.meta.url));
+const { API, SignatureKind, SymbolFlags } = require("typescript/sync"), { SyntaxKind } = require("typescript/ast");
+const ts = new API();
 const path = (name) => fileURLToPath(new URL(name, import.meta.url));
 const folder = join(dirname(process.env.WEFT_CORE), "../weft-client");
 const types = join(folder, "index.d.ts"), listTypes = join(folder, "list.d.ts"), user = path("types.ts");
@@ -19,18 +21,26 @@ const paths = { "weft-client": [types], "*": [path("../../src/web/node_modules/*
   "monaco-editor": [path("../../src/web/node_modules/monaco-editor/esm/vs/index.d.ts")] };
 
 // As `tsc --noEmit --strict`.
-const program = ts.createProgram([user, types, listTypes], { noEmit: true, strict: true, noUnusedLocals: true,
-  types: [], target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.NodeNext,
-  lib: ["lib.es2022.d.ts", "lib.dom.d.ts"], skipDefaultLibCheck: true, paths });
-const checker = program.getTypeChecker();
+function compile(files, more) {
+  const compilerOptions = { noEmit: true, strict: true, types: [], target: "es2022", lib: ["es2022", "dom"], paths };
+  const { options, errors } = ts.parseJsonConfigFileContent({ files, compilerOptions: { ...compilerOptions, ...more } },
+    { configDirectory: path(".") });
+  assert.deepEqual(errors, []);
+  return ts.createProgram(files, options);
+}
+
+const describe = (errors) => errors.map(({ fileName, text }) => `${fileName}: ${text}`);
+const program = compile([user, types, listTypes],
+  { noUnusedLocals: true, module: "nodenext", skipDefaultLibCheck: true });
+const { checker } = program.getProject();
 const index = checker.getSymbolAtLocation(program.getSourceFile(types)), exported = checker.getExportsOfModule(index);
 const typeOf = (name) => checker.getDeclaredTypeOfSymbol(exported.find((symbol) => symbol.name === name));
 
 function aProgramThatUsesAllNamesCompiles() {
-  const errors = ts.getPreEmitDiagnostics(program);
-  assert.equal(errors.length, 0, ts.formatDiagnostics(errors,
-    { getCanonicalFileName: (name) => name, getCurrentDirectory: () => path("../.."), getNewLine: () => "\n" }));
-  const used = program.getSourceFile(user).statements.find(ts.isImportDeclaration).importClause.namedBindings.elements;
+  assert.deepEqual(describe([...program.getProgramDiagnostics(), ...program.getSyntacticDiagnostics(),
+    ...program.getGlobalDiagnostics(), ...program.getSemanticDiagnostics()]), []);
+  const { importClause } = program.getSourceFile(user).statements.find((statement) => statement.importClause);
+  const used = [...importClause.namedBindings.elements];
   assert.deepEqual(used.map(({ name }) => name.text).sort(), exported.map(({ name }) => name).sort());
 }
 
@@ -43,24 +53,25 @@ function theTypesMatchTheExportsExactly() {
 function missing(type, value, at) {
   return type.getProperties().flatMap((member) => {
     const where = `${at}.${member.name}`;
-    if (!(member.name in value)) return member.flags & ts.SymbolFlags.Optional ? [] : [where];
+    if (!(member.name in value)) return member.flags & SymbolFlags.Optional ? [] : [where];
     const inner = checker.getTypeOfSymbol(member);
-    const ours = inner.symbol?.declarations?.[0].getSourceFile().fileName.startsWith(folder);
-    return ours && inner.getCallSignatures().length === 0 ? missing(inner, value[member.name], where) : [];
+    const ours = inner.getSymbol()?.declarations[0]?.resolve().getSourceFile().fileName.startsWith(folder);
+    const isCallable = checker.getSignaturesOfType(inner, SignatureKind.Call).length > 0;
+    return ours && !isCallable ? missing(inner, value[member.name], where) : [];
   });
 }
 
 const BINDINGS = ["codemirror", "kit", "monaco", "textarea", "prosemirror", "tiptap", "react"];
 const OTHERS = ["list", "saved", ...BINDINGS.map((name) => `bindings/${name}`)];
-const whole = ts.createProgram(OTHERS.map((name) => join(folder, `${name}.d.ts`)), {
-  noEmit: true, strict: true, types: [], target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.ESNext,
-  moduleResolution: ts.ModuleResolutionKind.Bundler, lib: ["lib.es2022.d.ts", "lib.dom.d.ts"], paths });
-const ourFiles = whole.getSourceFiles().filter(({ fileName }) => fileName.startsWith(folder));
+const whole = compile(OTHERS.map((name) => join(folder, `${name}.d.ts`)),
+  { module: "esnext", moduleResolution: "bundler" });
+const ourFiles = whole.getSourceFileNames()
+  .flatMap((name) => (name.startsWith(folder) ? whole.getSourceFile(name) : []));
+assert(ourFiles.length > OTHERS.length);
 
 async function theBindingTypesCompileAndMatchTheirExports() {
-  const errors = ourFiles.flatMap((file) => whole.getSemanticDiagnostics(file));
-  assert.deepEqual(errors.map(({ file, messageText }) => [file.fileName, messageText]), []);
-  const ofBindings = whole.getTypeChecker();
+  assert.deepEqual(describe(whole.getSemanticDiagnostics(ourFiles.map(({ fileName }) => fileName))), []);
+  const ofBindings = whole.getProject().checker;
   for (const name of BINDINGS.filter((each) => each !== "react")) { // React is not here
     const module = ofBindings.getSymbolAtLocation(whole.getSourceFile(join(folder, `bindings/${name}.d.ts`)));
     const values = ofBindings.getPropertiesOfType(ofBindings.getTypeOfSymbol(module)).map((symbol) => symbol.name);
@@ -78,11 +89,10 @@ function noBindingContainsTheClient() {
 function nothingIsOfTypeAny() {
   const found = [];
   const visit = (node) => {
-    if (node.kind === ts.SyntaxKind.AnyKeyword)
+    if (node.kind === SyntaxKind.AnyKeyword)
       found.push(`${node.getSourceFile().fileName}: ${node.parent.getText()}`);
-    ts.forEachChild(node, visit);
+    node.forEachChild(visit);
   };
-  whole.getTypeChecker(); // gives the nodes their parents
   ourFiles.forEach(visit);
   assert.deepEqual(found, []);
 }
@@ -106,6 +116,11 @@ async function declaredMembersOfDocumentsAndStoragesExist() {
   indexed.close();
 }
 
+function typesKeepTheirDescriptions() {
+  const text = readFileSync(join(folder, "types/client/types.d.ts"), "utf8");
+  assert.match(text, /around it\.\s+\*\/\nexport type Cursor /);
+}
+
 function thePackageHasItsLicence() {
   assert.deepEqual(readFileSync(join(folder, "LICENSE")), readFileSync(path("../../LICENSE")));
 }
@@ -113,5 +128,6 @@ function thePackageHasItsLicence() {
 await run([
   aProgramThatUsesAllNamesCompiles, theTypesMatchTheExportsExactly,
   theBindingTypesCompileAndMatchTheirExports, noBindingContainsTheClient, nothingIsOfTypeAny, internalsAreLeftOut,
-  declaredMembersOfDocumentsAndStoragesExist, thePackageHasItsLicence,
+  declaredMembersOfDocumentsAndStoragesExist, typesKeepTheirDescriptions, thePackageHasItsLicence,
 ]);
+ts.close();

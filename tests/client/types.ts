@@ -6,7 +6,7 @@ import {
   type Meta, type Moment, type Options, type Other, type Pending, type PresenceState, type Row, type Selection,
   type Status, type Storage, type Text, type Version, type WeftDocument,
   type Comments, type Data, type Json, type JsonArray, type JsonObject, type Reply, type Rich, type RichNode,
-  type Author, type Conflict, type Thread, type Token,
+  type Author, type Conflict, type Thread, type Token, type UnsentComment,
 } from "weft-client";
 
 export async function review(document: WeftDocument): Promise<JsonArray> {
@@ -57,6 +57,8 @@ function follow(document: WeftDocument, title: HTMLElement): () => void {
     document.on("epoch", listeners.epoch!), document.on("error", listeners.error!)];
   return () => offs.forEach((off) => off());
 }
+
+export const unsentOf = ({ comments = [] }: Copy): UnsentComment[] => comments;
 
 function keep({ text, at }: Copy): void {
   localStorage.setItem(`copy of ${new Date(at).toISOString()}`, text);

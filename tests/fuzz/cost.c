@@ -221,7 +221,7 @@ static void put_pair(struct builder *builder, uint8_t key, uint8_t value, uint32
     if (value < FIRST_ATOM)
         put_string(builder, values[value], true);
     else if (value < PREVIOUS_NOTE)
-        put_number(builder, (value - FIRST_ATOM) << 1);
+        put_number(builder, (uint64_t)(value - FIRST_ATOM) << 1);
     else if (value == PREVIOUS_NOTE)
         put_number(builder, note > 0 ? 3 : 2);
     else if (value == NEW_VALUE)
@@ -417,7 +417,7 @@ static void run_task(struct builder *builder)
         status = weft_rich_comments(doc, WEFT_SCALARS, find_author_of_comment, doc);
     } else if (task == RENDER) {
         for (int format = DOC_FORMAT_MARKDOWN; format < DOC_FORMAT_COUNT; format++, out->size = 0) {
-            status = format_write(out, doc, format, RESPONSE_BYTES);
+            status = format_write(out, doc, (enum doc_format)format, RESPONSE_BYTES);
             require(status == WEFT_OK || status == WEFT_LIMIT, "rendering");
         }
         status = WEFT_OK;

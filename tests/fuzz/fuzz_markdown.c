@@ -35,7 +35,7 @@ static void check_formats(struct weft_doc *doc, const struct weft_allocator *all
     REQUIRE(!strstr(html, "<script") && !strstr(html, "href=\"javascript:"), "%s", html);
     out.size = 0;
     REQUIRE(format_write(&out, doc, DOC_FORMAT_MARKDOWN, OUTPUT_BYTES_MAX) == WEFT_OK, "Markdown");
-    put(doc, allocator, DOC_FORMAT_MARKDOWN, span_of_buffer(&out));
+    (void)put(doc, allocator, DOC_FORMAT_MARKDOWN, span_of_buffer(&out));
     REQUIRE(weft_doc_next_seq(doc, 1) == seq, "this changed its own document: %.*s", (int)out.size,
             (const char *)out.data);
     weft_buffer_finish(&out);

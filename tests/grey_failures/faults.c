@@ -14,7 +14,7 @@
 static const volatile struct faults {
     int32_t clock_offset_s;
     int32_t sync_ms;
-} * faults;
+} *faults;
 
 __attribute__((constructor)) static void map_faults(void)
 {

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 """Nodes find each other from one address, and an edit through any of them reaches all."""
 import concurrent.futures
+import http.server
 import json
 import os
 import re
@@ -9,6 +10,7 @@ import socket
 import stat
 import subprocess
 import tempfile
+import threading
 
 from support.client import Editor
 from support.cluster import BINARY, Cluster, environment, Failed, wait_until, weft
@@ -112,6 +114,31 @@ def verify_names_the_difference():
         result = weft("verify", "--all", "--nodes", urls, check=False)
         if result.returncode != 1:
             raise Failed(f"--all: exit {result.returncode}: {result.stdout} {result.stderr}")
+
+
+def verify_accepts_suggestions() -> None:
+    """weft verify finds a text with suggestions equal at a node that ignores Prefer, and in a data directory"""
+    with Cluster(3).start() as cluster:
+        node = cluster[0]
+
+        class WithoutPrefer(http.server.BaseHTTPRequestHandler):
+            def do_GET(self) -> None:
+                response = node.request("GET", self.path, None, {"Accept": self.headers.get("Accept", "*/*")})
+                self.send_response_only(response.status)
+                for key, value in [*response.getheaders(), ("Connection", "close")]:
+                    self.send_header(key, value)
+                self.end_headers()
+                self.wfile.write(response.body)
+
+        words = [{"type": "text", "text": "Leave"}, {"type": "text", "text": " now", "marks": [{"type": "insertion"}]}]
+        node.request("PUT", node.document("d", "?rich=1"),
+                     json.dumps({"type": "doc", "content": [{"type": "paragraph", "content": words}]}),
+                     {"Content-Type": "application/vnd.weft.rich+json"})
+        with http.server.ThreadingHTTPServer((node.address, 0), WithoutPrefer) as proxy:
+            threading.Thread(target=proxy.serve_forever, args=(0.02,), daemon=True).start()
+            nodes = f"http://{node.address}:{proxy.server_port},{cluster[1].url},{cluster[2].data}"
+            weft("verify", "d", "--wait", "50s", "--nodes", nodes)
+            proxy.shutdown()
 
 
 def verify_waits_for_a_deletion():
@@ -391,7 +418,7 @@ def bench_clients_follow_documents_to_their_shard():
 run(a_new_node_copies_everything,
     edits_reach_all, a_fourth_node_joins_empty, a_node_says_how_to_add_one,
     people_on_other_machines_are_told_where_to_go, verify_names_the_difference, verify_waits_for_a_deletion,
-    membership, pages_of_members, a_power_cut,
+    verify_accepts_suggestions, membership, pages_of_members, a_power_cut,
     a_data_directory_gives_access_to_its_node, bench_serve_reaches_every_client,
     bench_serve_prints_edits_and_throughput, bench_serve_measures_a_store_and_a_slow_link, bench_clients_use_a_prefix,
     bench_clients_follow_documents_to_their_shard)

@@ -319,5 +319,36 @@ def tables_on_a_terminal():
                "a \x1b[31mbrave old\x1b[0m\x1b[32mgrave new\x1b[0m world\n", "and in colours")
 
 
-run(measured, restored, renewed, half_versions, both_spellings, tables_on_a_terminal,
+def undoing_restore_all():
+    """undoing weft restore --all deletes again what it has brought back, and keeps what was restored before"""
+    with Cluster(1).start() as (node,):
+        def restore_all(at):
+            return weft("restore", node.url, "--all", "--at", at).stderr.decode().split()[-1]
+
+        def texts():
+            return {name: node.text(name) for name in ("deleted", "reused", "repeated", "short-lived", "rescued")}
+
+        def write(name, text):
+            node.request("PUT", node.document(name), text)
+
+        for name in ("deleted", "reused", "repeated", "rescued"):
+            write(name, "old")
+        first, start = texts(), restore_all("2100-01-01")
+        write("short-lived", "a mistake")
+        for name in first:
+            node.request("DELETE", node.document(name))
+        write("reused", "new")
+        write("repeated", "old\nagain")
+        weft("recovery", "restore", node.url, "rescued", "0" * 48)
+        write("rescued", "old and edited")
+        last = texts()
+
+        for _ in range(2):
+            before = restore_all(start)
+            expect(texts(), first, "restored")
+            start = restore_all(before)
+            expect(texts(), last, "undone")
+
+
+run(undoing_restore_all, measured, restored, renewed, half_versions, both_spellings, tables_on_a_terminal,
     every_past_version_is_readable, versions_in_the_log, a_readable_difference, bad_versions)

@@ -90,7 +90,7 @@ def overviews():
             found = json.loads(weft("dump", folder / place, "-o", "json").stdout)
             expect([found.get(key) for key in ("node", "documents", "characters", "files", "recovery_copies")],
                    [node, 3, sum(map(len, TEXTS.values())), 1, copies], place)
-            expect([row["document"] for row in found["largest"]], ["first", "renewed", "edited"], "by length")
+            expect([row["document"] for row in found["largest"]], ["renewed", "edited", "first"], "with history")
         expect(outcome("dump", folder / "directory", "--runs")[0], 2, "--runs without a document")
 
 

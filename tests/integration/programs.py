@@ -152,18 +152,17 @@ def conflicts_are_listed():
             for method in "PUT", "PATCH":
                 name = f"{method}-{len(query)}"
                 token = put(node, name, f"{keys}\n{house}\nPay 10.\n", kind=MARKDOWN, query=query)
-                first = send(node, name, f"{house}\n{keys}\nPay 20.\n", token, kind=MARKDOWN)
+                first = send(node, name, f"{house}\nPay 20.\n", token, kind=MARKDOWN)
                 same((first.headers["X-Weft-Conflicts"], "conflicts" in json.loads(first.body)), (None, False))
-                changes = [{"find": "not ", "replace": ""}, {"find": "10", "replace": "30"}]
-                response = (send(node, name, f"{keys}\n{house}\nPay 30.\n".replace("not ", ""), token, kind=MARKDOWN)
+                changes = [{"find": "key.", "replace": "key!"}, {"find": "10", "replace": "30"}]
+                response = (send(node, name, f"{keys}\n{house}\nPay 30.\n".replace("y.", "y!"), token, kind=MARKDOWN)
                             if method == "PUT" else
                             node.request("PATCH", node.document(name, f"?base={token}"), json.dumps(changes).encode(),
                                          {"Content-Type": "application/json"}))
                 last = read(node, name, MARKDOWN)[0].splitlines()[-1]
                 same((response.headers["X-Weft-Conflicts"], json.loads(response.body)["conflicts"]), ("2", [
-                    {"kind": "dropped", "whose": "yours", "line": 9, "text": "Do not share the key.",
-                     "written": "Do share the key."},
-                    {"kind": "overlap", "whose": "both", "line": 11, "text": last}]))
+                    {"kind": "dropped", "whose": "yours", "written": "Do not share the key!"},
+                    {"kind": "overlap", "whose": "both", "line": 7, "text": last}]))
 
         # The worker merges a document of this size.
         base = "".join(f"Item {number} costs 10 euros.\n\n" for number in range(30)) + "The end of it all.\n" * 30000

@@ -243,7 +243,24 @@ AS_WRITTEN = [
     '[a *b*](javascript:void(0) "c") ![d](data:text/html,e) [](<f g> "h")', "a \\\nb",
     "*a <em>b <em>c</em> b</em> a* **<strong><strong>d</strong></strong>**",
     "*a <em>b</em> c* <em>d</em> **[<strong>e</strong>](f)**",
+    "3~5 days, 10~20 H~2~O 삼~오, 육~칠 and ~~struck~~", r"3\~5 days, 10\~20", "==Friday== <% tp.date.now() %> <3 a<=b c",
+    "请打开**[[设置]]**。 (~10 %)", "**(beta)**를 and **bold**", "### 1. Step", r"\* See [a]({% page 'b' %}) \_c",
+    "a\n==b==\n++c++\n--flag\n##tag", "a\n\\===\n\\--\n\\## b", r"\<a> \<3@example.org> \</b>",
 ]
+
+
+def boxes_end_outside():
+    """the end of another dialect's box is no row or item, unless the box began there"""
+    with Cluster(1).start() as (node,):
+        for start, end in ((":::info", ":::"), ('{% hint style="a" %}', "{% endhint %}"), ("{{< a >}}", "{{< /a >}}")):
+            for inside in ("| a |\n| --- |\n| b |", "- a\n  - b", "> a"):
+                put(node, "box", MARKDOWN, f"{start}\n{inside}\n{end}\n\nAfter.\n")
+                lines = get(node, "box", MARKDOWN).splitlines()
+                equal([each for each in lines if each], [start, *inside.splitlines(), end, "After."], inside)
+        put(node, "steps", MARKDOWN, "1. a\n:::note\nb\n:::\n2. c\n")
+        equal(get(node, "steps", MARKDOWN), "1. a\n   :::note\n   b\n   :::\n2. c\n", "a box in a step")
+        put(node, "tildes", MARKDOWN, "~a~ 3~5 and 10~20")
+        equal(get(node, "tildes", "text/plain"), "\na 3~5 and 10~20", "a tilde inside a word is text")
 
 
 def markdown_comes_back_as_it_was_written():
@@ -267,14 +284,15 @@ def markdown_comes_back_as_it_was_written():
               "nested emphasis, and a definition after an underlined heading")
         put(node, "thrice", MARKDOWN, "*a _b *c* b_ a*")
         equal(get(node, "thrice", MARKDOWN), "*a <em>b <em>c</em> b</em> a*\n", "emphasis within two others")
-        for words in ("$a$ and $$", "!!! a", "[^1]: [[a]]", "\\begin{a} [\\a] <u>b</u>"):
+        for words in ("$a$ and $$", "!!! a", "[^1]: [[a]]", "\\begin{a} [\\a] <u>b</u>", "~a~ b~~c~~", "<1@a.b> <?a?>",
+                      '=== "a"', "+++", "--- -", "### a"):
             put(node, "plain", JSON, block("doc", block("horizontalRule"), line(words), block("horizontalRule")))
             put(node, "copy", MARKDOWN, get(node, "plain", MARKDOWN))
             equal(get(node, "copy", JSON), get(node, "plain", JSON), "text that only looks like source")
 
 
 def formulas_survive_rewording():
-    """an inline node that Markdown lacks follows its placeholder, and stays if the Markdown has no placeholders"""
+    """an inline node that Markdown lacks follows its placeholder, and several stay if the Markdown has lost them all"""
     cost, smile = block("inlineMath", latex="|x| < $y' & `z` \\(a\\) [[b]] \"c\""), block("emoji", name="smile")
     bold = {**smile, "marks": [{"type": "bold"}]}
     with Cluster(1).start() as (node,):
@@ -296,6 +314,9 @@ def formulas_survive_rewording():
             put(node, "copy", MARKDOWN, get(node, "plan", MARKDOWN))
             equal(json.loads(get(node, "copy", JSON))["content"], wanted, f"a copy of {template}")
         equal(json.dumps(cost) in json.dumps(reword("| a |\n| - |\n| {0} |")), True, "a formula in a table")
+        reword("It is {0} per guest")
+        put(node, "plan", MARKDOWN, "It is per guest")
+        equal(json.loads(get(node, "plan", JSON))["content"], [paragraph(text("It is per guest"))], "the last formula")
 
         for invalid in ('{}', '{"a":1}', '{"a":{"b"}}', '{"image":{}}', '{"$end":{}}', '{"a":{"$content":true}}',
                         '{"a":{},"b":{}}', '{"a":{"b":1,"b":2}}', '{"a":{"b":"%s"}}' % ("c" * 100_000)):
@@ -381,6 +402,17 @@ def a_change_counts_once():
             equal(get(node, name, MARKDOWN), new.format(max(words)) + "\n- More\n", "the next edit")
 
 
+def references_to_noncharacters():
+    """references to U+FFFE and U+FFFF are read like any others, wherever they are"""
+    template = "a{0}b [c](/{0} '{0}') ![{0}](d{0}) [](e{0})\n\n```f{0} {0}\ng\n```\n"
+    with Cluster(1).start() as (node,):
+        for code in (0xFFFE, 0xFFFF):
+            put(node, f"reference-{code}", MARKDOWN, template.format(f"&#x{code:X};"))
+            put(node, f"literal-{code}", MARKDOWN, template.format(chr(code)))
+            equal(get(node, f"reference-{code}", JSON), get(node, f"literal-{code}", JSON), "the content")
+            put(node, f"reference-{code}", MARKDOWN, get(node, f"reference-{code}", MARKDOWN) + "\nmore\n")
+
+
 def headings_have_addresses():
     """in HTML, headings have the ids that GitHub gives them"""
     with Cluster(1).start() as (node,):
@@ -390,6 +422,8 @@ def headings_have_addresses():
         put(node, "scripts", MARKDOWN, "# Știri\n# Έργο\n# Ảnh\n# Երևան։")
         equal(re.findall('id="user-content-(.*?)"', get(node, "scripts", HTML)), ["știri", "έργο", "ảnh", "երևան"],
               "ids in other scripts")
+        put(node, "greek", MARKDOWN, "# ΣΩΣΤΟΣ ΔΡΟΜΟΣ\n[there](#σωστος-δρομος)")
+        equal(re.findall('user-content-(.*?)"', get(node, "greek", HTML)), ["σωστος-δρομος"] * 2, "a final sigma")
         put(node, "turkish", MARKDOWN, "# İzmir\n[as on GitHub and in the editor](#i\u0307zmir)")
         equal(re.findall('user-content-(.*?)"', get(node, "turkish", HTML)), ["izmir"] * 2, "an id and its link")
         put(node, "numbers", MARKDOWN, "# A\n# A\n# A 1\n# A 2\n# A")
@@ -446,6 +480,43 @@ def open_suggestions_count_as_rejected():
         equal(get(node, "plan", JSON).replace("Next week", "Next"), before, "after a change")
         put(node, "unset", JSON, block("doc", line("a"), line("b", insertion=None)))
         equal(get(node, "unset", MARKDOWN), "a\n\nb\n", "null is no suggestion")
+
+
+def people_read_no_suggested_text():
+    """weft cat, quotes and recovery copies lack suggested text, and sending such a text back keeps it"""
+    def mark(kind):
+        return {"type": kind, "attrs": {"id": "a"}}
+
+    offer = block("doc", paragraph(text("We pay "), text("100", mark("deletion")), text("250", mark("insertion")),
+                                   text(" euros in May.")), paragraph(text("Änd"), text(" more", mark("insertion"))))
+    read, whole = "\nWe pay 100 euros in May.\nÄnd", "\nWe pay 100250 euros in May.\nÄnd more"
+    with Cluster(1).start() as (node,):
+        put(node, "offer", JSON, offer)
+        before = get(node, "offer", JSON)
+        call(node, "POST", "offer", "/versions?label=sent", "")
+        for place, *more in ((node.url,), (node.data,), (node.url, "--at", "sent")):
+            equal(weft("cat", place, "offer", *more).stdout.decode(), read, f"weft cat {place} {more}")
+        equal(json.loads(weft("cat", node.url, "offer", "-o", "json").stdout)["length"], len(read), "its length")
+        equal(node.text("offer"), whole, "the text in which positions count")
+        for start, end in ((8, 20), (11, 14)):
+            call(node, "POST", "offer", "/comments", {"from": start, "to": end, "body": "?"})
+        equal([each["quote"] for each in json.loads(call(node, "GET", "offer", "/comments")[2])["comments"]],
+              ["100 euros", "250"], "quotes")
+
+        for sent in (read, whole):
+            base = call(node, "GET", "offer")[1]["X-Weft-Version"]
+            for suffix in ("", f"?base={base}"):
+                put(node, "offer", "text/plain", sent, suffix)
+                equal(get(node, "offer", JSON), before, f"after sending {sent!r} back")
+            put(node, "offer", "text/plain", sent.replace("We", "They").replace("May", "June"), "")
+            equal(get(node, "offer", JSON), before.replace("We", "They").replace("May", "June"), "after an edit")
+            put(node, "offer", "text/plain", sent, "")
+
+        call(node, "DELETE", "offer")
+        equal(weft("recovery", "cat", node.url, "offer").stdout.decode(), read, "the recovery copy")
+        put(node, "offer", JSON, offer)
+        put(node, "offer", "text/plain", "\nNothing of that is left", "")
+        equal(node.text("offer"), "\nNothing of that is left", "another text replaces suggestions too")
 
 
 def plain_documents_stay_plain():
@@ -691,8 +762,9 @@ def the_page_begins_with_html():
         shows("plain", "&lt;b>")
 
 
-run(the_page_begins_with_html, open_suggestions_count_as_rejected, markdown_comes_back_as_it_was_written,
-    a_change_counts_once, headings_have_addresses, saved_files_can_be_put_back,
+run(the_page_begins_with_html, open_suggestions_count_as_rejected, people_read_no_suggested_text,
+    markdown_comes_back_as_it_was_written, boxes_end_outside,
+    a_change_counts_once, references_to_noncharacters, headings_have_addresses, saved_files_can_be_put_back,
     markdown_survives_other_nodes_and_the_command_line, commands_show_notes,
     markdown_changes_only_what_it_can_express, small_changes_of_markdown_stay_small, written_markdown_means_the_same,
     plain_documents_stay_plain, each_format_has_an_etag, comments_and_data_work_in_plain_documents,

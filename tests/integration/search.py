@@ -83,12 +83,27 @@ def words_match_in_any_form():
             expect(weft("search", place, "sohne", "berta").stdout.decode().split("\t")[:2], ["minutes", "-"], place)
 
 
+def addresses_are_found():
+    """the address behind a link's label is found, also without a node, but not that of another document"""
+    with Cluster(1).start() as (node,):
+        markdown = b"Title\n\nPay at [the **portal**](https://billing.example/start), see [this](?doc=hidden)."
+        weft("put", node.url, "note", "--format", "markdown", stdin=markdown)
+        wait_for(node, "billing.example", ["note"])
+        expect([search(node, word)["documents"][0]["excerpt"] for word in ("billing", "pay")],
+               ["https://billing.example/start", "Title Pay at the portal, see this."], "the excerpts")
+        expect(names(search(node, "hidden")), [], "a link to a document")
+        node.stop()
+        expect(weft("search", node.data, "billing").stdout.split(b"\t")[0], b"note", "in the directory")
+
+
 def words_are_found_as_people_type_them():
     """ligatures, subscripts, soft hyphens and decomposed letters don't hide a word, with or without the index"""
     spellings = {  # typed: written
         "profit": "pro\ufb01t", "co2": "CO₂", "oeuvre": "Œuvre", "encyclopaedia": "encyclopædia", "iban": "ＩＢＡＮ",
         "versicherung": "Ver\u00adsiche\u00adrung", "احمد": "أحمد", "カード": "ｶｰﾄﾞ", "محمد": "\ufdf4",
-        "日本人": "\u2f47本\u2f08", "ㅎㅎ": "ㅋㅋㅎㅎ",
+        "日本人": "\u2f47本\u2f08", "ㅎㅎ": "ㅋㅋㅎㅎ", "🔴": "a🔴", "shipped": "🟢shipped", "900": "₽900",
+        "❤": "❤\ufe0f", "🇩🇪": "🇩🇪", "🇪🇩": "🇪🇩", "\u0643\u062a\u0627\u0628": "\u06a9\u062a\u0640\u0627\u0628",
+        "\u0634\u06cc\u0631": "\u0634\u064a\u0631", "456": "\u06f4\u06f5\u06f6", "\u0667\u0668": "\u06f7\u06f8",
         **{word: unicodedata.normalize("NFD", word) for word in ("회의록", "がっこう", "Việt")},
     }
     with Cluster(1).start() as (node,):
@@ -210,7 +225,7 @@ def folders_colleagues_and_concerns_follow_the_rights():
         put(node, "team/d", "roof", ben, folder="no//folder")
         put(node, "vault", "pay", bearer("Cem", "*=write"), folder="Board")
         few = bearer("Few", "a*=view", "team/=view", "team/aa*=view", "team/d=view", "v*=view", "z=view")
-        for who, wanted in ((ada, ["Board", "Projects", "Projects/Roof"]), (eve, ["Projects"]), (few, ["Board"])):
+        for who, wanted in ((ada, ["Board", "Projects", "Projects/Roof"]), (eve, []), (few, ["Board"])):
             becomes("/v1/folders", who, lambda page: [row["name"] for row in page["folders"]], wanted)
         becomes("/v1/folders?limit=1&after=Board", ada, lambda page: page, {"folders": [{"name": "Projects"}],
                                                                            "next": "Projects"})
@@ -431,4 +446,4 @@ run(words_match_in_any_form, titles_come_first_and_changes_are_followed, the_bes
     the_index_has_the_mode_of_the_data,
     folders_colleagues_and_concerns_follow_the_rights, people_find_only_what_they_may_view,
     viewers_get_no_suggested_or_trashed_text, the_index_is_derived, editing_goes_on_without_the_index,
-    a_large_text_that_waits_for_the_index_is_reported, words_are_found_as_people_type_them)
+    a_large_text_that_waits_for_the_index_is_reported, words_are_found_as_people_type_them, addresses_are_found)

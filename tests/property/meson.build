@@ -5,7 +5,7 @@ foreach name : ['algebra', 'build', 'fork', 'history', 'hostile', 'initial', 'in
                 'labels', 'model', 'rejection', 'rich', 'undo', 'units']
   properties += {name: executable('test_property_' + name, 'test_' + name + '.c', dependencies: test_support_dep)}
 endforeach
-foreach name : ['merge_rich', 'merge_tables']
+foreach name : ['merge_moves', 'merge_rich', 'merge_tables']
   properties += {name: executable('test_property_' + name, 'test_' + name + '.c', 'senders.c',
     dependencies: [test_support_dep, format_dep, message_dep])}
 endforeach

@@ -451,7 +451,7 @@ static void edit_all(struct property *property, struct weft_doc *const *docs, si
     weft_buffer_finish(&text);
 }
 
-// What lets an edit be sent again to another node: docs/decisions/0008.
+// What lets an edit be sent again to another node: docs/decisions/merging.md#retries.
 Test(algebra, an_edit_depends_only_on_the_operations_in_the_document)
 {
     for (struct property p = property_start("same edit, same operations", 300);

@@ -146,9 +146,9 @@ static struct weft_run make_run(struct random *random, struct maker makers[AUTHO
     uint64_t agent = random_below(random, AUTHORS);
     struct maker *maker = &makers[agent];
     uint32_t length = (uint32_t)random_between(random, 1, LENGTH_MAX);
-    static const uint32_t kinds[] = {WEFT_RUN_INSERT, WEFT_RUN_INSERT, WEFT_RUN_INSERT,
-                                     WEFT_RUN_DELETE, WEFT_RUN_DELETE, WEFT_RUN_UNDELETE,
-                                     WEFT_RUN_NOTES};
+    static const uint8_t kinds[] = {WEFT_RUN_INSERT, WEFT_RUN_INSERT, WEFT_RUN_INSERT,
+                                    WEFT_RUN_DELETE, WEFT_RUN_DELETE, WEFT_RUN_UNDELETE,
+                                    WEFT_RUN_NOTES};
     struct weft_run run = {
         .kind = kinds[random_below(random, sizeof(kinds) / sizeof(kinds[0]))],
         .agent = agent + 1,

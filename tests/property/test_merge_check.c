@@ -98,6 +98,22 @@ static struct merged merge(const struct property *p, struct texts texts, unsigne
     return merged;
 }
 
+/// Checks a given result of plain texts, in which the merge has met no overlap.
+static struct merged check_result(struct texts texts, const char *result)
+{
+    struct merge_check_input input = {.texts = {span_of_text(texts.local),
+                                                span_of_text(texts.remote), span_of_text(result),
+                                                span_of_text(texts.base)}};
+    struct merge_report report = {0};
+    weft_buffer_init(&report.places, NULL);
+    cr_assert_eq(merge_check(&report, &input), WEFT_OK);
+    struct merged merged = {.count = report.count, .length = merge_report_length(&report)};
+    for (size_t i = 0; i < merged.length; i++)
+        merged.places[i] = *merge_report_at(&report, i);
+    weft_buffer_finish(&report.places);
+    return merged;
+}
+
 static const char *show(struct texts texts, const struct merged *merged)
 {
     fprintf(stderr, "--- base\n%s\n--- local\n%s\n--- remote\n%s\n--- merged, %u conflicts\n%s\n",
@@ -124,36 +140,48 @@ static const char *describe(const struct merged *merged)
     return text;
 }
 
-Test(merge_check, each_place_is_reported_once_with_its_line_and_what_was_written)
+Test(merge_check,
+     a_change_that_has_missed_a_move_is_reported_once_with_its_line_and_what_was_written)
 {
     static const struct {
         struct texts texts;
-        const char *places;
+        const char *result, *places;
     } examples[] = {
         {{"Do not pay.\n\n" REST, "Do pay.\n\n" REST, REST "\nDo not pay.\n"},
+         REST "\nDo not pay.\n",
          "dropped yours 5|Do not pay.|Do pay."},
         {{"Do not pay.\n\n" REST, REST "\nDo not pay.\n", "Do pay.\n\n" REST},
+         REST "\nDo not pay.\n",
          "dropped theirs 5|Do not pay.|Do pay."},
         {{"Do not pay.\n\n" REST, "Do pay.\n\n" REST, REST "\nDo not pay!\n"},
+         REST "\nDo not pay!\n",
          "dropped yours 5|Do not pay!|Do pay."},
-        {{"Do not pay.\n\n" REST, REST, REST "\nDo not pay.\n"}, "dropped yours 5|Do not pay.|"},
-        {{"Pay the red bill.\n\n" REST, "Pay the blue bill.\n\n" REST,
-          REST "\nPay the red bill.\n"},
-         NULL}, // the stray word is no second place
-        {{"Pay the bill.\n\n" REST, "Pay **the** bill.\n\n" REST, REST},
-         "dropped yours 0||Pay **the** bill."},
-        {{"- [ ] Pay\n" TASKS, "- [x] Pay\n" TASKS, TASKS "- [ ] Pay\n"}, NULL},
-        {{REST "\n## At 10\n", REST "\n## At 11\n", REST "\n## At 12\n"}, NULL},
+        {{"Do not pay.\n\n" REST, REST, REST "\nDo not pay.\n"},
+         REST "\nDo not pay.\n",
+         "dropped yours 5|Do not pay.|"},
+        {{"- [ ] Pay\n" TASKS, "- [x] Pay\n" TASKS, TASKS "- [ ] Pay\n"},
+         TASKS "- [ ] Pay\n",
+         "dropped yours 3|- [ ] Pay|- [x] Pay"},
     };
+    for (size_t i = 0; i < sizeof(examples) / sizeof(examples[0]); i++) {
+        struct merged merged = check_result(examples[i].texts, examples[i].result);
+        cr_expect_eq(merged.count, 1, "%zu: %s", i, describe(&merged));
+        cr_expect_str_eq(describe(&merged), examples[i].places, "%zu: %s", i, describe(&merged));
+    }
+}
+
+Test(merge_check, each_place_of_a_merge_is_reported_once)
+{
     struct property p = property_start("examples", 1);
-    for (size_t i = 0; i < VARIANTS * sizeof(examples) / sizeof(examples[0]); i++) {
-        const char *wanted = examples[i / VARIANTS].places;
-        struct merged merged = merge(&p, examples[i / VARIANTS].texts, i % VARIANTS);
-        cr_expect(merged.count == 1 && merged.length == 1, "%zu: %s", i, describe(&merged));
-        if (wanted)
-            cr_expect_str_eq(describe(&merged), wanted, "%zu: %s", i, describe(&merged));
-        else
-            cr_expect_gt(merged.places[0].line, 0, "%zu: %s", i, describe(&merged));
+    for (unsigned variant = 0; variant < VARIANTS; variant++) {
+        struct merged merged =
+            merge(&p, (struct texts){"Pay the bill.\n\n" REST, "Pay **the** bill.\n\n" REST, REST},
+                  variant);
+        cr_expect_str_eq(describe(&merged), "dropped yours 0||Pay **the** bill.");
+        merged =
+            merge(&p, (struct texts){REST "\n## At 10\n", REST "\n## At 11\n", REST "\n## At 12\n"},
+                  variant);
+        cr_expect(merged.count == 1 && merged.places[0].line == 5, "%s", describe(&merged));
     }
 }
 
@@ -278,18 +306,16 @@ Test(merge_check, a_long_line_is_quoted_around_its_conflict)
 Test(merge_check, a_conflict_beyond_the_quote_of_a_dropped_change_is_another_place)
 {
     struct property p = property_start("long line", 1);
-    for (unsigned variant = 0; variant < VARIANTS; variant++) {
-        struct texts texts = {LONG("the north gate", "must not swim") OTHERS,
-                              LONG("the gate", "must swim") OTHERS,
-                              OTHERS LONG("the north gate", "must not swim")};
-        struct merged merged = merge(&p, texts, variant);
-        const char *places = describe(&merged);
-        cr_expect(merged.count == 2 && strstr(places, "at the gate") && strstr(places, "must swim"),
-                  "%s", places);
+    struct texts moved = {LONG("the north gate", "must not swim") OTHERS,
+                          LONG("the gate", "must swim") OTHERS,
+                          OTHERS LONG("the north gate", "must not swim")};
+    struct merged missed = check_result(moved, moved.remote);
+    const char *places = describe(&missed);
+    cr_expect(missed.count == 2 && strstr(places, "at the gate") && strstr(places, "must swim"),
+              "%s", places);
+    moved.local = LONG("gate", "must not swim") OTHERS;
+    cr_expect_eq(check_result(moved, moved.remote).count, 1);
 
-        texts.local = LONG("gate", "must not swim") OTHERS;
-        cr_expect_eq(merge(&p, texts, variant).count, 1);
-    }
     struct texts texts = {LONG("[the gate](a)", "pay 10"), LONG("[the gate](b)", "pay 20"),
                           LONG("[the gate](c)", "pay 30")};
     struct merged merged = merge(&p, texts, RICH);
@@ -447,7 +473,7 @@ Test(merge_check, equal_words_in_different_lines_all_stay_and_raise_no_alarm)
     }
 }
 
-Test(merge_check, a_deletion_that_misses_a_moved_line_is_reported_to_the_later_sender)
+Test(merge_check, a_deletion_follows_a_moved_line_and_would_be_reported_if_it_missed)
 {
     char strings[3][TEXT_BYTES];
     for (struct property p = property_start("deletions", 1000); property_next(&p);) {
@@ -455,7 +481,7 @@ Test(merge_check, a_deletion_that_misses_a_moved_line_is_reported_to_the_later_s
         struct note base = random_note(&generator, &p.random);
         size_t from = 1 + 2 * random_below(&p.random, SLOTS / 2);
         size_t to = 2 * random_below(&p.random, SLOTS / 2 + 1);
-        enum merge_side deleter = random_below(&p.random, MERGE_SIDES);
+        enum merge_side deleter = (enum merge_side)random_below(&p.random, MERGE_SIDES);
         struct note sides[] = {base, base};
         char *word = strstr(sides[deleter].slots[from], "the ");
         memmove(word, word + 4, strlen(word + 4) + 1);
@@ -466,13 +492,20 @@ Test(merge_check, a_deletion_that_misses_a_moved_line_is_reported_to_the_later_s
                               write_note(strings[1], &sides[0], generator.layout),
                               write_note(strings[2], &sides[1], generator.layout)};
         struct merged merged = merge(&p, texts, p.seed % VARIANTS);
+        CHECK(&p,
+              merged.count == 0 && !strstr(merged.text, base.slots[from]) &&
+                  strstr(merged.text, sides[deleter].slots[from]),
+              "%s", show(texts, &merged));
+
+        if (strcmp(strings[0], strings[1 + !deleter]) == 0)
+            continue;
+        merged = check_result(texts, strings[1 + !deleter]);
         const char *places = describe(&merged);
-        if (strstr(merged.text, base.slots[from]))
-            CHECK(&p,
-                  merged.length > 0 && merged.places[0].kind == MERGE_DROPPED &&
-                      merged.places[0].side == deleter && strstr(places, base.slots[from]) &&
-                      strstr(places, sides[deleter].slots[from]),
-                  "%s: %s", places, show(texts, &merged));
+        CHECK(&p,
+              merged.length > 0 && merged.places[0].kind == MERGE_DROPPED &&
+                  merged.places[0].side == deleter && strstr(places, base.slots[from]) &&
+                  strstr(places, sides[deleter].slots[from]),
+              "%s: %s", places, show(texts, &merged));
     }
 }
 
@@ -500,7 +533,7 @@ Test(merge_check, each_change_that_misses_a_long_moved_line_is_quoted)
         sprintf(texts[2], "%s%.999sBye.\n\n", OTHERS OTHERS, old);
 
         struct texts all = {texts[0], texts[1], texts[2]};
-        struct merged merged = merge(&p, all, p.seed % VARIANTS);
+        struct merged merged = check_result(all, all.remote);
         const char *places = describe(&merged);
         for (size_t i = 0; i < count; i++)
             CHECK(&p, count_words(places, wanted[i]) >= count_words(texts[1], wanted[i]), "%s: %s",
@@ -584,22 +617,6 @@ Test(merge_check, any_texts_give_valid_places)
 
 #define HEAD "| Task | Status |\n| --- | --- |\n"
 
-/// Checks a given result of plain texts, in which the merge has met no overlap.
-static struct merged check_result(struct texts texts, const char *result)
-{
-    struct merge_check_input input = {.texts = {span_of_text(texts.local),
-                                                span_of_text(texts.remote), span_of_text(result),
-                                                span_of_text(texts.base)}};
-    struct merge_report report = {0};
-    weft_buffer_init(&report.places, NULL);
-    cr_assert_eq(merge_check(&report, &input), WEFT_OK);
-    struct merged merged = {.count = report.count, .length = merge_report_length(&report)};
-    for (size_t i = 0; i < merged.length; i++)
-        merged.places[i] = *merge_report_at(&report, i);
-    weft_buffer_finish(&report.places);
-    return merged;
-}
-
 Test(merge_check, a_status_that_lands_on_a_new_row_is_reported)
 {
     struct property p = property_start("examples", 1);
@@ -676,8 +693,7 @@ Test(merge_check, rows_are_counted_by_their_cells)
 
 Test(merge_check, rows_that_follow_each_other_are_one_place_after_a_dropped_change)
 {
-    static const char *const ends[] = {"Do not pay.\n\n" REST, "Do pay.\n\n" REST,
-                                       REST "\nDo not pay.\n"};
+    static const char *const ends[] = {"Do not pay.\n\n" REST, "Do **not** pay.\n\n" REST, REST};
     char texts[3][TEXT_BYTES];
     for (unsigned i = 0; i < 3; i++) {
         int size = sprintf(texts[i], HEAD);
@@ -855,8 +871,8 @@ Test(merge_check, too_many_lines_are_not_checked)
 Test(merge_check, a_large_rich_document_is_checked_as_plain_text_without_line_numbers)
 {
     enum { LINES = 11000 };
-    static const char *const starts[] = {"Do not pay.\n\n" REST, "Do pay.\n\n" REST,
-                                         REST "\nDo not pay.\n"};
+    static const char *const starts[] = {REST "\nPay 10.\n", REST "\nPay 20.\n",
+                                         REST "\nPay 30.\n"};
     static char texts[3][32 * LINES + TEXT_BYTES];
     for (int is_large = 0; is_large < 2; is_large++) { // 33 or 330 kB of Markdown
         for (size_t i = 0; i < 3; i++) {
@@ -866,8 +882,8 @@ Test(merge_check, a_large_rich_document_is_checked_as_plain_text_without_line_nu
         }
         struct property p = property_start("large", 1);
         struct merged merged = merge(&p, (struct texts){texts[0], texts[1], texts[2]}, RICH);
-        cr_expect_str_eq(describe(&merged), is_large ? "dropped yours 0|Do not pay.|Do pay."
-                                                     : "dropped yours 5|Do not pay.|Do pay.");
+        cr_expect_str_eq(describe(&merged),
+                         is_large ? "overlap both 0|Pay 20 30.|" : "overlap both 5|Pay 20 30.|");
     }
 }
 

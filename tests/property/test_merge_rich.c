@@ -50,7 +50,8 @@ struct content {
 
 static struct word new_word(struct random *random, struct content *content)
 {
-    enum mark mark = random_permille(random, 350) ? random_below(random, MARKS) : NO_MARK;
+    enum mark mark =
+        random_permille(random, 350) ? (enum mark)random_below(random, MARKS) : NO_MARK;
     return (struct word){content->next_word++, mark};
 }
 
@@ -82,7 +83,7 @@ static struct content random_content(struct random *random)
 {
     struct content content = {.columns = random_between(random, 1, 3), .next_word = 1};
     for (uint64_t left = random_between(random, 1, 4); left > 0; left--)
-        insert_lines(random, &content, 0, random_below(random, KINDS));
+        insert_lines(random, &content, 0, (enum kind)random_below(random, KINDS));
     insert_line(&content, random_below(random, content.count + 1),
                 (struct line){PARAGRAPH, .is_other = true});
     return content;
@@ -94,7 +95,7 @@ static void change_words(struct random *random, struct content *content, struct 
     struct word *word = &line->words[at];
     switch (random_below(random, 4)) {
     case 0:
-        word->mark = random_below(random, MARKS);
+        word->mark = (enum mark)random_below(random, MARKS);
         break;
     case 1:
         memmove(word + 1, word, (line->count++ - at) * sizeof(*word));
@@ -115,7 +116,7 @@ static struct content changed(struct random *random, struct content content)
     for (uint64_t left = random_between(random, 1, 3); left > 0; left--) {
         size_t at = random_below(random, content.count);
         struct line *line = &content.lines[at];
-        enum kind kind = random_below(random, KINDS);
+        enum kind kind = (enum kind)random_below(random, KINDS);
         uint64_t choice = line->is_other ? 0 : random_below(random, 10);
         if (choice == 0) {
             insert_lines(random, &content, at + random_below(random, 2), kind);
@@ -408,7 +409,8 @@ static void streams_on(const struct round *round)
     for (unsigned step = 0; step < 3; step++) {
         enum kind last = content.lines[content.count - 1].kind;
         insert_lines(&p->random, &content, content.count,
-                     random_permille(&p->random, 700) ? last : random_below(&p->random, KINDS));
+                     random_permille(&p->random, 700) ? last
+                                                      : (enum kind)random_below(&p->random, KINDS));
         text = markdown_of(&content, round->stays);
         struct weft_doc *sent = edited(p, base, round->second_agent, &text);
         if (step == 0) { // the answer to the first try was lost
@@ -465,6 +467,7 @@ Test(merge_rich, different_changes_of_neighbours_keep_each_block_in_its_box_and_
         // the base, two changes, and the result
         {{"> a\n\nx\n"}, {"- a\n\nx y\n"}, {"> a\n>\n> b\n\nx y\n"}, {"- a\n\n> b\n\nx y\n"}},
         {{"> a\n"}, {"- a\n"}, {"> a\n>\n> b\n"}, {"- a\n\n> b\n"}},
+        {{"a\n\nb\n\nc\n\nd\n"}, {"a\n\nx\n\nd\n"}, {"a\n\nc\n\nd\n"}, {"a\n\nx\n\nd\n"}},
         {{"- toad\n- green\n"}, {"- green\n- toad\n"}, {"- toad\n"}, {"- toad\n"}},
     };
     struct property p = property_start("examples", 1);
@@ -547,7 +550,7 @@ Test(merge_rich, changes_at_different_places_of_a_run_of_images_mentions_or_link
             &layouts[random_below(&p.random, sizeof(layouts) / sizeof(*layouts))];
         enum fate fates[ITEMS];
         for (size_t i = 0; i < ITEMS; i++)
-            fates[i] = random_between(&p.random, REMOVED, FATES - 1);
+            fates[i] = (enum fate)random_between(&p.random, REMOVED, FATES - 1);
         unsigned first = (unsigned)random_below(&p.random, ITEMS);
         unsigned second = (first + (unsigned)random_between(&p.random, 2, ITEMS - 2)) % ITEMS;
         struct round round = round_from(&p, run_of(layout, fates, 0));
@@ -617,7 +620,7 @@ Test(merge_rich, an_image_that_stays_or_is_replaced_in_place_keeps_its_element_a
         struct round round = round_with_widths(&p, &layout);
         enum fate fates[ITEMS];
         for (size_t i = 0; i < ITEMS; i++)
-            fates[i] = i % 3 == 0 ? random_below(&p.random, FATES) : STAYS;
+            fates[i] = i % 3 == 0 ? (enum fate)random_below(&p.random, FATES) : STAYS;
         struct markdown text = run_of(layout, fates, ~0U);
         struct weft_doc *doc = edited(&p, round.doc, 1, &text);
         for (unsigned i = 0; i < ITEMS; i++) {

@@ -303,7 +303,7 @@ static void run_worlds(const char *name, bool classic)
     uint64_t wanted = property_is_sanitized() ? OPERATIONS / 10 : usual;
     uint64_t made = 0;
     struct property p = property_start(name, ROUNDS_MAX);
-    p.deadline_s += SECONDS_MAX;
+    p.deadline_s += (double)SECONDS_MAX;
     bool counted = getenv("WEFT_ROUNDS") == NULL;
     while ((!counted || made < wanted) && property_next(&p))
         made += run_world(&p, classic);

@@ -330,7 +330,7 @@ Test(rejection, a_reserved_agent_may_only_have_the_run_that_its_id_names)
     for (size_t i = 0; i < 7; i++)
         forged[i] = genuine;
     forged[0].text = (const uint8_t *)"the Text";
-    forged[1].length = forged[1].text_size = 7;
+    forged[1].text_size = forged[1].length = 7;
     forged[2].agent ^= 1;
     forged[3].lamport += 1;
     forged[4] = (struct weft_run){.kind = WEFT_RUN_NOP,

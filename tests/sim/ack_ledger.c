@@ -380,19 +380,17 @@ static void describe_evidence(char *out, size_t size, const struct evidence *evi
 {
     size_t at = 0;
     out[0] = '\0';
-    for (uint32_t store = 0; store < SIM_STORES_MAX && at < size; store++) {
+    for (uint32_t store = 0; store < SIM_STORES_MAX && at < size; store++)
         if (evidence->ever.durable[store] != 0)
             at += (size_t)snprintf(out + at, size - at, " durable on n%u at %.6f", store,
                                    (double)(evidence->ever.durable[store] - 1) / 1e6);
-    }
     if (evidence->ever.shown != 0 && at < size)
         at += (size_t)snprintf(out + at, size - at, " shown at %.6f",
                                (double)(evidence->ever.shown - 1) / 1e6);
-    for (uint32_t n = 2; n < LEDGER_LEVELS_MAX && at < size; n++) {
+    for (uint32_t n = 2; n < LEDGER_LEVELS_MAX && at < size; n++)
         if (evidence->ever.replicated[n] != 0)
             at += (size_t)snprintf(out + at, size - at, " replicated:%u at %.6f", n,
                                    (double)(evidence->ever.replicated[n] - 1) / 1e6);
-    }
 }
 
 static void fail_marker(const struct ledger *ledger, uint32_t index, const char *what,
@@ -444,7 +442,7 @@ static void check_marker(const struct ledger *ledger, const struct final_documen
 {
     const struct marker *marker = &ledger->markers[index];
     if (ledger->has_line && index == ledger->line) {
-        if (seen[index] != 0)
+        if (seen[index] != 0 && !ledger->has_seams)
             fail_marker(ledger, index, "is in a text that was begun empty", &marker->insert);
         return;
     }

@@ -90,7 +90,8 @@ struct ledger {
     struct ledger_handover *handovers;
     uint32_t handover_count;
     bool has_line;
-    uint32_t line; // what the end of a line counts as, with which an empty document begins
+    bool has_seams; // a copy was restored, which puts a line break between two texts
+    uint32_t line;  // what the end of a line counts as, with which an empty document begins
     bool forked[SIM_DOCUMENTS_MAX]; // an author's id was used twice: edits may be kept apart
     struct evidence
         endings[SIM_DOCUMENTS_MAX]; // the last time that a document was deleted or renewed

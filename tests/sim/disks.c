@@ -80,7 +80,7 @@ static bool has_marker(struct search *search, struct sim_node *node, bool everyw
         weft_doc_destroy(doc);
     }
     if (everywhere && !search->is_found)
-        store->scan(store, STORE_RECOVERY, search->name, search_part, search);
+        (void)store->scan(store, STORE_RECOVERY, search->name, search_part, search);
     store->release(store);
     return search->is_found;
 }

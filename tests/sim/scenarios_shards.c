@@ -133,15 +133,11 @@ static void moved_after_a_stall(struct cluster *cluster)
     expect_only_at(cluster, 1);
 }
 
-/// The map was written by a release with a port for pulls, on which nobody listens any more.
-static void upgraded_to_one_port(struct cluster *cluster)
+static void restarted_without_seeds(struct cluster *cluster)
 {
-    for (uint32_t i = 0; i < cluster->node_count; i++)
-        snprintf(cluster->nodes[i]->pull, sizeof(cluster->nodes[i]->pull), "tcp://n%u:9341", i);
     start_with_a_document(cluster);
     for (uint32_t i = 0; i < cluster->node_count; i++) {
         sim_node_crash(cluster->nodes[i]);
-        strcpy(cluster->nodes[i]->pull, cluster->nodes[i]->gossip);
         cluster->nodes[i]->seed_count = 0; // so only the map can help
     }
     start_nodes(cluster);
@@ -269,8 +265,8 @@ const struct shard_scenario shard_scenarios[] = {
     {{"moved-off-a-full-disk", "a full node gives documents away, and deletes them", 2, 0,
       moved_off_a_full_disk, expect_bound},
      2},
-    {{"upgraded-to-one-port", "shards find each other although the map names closed ports", 3, 0,
-      upgraded_to_one_port, NULL},
+    {{"restarted-without-seeds", "shards find each other through the map", 3, 0,
+      restarted_without_seeds, NULL},
      3},
     {{"edited-after-a-move", "a late edit follows its document, even into a recovery copy", 3, 0,
       edited_after_a_move, expect_only_at_b},

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Scripted simulations in which a node shows edits that are not on its disk; see scenarios.c.
-// Each safeguard in docs/decisions/0165 has one that fails without it.
+// Each safeguard in docs/decisions/storage.md#show-first has one that fails without it.
 #include "script.h"
 #include "sim_disk.h"
 #include "sim_http_user.h"

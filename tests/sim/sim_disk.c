@@ -22,6 +22,7 @@ struct sim_disk {
     bool broken; // or about to be: nothing reaches the disk any more
     bool full;
     bool stalled;
+    bool was_damaged;
 };
 
 static struct world *world_of(const struct sim_disk *disk)
@@ -114,7 +115,9 @@ struct sim_disk *sim_disk_create(struct sim_node *node)
 
 struct sim_disk *sim_disk_copy(const struct sim_disk *disk, struct sim_node *node)
 {
-    return create(node, disk->store);
+    struct sim_disk *copy = create(node, disk->store);
+    copy->was_damaged = disk->was_damaged;
+    return copy;
 }
 
 struct sim_store *sim_disk_copy_store(const struct sim_disk *disk)
@@ -182,5 +185,11 @@ void sim_disk_set_latency(struct sim_disk *disk, uint64_t latency_us_max)
 
 bool sim_disk_damage(struct sim_disk *disk, enum store_table table, struct span key)
 {
+    disk->was_damaged = true;
     return sim_store_damage(disk->store, table, key);
+}
+
+bool sim_disk_was_damaged(const struct sim_disk *disk)
+{
+    return disk->was_damaged;
 }

@@ -37,6 +37,7 @@ bool sim_disk_is_broken(const struct sim_disk *disk);
 /// The checksum of a durable record does not match any more.
 /// @return whether there is such a record.
 bool sim_disk_damage(struct sim_disk *disk, enum store_table table, struct span key);
+bool sim_disk_was_damaged(const struct sim_disk *disk);
 /// There is no space, or there is again.
 void sim_disk_set_full(struct sim_disk *disk, bool full);
 /// Commits hang, or go on again. A crash loses the ones that hang.

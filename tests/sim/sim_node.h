@@ -17,6 +17,7 @@
 #include "sim_clock.h"
 #include "sim_entropy.h"
 #include "sim_join.h"
+#include "sim_memory.h"
 #include "world.h"
 
 #define SIM_SLOTS_MAX 48 // client connections at once
@@ -46,7 +47,7 @@ struct sim_node {
     uint32_t shard; // 0 also without shards
     char name[16];
     char gossip[32];
-    char pull[32];
+    bool ignores_pulls;
     uint32_t seeds[SIM_SEEDS_MAX]; // slots
     uint32_t seed_count;
     struct sim_clock clock;
@@ -61,8 +62,9 @@ struct sim_node {
     uint64_t boot;     // lives so far
     uint64_t paused_until_us;
     uint64_t ticks;
-    bool stepping; // inside of a call into the node
-    uint64_t work; // done in this turn (work.h)
+    uint64_t recount_tick; // when its journal is counted next
+    bool stepping;         // inside of a call into the node
+    uint64_t work;         // done in this turn (work.h)
     bool turn_pending;
     bool draining;
     bool accepts_loss;   // its next life is started with --accept-lost-slots
@@ -70,6 +72,7 @@ struct sim_node {
     bool forget_name;    // started without a name: it takes the stored one
     uint32_t frame_bytes_max;
     size_t memory_bytes; // allocated by the process
+    struct sim_memory memory;
     struct connection *connections[SIM_SLOTS_MAX];
     uint32_t generations[SIM_SLOTS_MAX];
     struct request *requests; // that wait for an answer
@@ -111,7 +114,6 @@ void sim_node_step(struct sim_node *node, const struct node_event *event);
 
 /// @return NULL when nobody has this address.
 struct sim_node *sim_node_at_gossip(struct cluster *cluster, struct span address);
-struct sim_node *sim_node_at_pull(struct cluster *cluster, struct span address);
 
 /// Fails the world when a question waits for its answer for too long.
 void sim_pull_check(const struct sim_node *node);

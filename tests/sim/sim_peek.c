@@ -52,3 +52,33 @@ const char *sim_peek_broken_invariant(const struct node *node)
             return "the ticket of a fetch belongs to a pull in progress";
     return NULL;
 }
+
+struct recount {
+    uint64_t entries;
+    uint64_t bytes;
+};
+
+static bool count_entry(void *context, struct span key, struct span value)
+{
+    struct recount *recount = context;
+    (void)key;
+    recount->entries++;
+    recount->bytes += value.size;
+    return true;
+}
+
+bool sim_peek_journal_is_counted(struct node *node, bool may_be_damaged)
+{
+    const struct storage *storage = &node->storage;
+    struct recount recount = {};
+    if (storage->inflight || node->store->staged(node->store) > 0)
+        return true;
+    struct record_key low = record_key_u64(storage->journal_low);
+    enum weft_status status =
+        node->store->scan(node->store, STORE_JOURNAL, record_key_span(&low), count_entry, &recount);
+    node->store->release(node->store);
+    // Nobody knows the size of a damaged entry, so pruning one leaves the bytes too high.
+    return status == WEFT_OK && recount.entries == storage->journal_entries &&
+           (recount.bytes == storage->journal_bytes ||
+            (may_be_damaged && recount.bytes < storage->journal_bytes));
+}

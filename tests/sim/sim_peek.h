@@ -12,5 +12,8 @@ bool sim_peek_creation(struct weft_epoch *epoch_out, struct node *node, struct r
 /// Checks the invariants that the node's headers state for subscriptions, feeds and fetches.
 /// @return The one that is broken, as a static string; NULL if all hold.
 const char *sim_peek_broken_invariant(const struct node *node);
+/// Counts the journal in the store again, unless a batch would change it. Call it after a turn.
+/// @return Whether the node's own counts agree.
+bool sim_peek_journal_is_counted(struct node *node, bool may_be_damaged);
 
 #endif

@@ -9,6 +9,8 @@
 #include "sim_client.h"
 #include "sim_room.h"
 
+#define AGAIN_US 1000000
+
 static void say(struct sim_room *room)
 {
     const uint32_t *state = &room->client->says;
@@ -26,6 +28,23 @@ void sim_people_begin(struct sim_room *room, uint64_t own)
     room->people.own = own;
     if (room->client->says != 0)
         say(room);
+}
+
+/// A node reports only the first of several refusals, so this goes on until memory is back.
+static void say_again(void *context, uint64_t is_last, uint64_t, void *)
+{
+    struct sim_room *room = context;
+    if (!room->client)
+        return; // it has ended
+    struct cluster *cluster = room->client->cluster;
+    say(room);
+    if (!is_last)
+        world_after(&cluster->world, AGAIN_US, say_again, room, cluster->quiet, 0, NULL);
+}
+
+void sim_people_refused(struct sim_room *room)
+{
+    world_after(&room->client->cluster->world, AGAIN_US, say_again, room, false, 0, NULL);
 }
 
 void sim_people_hear(struct sim_room *room, const struct wire_message *message)

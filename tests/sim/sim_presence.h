@@ -33,5 +33,7 @@ void sim_people_speak(struct sim_client *client);
 /// @param why What differs.
 bool sim_people_agree(const struct cluster *cluster, const struct sim_room *room, char *why,
                       size_t why_size);
+/// The node has refused the state. The client sends it again later, as after its next move.
+void sim_people_refused(struct sim_room *room);
 
 #endif

@@ -129,13 +129,13 @@ void sim_pull_ask(struct sim_node *node, uint64_t ticket, struct span address, s
                           .network = network,
                           .asker = node,
                           .asker_boot = node->boot,
-                          .asked = sim_node_at_pull(cluster, address),
+                          .asked = sim_node_at_gossip(cluster, address),
                           .ticket = ticket,
                           .question_size = question.size};
     memcpy(pull->question, question.data, question.size);
     network->pulls = pull;
     world_after(world, NETWORK_PULL_TIMEOUT_US, time_out, pull, 0, 0, NULL);
-    if (pull->asked == NULL || pull->asked->node == NULL)
+    if (pull->asked == NULL || pull->asked->node == NULL || pull->asked->ignores_pulls)
         return;
     uint64_t boot = pull->asked->boot;
     world_after(world, sim_network_delay(network), deliver_question, pull, boot, 0, NULL);
@@ -173,12 +173,11 @@ void sim_pull_answer(struct sim_node *node, struct pull_id answer, struct span r
 void sim_pull_check(const struct sim_node *node)
 {
     struct world *world = &node->cluster->world;
-    for (const struct owed *owed = node->owed; owed != NULL; owed = owed->next) {
+    for (const struct owed *owed = node->owed; owed != NULL; owed = owed->next)
         if (world->now_us - owed->asked_us > 2 * NETWORK_PULL_TIMEOUT_US)
             world_fail(world, "n%u did not answer a question of n%u for %llu s", node->slot,
                        owed->pull->asker->slot,
                        (unsigned long long)(world->now_us - owed->asked_us) / 1000000);
-    }
 }
 
 void sim_pull_forget(struct sim_node *node)

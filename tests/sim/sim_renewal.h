@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // When a document is renewed, a page reapplies any of its edits that the new text lacks, as
-// src/web/client/rebase_edits.js does (docs/decisions/0016). May include: weft/.
+// src/web/client/rebase_edits.js does (docs/decisions/recovery.md#reapplying). May include: weft/.
 #ifndef WEFT_SIM_RENEWAL_H
 #define WEFT_SIM_RENEWAL_H
 

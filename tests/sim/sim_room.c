@@ -266,12 +266,11 @@ static void read_inserted(struct sim_room *room, struct marker_list *out, struct
     memory_init(&memory, NULL);
     struct weft_allocator allocator = memory_allocator(&memory);
     sim_room_must(room, delta_reader_init(&reader, &allocator, delta), "delta_reader_init");
-    while (!world_of(room)->failed && delta_reader_next(&reader, &run) == WEFT_OK) {
+    while (!world_of(room)->failed && delta_reader_next(&reader, &run) == WEFT_OK)
         if (run.kind == WEFT_RUN_INSERT &&
             !ledger_read_text(ledger_of(room), out, (struct span){run.text, run.text_size}))
             world_fail(world_of(room), "client %u sends text that nobody wrote",
                        room->client->index);
-    }
     delta_reader_finish(&reader);
 }
 

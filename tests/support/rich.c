@@ -57,7 +57,8 @@ static struct weft_cursor random_cursor(struct property *property, const struct 
 {
     struct weft_cursor cursor;
     uint64_t index = below(property, weft_doc_length(doc, WEFT_SCALARS) + 1);
-    CHECK_OK(property, weft_doc_cursor_at(&cursor, doc, WEFT_SCALARS, index, below(property, 2)));
+    CHECK_OK(property, weft_doc_cursor_at(&cursor, doc, WEFT_SCALARS, index,
+                                          (enum weft_side)below(property, 2)));
     return cursor;
 }
 

@@ -41,13 +41,18 @@ static bool is_among(struct span text, size_t at, const char *characters)
     return text.data[at] >= 0x80 && strstr(characters, character);
 }
 
+static bool is_ascii_letter(uint32_t c)
+{
+    return ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || words_is_digit((uint8_t)c);
+}
+
 static enum kind kind_at(struct span text, size_t at)
 {
     if (at >= text.size)
         return OTHER;
     uint32_t c = utf8_decode(text.data + at);
     if (c < 0x80) {
-        if (((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || words_is_digit((uint8_t)c))
+        if (is_ascii_letter(c))
             return LETTER;
         return c > ' ' && memchr("-./:'_@", (int)c, 7) ? JOINER : OTHER;
     }
@@ -111,7 +116,9 @@ size_t words_next(struct span text, size_t at)
 bool words_any(struct span text)
 {
     size_t at = 0;
-    while (at < text.size && !words_is_at(text, at))
+    // Other ASCII characters are part of a word only beside one of these.
+    while (at < text.size &&
+           !(text.data[at] < 0x80 ? is_ascii_letter(text.data[at]) : words_is_at(text, at)))
         at += utf8_lead_size(text.data[at]);
     return at < text.size;
 }

@@ -13,9 +13,12 @@
 // 2. in hunks that deleted line breaks have joined, with the same exception; or
 // 3. in two neighbouring hunks in which the sides agree, so that one change was applied twice.
 //
+// Plain text does not record moves. There it is a conflict too if one side has deleted in a passage
+// that the other has deleted and inserted again, because the copy lacks that deletion.
+//
 // In rich text, new text in a block that the other side has deleted is a conflict too.
 // rich/rich_conflicts.h adds the conflicts of moves.
-// See docs/decisions/0230-conflicts-are-shown.md. May include: base, weft/.
+// See docs/decisions/merging.md#conflicts. May include: base, weft/.
 #ifndef WEFT_DOC_HISTORY_CONFLICTS_H
 #define WEFT_DOC_HISTORY_CONFLICTS_H
 
@@ -41,7 +44,7 @@ struct conflict_hunk {
         struct span text; // what this side had there, as UTF-8
         bool has_changed;
         bool has_deleted;
-        bool has_moved; // only rich_conflicts_visit() sets this, and the copies
+        bool has_moved;
     } sides[CONFLICT_SIDES];
     const struct conflict_range *copies; // where the moved text is now, in the order of the text
     size_t copy_count;

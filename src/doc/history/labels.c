@@ -10,7 +10,7 @@
 //   (no name) <- (no name) <- "March" <- "April"      each has some of the agents
 //
 // Without a link and a vector, it removes its name. docs/reference/delta-format.md is the normative
-// text, and docs/decisions/0255 has the reasons.
+// text, and docs/decisions/crdt.md#labels has the reasons.
 #include "doc/history/labels.h"
 
 #include <stdlib.h>
@@ -209,6 +209,25 @@ static bool gather_label(void *context, const struct weft_run *run)
 
 // ----------------------------------------------------------------------------------------- writing
 
+enum weft_status doc_apply_own(struct weft_doc *doc, const struct weft_run *run)
+{
+    struct rga *rga = doc_rga(doc);
+    uint32_t atoms;
+    struct weft_id missing;
+    switch (rga_apply_alone(rga, run, &atoms, &missing)) {
+    case RGA_APPLIED:
+        break;
+    case RGA_NO_MEMORY:
+        return WEFT_NO_MEMORY;
+    default:
+        return WEFT_LIMIT;
+    }
+    struct weft_apply_result result = {0};
+    parking_wake(&rga->parking, run->agent, run->seq + run->length);
+    doc_unpark(doc, &result);
+    return WEFT_OK;
+}
+
 enum weft_status labels_append(struct weft_doc *doc, uint8_t kind,
                                const struct weft_buffer *payload)
 {
@@ -227,20 +246,7 @@ enum weft_status labels_append(struct weft_doc *doc, uint8_t kind,
         .text = payload->data,
         .text_size = payload->size,
     };
-    uint32_t atoms;
-    struct weft_id missing;
-    switch (rga_apply_alone(rga, &run, &atoms, &missing)) {
-    case RGA_APPLIED:
-        break;
-    case RGA_NO_MEMORY:
-        return WEFT_NO_MEMORY;
-    default:
-        return WEFT_LIMIT;
-    }
-    struct weft_apply_result result = {0};
-    parking_wake(&rga->parking, run.agent, run.seq + run.length);
-    doc_unpark(doc, &result);
-    return WEFT_OK;
+    return doc_apply_own(doc, &run);
 }
 
 static enum weft_status append_varint(struct weft_buffer *out, uint64_t value)

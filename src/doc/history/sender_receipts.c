@@ -181,6 +181,15 @@ static void name_owner(struct receipt *receipt, const struct weft_sender *sender
     }
 }
 
+// Returns whether a new agent stands for somebody else's words, which a merge has written again.
+static bool is_carried(const struct recording *recording, struct authors_index *index,
+                       uint64_t agent)
+{
+    return recording->sender->role == WEFT_SENDER_EDITS &&
+           authors_own_claim(index, agent).size == 0 &&
+           authors_identify(index, (struct weft_id){agent, 0}).claim.size > 0;
+}
+
 // @param index NULL: the atoms are forged receipts.
 static enum weft_status record_stretch(struct recording *recording, struct authors_index *index,
                                        struct stretch atoms)
@@ -190,6 +199,7 @@ static enum weft_status record_stretch(struct recording *recording, struct autho
                               .person = recording->person,
                               .sender = {sender->name, sender->name_size}};
     if (index && atoms.first == 0 && !rga_is_reserved(atoms.agent) &&
+        !is_carried(recording, index, atoms.agent) &&
         authors_check_owner(index, atoms.agent, recording->person) == WEFT_NOT_FOUND)
         name_owner(&receipt, sender, claim_of(recording, index, atoms.agent));
     if (receipt.form != RECEIPT_RANGE || rga_is_reserved(atoms.agent))

@@ -30,6 +30,8 @@ const struct jwk_algorithm *jwk_algorithm_find(const char *name)
         {"ES256", "SHA256", JWK_P256, false},   {"ES384", "SHA384", JWK_P384, false},
         {"ES512", "SHA512", JWK_P521, false},
     };
+    if (name && strcmp(name, "Ed25519") == 0)
+        name = "EdDSA"; // RFC 9864 has renamed it, and a key and its tokens may differ in that
     for (size_t i = 0; name && i < sizeof(algorithms) / sizeof(algorithms[0]); i++)
         if (strcmp(name, algorithms[i].name) == 0)
             return &algorithms[i];

@@ -2,7 +2,7 @@
 // The keys of a login, kept up to date by a thread of its own. They come from a file, a URL, or an
 // OpenID issuer.
 //
-//   every hour, and for an unknown key id  ->  fetched  ->  jwks_take()
+//   every hour, and after a bad signature  ->  fetched  ->  jwks_take()
 //                                                       `-> cache_path, for the next start
 //
 // So a node can start while the login is down, and known keys still work. Call all functions from
@@ -44,7 +44,7 @@ void jwks_close(struct jwks *jwks);
 /// jwk_set_finish().
 bool jwks_take(struct jwks *jwks, struct jwk_set *set_out);
 
-/// Reports that a credential names an unknown key, and fetches the set again within a rate limit.
+/// Reports that a credential may have an unknown key, and fetches the set within a rate limit.
 /// @param urgent The key may be brand new, so it is fetched even if the set was just refreshed.
 /// @return Whether to check the credential again soon; if not, there is no such key.
 bool jwks_miss(struct jwks *jwks, bool urgent);

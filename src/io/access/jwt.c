@@ -24,15 +24,58 @@ static bool decode(uint8_t *out, size_t capacity, size_t *size_out, struct span 
                              NULL, BASE64) == 0;
 }
 
+/// Returns whether a word is an integer that jansson would refuse.
+static bool is_huge_integer(const uint8_t *word, size_t size)
+{
+    size_t sign = word[0] == '-';
+    const char *limit = sign ? "9223372036854775808" : "9223372036854775807";
+    for (size_t i = sign; i < size; i++)
+        if (word[i] < '0' || word[i] > '9')
+            return false;
+    size -= sign;
+    return size > strlen(limit) || (size == strlen(limit) && memcmp(word + sign, limit, size) > 0);
+}
+
+/// Copies JSON, and puts quotes around the integers beyond 64 bits with a sign, such as some ids.
+/// As floating-point numbers, two of them could become equal.
+/// @param out Twice as large as `json`.
+/// @return The size of the copy.
+static size_t quote_huge_integers(uint8_t *out, struct span json)
+{
+    size_t size = 0;
+    for (size_t at = 0, end; at < json.size; at = end) {
+        const uint8_t *word = json.data + at;
+        end = at + 1;
+        if (*word == '"') {
+            while (end < json.size && json.data[end] != '"')
+                end += json.data[end] == '\\' ? 2 : 1;
+            end = end < json.size ? end + 1 : json.size;
+        } else if (*word == '-' || (*word >= '0' && *word <= '9')) {
+            while (end < json.size && memchr("0123456789+-.eE", json.data[end], 15))
+                end++;
+        }
+        bool is_quoted = is_huge_integer(word, end - at);
+        if (is_quoted)
+            out[size++] = '"';
+        memcpy(out + size, word, end - at);
+        size += end - at;
+        if (is_quoted)
+            out[size++] = '"';
+    }
+    return size;
+}
+
 /// Decodes a JSON object.
 /// @return NULL if it is none, or if it has a key twice, because parsers would disagree about it.
 static json_t *decode_object(struct span part)
 {
     uint8_t bytes[JWT_BYTES_MAX];
+    uint8_t text[2 * JWT_BYTES_MAX];
     size_t size;
     if (!decode(bytes, sizeof(bytes), &size, part))
         return NULL;
-    json_t *json = json_loadb((const char *)bytes, size, JSON_REJECT_DUPLICATES, NULL);
+    size = quote_huge_integers(text, (struct span){bytes, size});
+    json_t *json = json_loadb((const char *)text, size, JSON_REJECT_DUPLICATES, NULL);
     if (!json_is_object(json)) {
         json_decref(json);
         return NULL;
@@ -63,7 +106,8 @@ bool jwt_read(struct jwt *jwt_out, struct span token, const char **why_out)
     }
     jwt.algorithm = jwk_algorithm_find(json_string_value(json_object_get(jwt.header, "alg")));
     if (valid && !jwt.algorithm) {
-        *why_out = "the token's \"alg\" must be HS256, EdDSA, or RS, PS or ES with 256, 384 or 512";
+        *why_out = "the token's \"alg\" must be HS256, Ed25519, EdDSA, or RS, PS or ES with 256, "
+                   "384 or 512";
         valid = false;
     }
     if (!valid) {

@@ -173,6 +173,9 @@ static void write_documents(struct page *page, const struct admin_sample *sample
     counter(page, "weft_memory_shortages_total", node->memory_shortages,
             "Times that memory became short.");
     histories(page, node->histories);
+    head(page, "weft_access_list_usage_ratio", "gauge",
+         "How full the access list is. At 1, grants begin to be refused.");
+    print(page, "weft_access_list_usage_ratio %.2f\n", (double)node->access_list_percent / 100);
     counter(page, "weft_document_loads_total", node->documents_loads,
             "Documents loaded from disk.");
     counter(page, "weft_document_evictions_total", node->documents_evictions,

@@ -11,7 +11,7 @@
 //            apply, merge and write. Counts only while others are editing.
 //
 // So an address with many cheap messages, such as an office, gets all the time that others leave.
-// See docs/decisions/0027-expensive-work-yields-to-typing.md. May include: io/loop.h,
+// See docs/decisions/node.md#fair-queueing. May include: io/loop.h,
 // io/clients/ip_quota.h.
 #ifndef WEFT_IO_CLIENTS_CPU_BUDGET_H
 #define WEFT_IO_CLIENTS_CPU_BUDGET_H

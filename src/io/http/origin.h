@@ -4,8 +4,8 @@
 // A page of another site must neither edit over HTTP nor open a WebSocket. An attacker's domain
 // name that points to this node must not count as the node itself (DNS rebinding). Pages of the
 // cluster's nodes are allowed, because they continue here when their own node is gone
-// (docs/decisions/0013). Requests without an Origin do not come from browsers and are allowed. May
-// include: io/address.h, io/http/head_parser.h.
+// (docs/decisions/access.md#origins). Requests without an Origin do not come from browsers and are
+// allowed. May include: io/address.h, io/http/head_parser.h.
 #ifndef WEFT_IO_HTTP_ORIGIN_H
 #define WEFT_IO_HTTP_ORIGIN_H
 

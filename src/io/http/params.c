@@ -166,6 +166,12 @@ static void read_prefer(struct http_params_reader *reader)
     }
 }
 
+static bool prefers(const struct http_params_reader *reader, const char *preference)
+{
+    struct span field = reader->head->fields[HTTP_PREFER];
+    return field.size > 0 && memmem(field.data, field.size, preference, strlen(preference));
+}
+
 /// Reads `X-Weft-Author: NAME`, the name of the person who edits. Characters that are not ASCII are
 /// percent-encoded.
 static void read_author(struct http_params_reader *reader)
@@ -238,10 +244,14 @@ static void read_fields(struct http_params_reader *reader)
         reader->params.is_head = reader->head->method == HTTP_HEAD;
         if (endpoint->flags & ENDPOINT_FORMATS)
             reader->params.format = accepted_format(reader->head->fields[HTTP_ACCEPT]);
+        reader->params.hides_suggestions = prefers(reader, "suggestions=hide");
         if (none_match.data && read_tag(&digest, &format, none_match) &&
             format == reader->params.format)
             reader->params.has = digest;
     }
+    if (endpoint == &endpoint_list_documents && none_match.data &&
+        read_tag(&digest, &format, none_match))
+        reader->params.has = digest;
     if (endpoint->kind != ENDPOINT_EDIT || (endpoint->flags & ENDPOINT_ACCESS_LIST))
         return;
     if (endpoint->when == WHEN_IF_NONE_MATCH && !(none_match.data && span_is(none_match, "*")))
@@ -357,14 +367,12 @@ static void read_query(struct http_params_reader *reader)
 {
     struct span last_event = reader->head->fields[HTTP_LAST_EVENT_ID];
     check_query(reader);
-    for (const struct endpoint_parameter *each = reader->params.endpoint->query; each->name;
-         each++) {
+    for (const struct endpoint_parameter *each = reader->params.endpoint->query; each->name; each++)
         if (each->type == PARAMETER_EVENT_ID && last_event.size > 0)
             set_parameter(reader, each, last_event);
         else
             set_parameter(reader, each,
                           decode(reader, http_query_get(reader->head->query, each->name)));
-    }
 }
 
 // -------------------------------------------------------------------------------------------- body

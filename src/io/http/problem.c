@@ -55,13 +55,20 @@ static void escape(char *out, size_t out_size, const char *text)
 void http_problem(struct http_connection *connection, uint16_t status, uint32_t code,
                   const char *detail, const char *fields)
 {
+    http_problem_for(connection, status, code, NULL, detail, fields);
+}
+
+void http_problem_for(struct http_connection *connection, uint16_t status, uint32_t code,
+                      const char *cause, const char *detail, const char *fields)
+{
     char escaped[DETAIL_BYTES_MAX];
     char body[DETAIL_BYTES_MAX + 256];
     escape(escaped, sizeof(escaped), detail);
     int size = snprintf(body, sizeof(body),
-                        "{\"title\":\"%s\",\"status\":%u,\"code\":%u,\"reason\":\"%s\","
+                        "{\"title\":\"%s\",\"status\":%u,\"code\":%u,\"reason\":\"%s%s%s\","
                         "\"detail\":\"%s\"}\n",
-                        http_status_text(status), status, code, wire_code_reason(code), escaped);
+                        http_status_text(status), status, code, wire_code_reason(code),
+                        cause ? "\",\"cause\":\"" : "", cause ? cause : "", escaped);
     if (!fields) {
         fields = status == 503   ? "Retry-After: 1\r\n"
                  : status == 401 ? "WWW-Authenticate: Bearer\r\n"

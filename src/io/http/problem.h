@@ -19,5 +19,8 @@ uint32_t http_problem_code(uint16_t status);
 /// @param fields As in http_response, or NULL.
 void http_problem(struct http_connection *connection, uint16_t status, uint32_t code,
                   const char *detail, const char *fields);
+/// Does the same, and names a `cause` unless that is NULL.
+void http_problem_for(struct http_connection *connection, uint16_t status, uint32_t code,
+                      const char *cause, const char *detail, const char *fields);
 
 #endif

@@ -11,6 +11,7 @@
 #include "codec/wire.h"
 #include "io/http/connection.h"
 #include "io/http/problem.h"
+#include "node/memory_refusal.h"
 
 #define ORIGIN_BYTES_MAX 300U // SCHEME://HOST:PORT
 #define HEAD_BYTES_MAX (HTTP_FIELDS_BYTES_MAX + ORIGIN_BYTES_MAX + 700)
@@ -353,11 +354,22 @@ void http_respond(struct http_connection *connection, const struct http_response
         http_close(connection);
 }
 
-void http_refuse(struct http_connection *connection, int status, const char *why)
+static void refuse(struct http_connection *connection, uint16_t status, const char *cause,
+                   const char *why)
 {
     connection->http->counts.refused++;
     connection->keep_alive = false;
-    http_problem(connection, (uint16_t)status, http_problem_code((uint16_t)status), why, NULL);
+    http_problem_for(connection, status, http_problem_code(status), cause, why, NULL);
+}
+
+void http_refuse(struct http_connection *connection, int status, const char *why)
+{
+    refuse(connection, (uint16_t)status, NULL, why);
+}
+
+void http_refuse_memory(struct http_connection *connection)
+{
+    refuse(connection, 503, memory_refusal_name(MEMORY_REFUSED_SHORT), MEMORY_SHORT_TEXT);
 }
 
 // ----------------------------------------------------------------------------------------- streams

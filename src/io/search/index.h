@@ -44,8 +44,9 @@ void index_interrupt(struct index *index);
 
 /// Runs a query.
 /// @param hits_out Gets what struct search_query describes, as a list for span_next().
+/// @param is_truncated_out Whether the index lacks the end of a text that was searched.
 /// @param next_out The `after` for the next page; 0 if there is none. For tags, it is 0 or 1.
-int index_query(struct weft_buffer *hits_out, uint64_t *next_out, struct index *index,
-                const struct search_query *query);
+int index_query(struct weft_buffer *hits_out, uint64_t *next_out, bool *is_truncated_out,
+                struct index *index, const struct search_query *query);
 
 #endif

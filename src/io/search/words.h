@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
-// Splits text into the words that the search index has, and finds them in a text again. SQLite's
-// tokenizer unicode61 knows what a letter is. Scripts without spaces have no words in that sense,
-// so each of their characters begins a word of two:
+// Splits text into the words that the search index has, and finds them in a text again. A word is
+// a run of letters and digits, or a symbol. Scripts without spaces have no words in that sense, so
+// each of their characters begins a word of two:
 //
-//   "Müller 会议室"  ->  muller  会议  议室  室
+//   "🔴Müller 会议室"  ->  🔴  muller  会议  议室  室
 //
 // A query is split in the same way, and each of its words must begin a word of the document. So
 // "议", "会议" and "会议室" all match, and the index needs no positions.
@@ -18,18 +18,16 @@
 /// The name under which tables use the tokenizer.
 #define WORDS_TOKENIZER "weft"
 
-/// The tokenizer of one connection. Only that connection's thread may use it.
+/// A tokenizer. Only one thread may use it.
 struct words {
-    fts5_tokenizer unicode;
-    Fts5Tokenizer *instance;   // of `unicode`; NULL: not open
     struct weft_buffer folded; // one word at a time
 };
 
-/// Registers the tokenizer. `words` must not move or be closed while the connection is in use.
+void words_init(struct words *words);
+void words_finish(struct words *words);
+/// Offers the tokenizer to tables. `words` must not move or end while the connection is in use.
 /// @return An SQLite result code.
-int words_open(struct words *words, sqlite3 *db);
-/// Does nothing for a struct that is zeroed or closed.
-void words_close(struct words *words);
+int words_register(struct words *words, sqlite3 *db);
 
 /// Receives a word and its place in the text, as in SQLite's xTokenize().
 typedef int word_visitor(void *context, int flags, const char *word, int size, int start, int end);
@@ -53,7 +51,7 @@ int words_missing(struct weft_buffer *list_out, struct words *words, struct span
                   const struct weft_buffer *list);
 
 /// Appends one line of text around the first of the listed words, with an ellipsis for each end
-/// that was cut. Appends nothing if the text has none of them.
+/// that was cut. It never goes past a form feed. Appends nothing if the text has none of them.
 /// @return An SQLite result code.
 int words_excerpt(struct weft_buffer *out, struct words *words, struct span text,
                   const struct weft_buffer *list);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Rewrites the data file of a running store. The new file has no free pages, and so no trace of
-// removed records. See docs/decisions/0051-erasing-rewrites-the-data-file.md.
+// removed records. See docs/decisions/storage.md#erasing.
 //
 //   data.mdb     [ meta | journal | documents | ... ]      batches are written here as usual
 //   compact.mdb  [ meta | journal | docu]                  and here, if their key was copied

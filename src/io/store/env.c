@@ -5,7 +5,7 @@
 // containers may have the same ids (a node and a backup next to it are both process 1), and the
 // second process gets no lock. So a process whose id is taken uses another number. LMDB has no
 // function for this. It calls getpid() when an environment is created and when it is closed, so
-// this file answers that call (docs/decisions/0021-a-reader-in-another-container.md).
+// this file answers that call (docs/decisions/storage.md#containers).
 #include "io/store/store_lmdb.h"
 
 #include <errno.h>

@@ -223,6 +223,11 @@ static void check_root(struct verify *v, const struct store_lmdb_root *root)
                 check_table(v, &tables[i]);
         }
     }
+    if (v->status == WEFT_OK && count == 0 && !store_lmdb_dir_why_not_new(v->path)) {
+        snprintf(v->error, STORE_LMDB_ERROR_BYTES,
+                 "%.300s has no data yet, because its first start did not finish", v->path);
+        v->status = WEFT_NOT_FOUND;
+    }
     if (v->status == WEFT_OK && !v->format_seen)
         store_lmdb_walk_damage(&v->walk, "there is no format record");
     if (v->status == WEFT_OK)

@@ -2,6 +2,7 @@
 // Implements io/system/memory_limit.h.
 #include "io/system/memory_limit.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
@@ -13,6 +14,7 @@
 
 #include "io/system/clock.h"
 
+#define LIMIT_MS 1000U // between two readings; Kubernetes can resize a running container
 #define RETAINED_BYTES (32 << 20)
 #define TRIM_GROWTH_BYTES (128U << 20)
 // While memory is short, trims are this far apart, and take at most a twentieth of the time.
@@ -21,45 +23,82 @@
 
 // --------------------------------------------------------------------------------------- the limit
 
-/// Reads a number from a file.
-/// @return UINT64_MAX if there is none ("max", or no file).
-static uint64_t read_number(const char *name)
+/// The lowest limit so far.
+struct search {
+    uint64_t bytes;
+    const char *source;
+    bool has_failed; // a file that exists could not be opened, as when descriptors run out
+};
+
+static FILE *open_file(struct search *search, const char *name)
 {
-    uint64_t number = UINT64_MAX;
     FILE *file = fopen(name, "re");
-    if (!file)
-        return UINT64_MAX;
-    if (fscanf(file, "%" SCNu64, &number) != 1)
-        number = UINT64_MAX;
-    fclose(file);
-    return number;
+    search->has_failed |= !file && (errno == EMFILE || errno == ENFILE || errno == ENOMEM);
+    return file;
 }
 
-/// Returns the lowest limit of a group and all groups above it. In a container, part of the path
-/// may be missing. The mounted top is then the container's own group.
-static uint64_t least_of(const char *mount, char *group, const char *limit_name)
+/// A file in a control group that may have a limit.
+struct limit_file {
+    int version;
+    const char *name;
+    const char *key; // at the start of its line
+};
+
+static const struct limit_file limit_files[] = {
+    {2, "memory.max", ""},
+    {2, "memory.high", ""}, // beyond it, the kernel all but stops a process
+    {1, "memory.limit_in_bytes", ""},
+    {1, "memory.stat", "hierarchical_memory_limit "}, // also of groups that a container cannot see
+};
+
+static void read_limit(struct search *search, const char *folder, const struct limit_file *from)
 {
-    char name[2 * PATH_MAX];
-    uint64_t least = UINT64_MAX;
+    char text[2 * PATH_MAX + 32];
+    uint64_t bytes;
+    snprintf(text, sizeof(text), "%s/%s", folder, from->name);
+    FILE *file = open_file(search, text);
+    while (file && fgets(text, sizeof(text), file)) {
+        if (strncmp(text, from->key, strlen(from->key)) == 0 &&
+            sscanf(text + strlen(from->key), "%" SCNu64, &bytes) == 1 && bytes > 0 &&
+            bytes < search->bytes) {
+            search->bytes = bytes;
+            search->source = from->name;
+        }
+    }
+    if (file)
+        fclose(file);
+}
+
+/// Reads the limits of a group and all groups above it. In a container, part of the path may be
+/// missing. The mounted top is then the container's own group.
+static void read_groups(struct search *search, const char *sys, char *group, int version)
+{
+    char folder[2 * PATH_MAX];
     for (;;) {
-        snprintf(name, sizeof(name), "%s%s/%s", mount, group, limit_name);
-        uint64_t limit = read_number(name);
-        least = limit < least ? limit : least;
+        snprintf(folder, sizeof(folder), "%s/fs/cgroup%s%s", sys, version == 2 ? "" : "/memory",
+                 group);
+        for (size_t i = 0; i < sizeof(limit_files) / sizeof(*limit_files); i++)
+            if (limit_files[i].version == version)
+                read_limit(search, folder, &limit_files[i]);
         char *slash = strrchr(group, '/');
         if (!slash)
-            return least;
+            return;
         *slash = '\0';
     }
 }
 
-/// @param stat_out The open file memory.stat, if the group has version 2.
-static uint64_t find_limit(int *stat_out, const char *proc, const char *sys)
+/// Sets the limit, and opens memory.stat if the group has version 2.
+static void find_limit(struct memory_monitor *monitor)
 {
     char name[PATH_MAX];
     char line[PATH_MAX];
-    uint64_t least = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
-    snprintf(name, sizeof(name), "%s/self/cgroup", proc);
-    FILE *file = fopen(name, "re");
+    struct search search = {.bytes =
+                                (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE),
+                            .source = "the machine"};
+    if (monitor->bytes_max < search.bytes)
+        search = (struct search){.bytes = monitor->bytes_max, .source = "max_memory_bytes"};
+    snprintf(name, sizeof(name), "%s/self/cgroup", monitor->proc);
+    FILE *file = open_file(&search, name);
     while (file && fgets(line, sizeof(line), file)) {
         // NUMBER:CONTROLLERS:/GROUP; version 2 has no controllers.
         char *controllers = strchr(line, ':');
@@ -71,16 +110,18 @@ static uint64_t find_limit(int *stat_out, const char *proc, const char *sys)
         bool second = controllers[1] == '\0';
         if (!second && !strstr(controllers, "memory"))
             continue;
-        snprintf(name, sizeof(name), "%s/fs/cgroup%s/memory.stat", sys, group);
-        if (second && *stat_out < 0)
-            *stat_out = open(name, O_RDONLY | O_CLOEXEC);
-        snprintf(name, sizeof(name), "%s/fs/cgroup%s", sys, second ? "" : "/memory");
-        uint64_t limit = least_of(name, group, second ? "memory.max" : "memory.limit_in_bytes");
-        least = limit < least ? limit : least;
+        snprintf(name, sizeof(name), "%s/fs/cgroup%s/memory.stat", monitor->sys, group);
+        if (second && monitor->stat < 0)
+            monitor->stat = open(name, O_RDONLY | O_CLOEXEC);
+        read_groups(&search, monitor->sys, group, second ? 2 : 1);
     }
     if (file)
         fclose(file);
-    return least;
+    monitor->limit_ms = clock_monotonic_ms();
+    if (search.has_failed && monitor->source)
+        return;
+    monitor->port.limit_bytes = search.bytes;
+    monitor->source = search.source;
 }
 
 // ----------------------------------------------------------------------------------------- the use
@@ -138,13 +179,18 @@ static uint64_t read_gauge(struct memory_gauge *self, uint64_t trim_bytes)
     return monitor->heap_bytes + monitor->socket_bytes;
 }
 
-void memory_monitor_init(struct memory_monitor *monitor, const char *proc, const char *sys)
+void memory_monitor_init(struct memory_monitor *monitor, const char *proc, const char *sys,
+                         uint64_t bytes_max)
 {
     char name[PATH_MAX];
     snprintf(name, sizeof(name), "%s/self/statm", proc);
-    *monitor = (struct memory_monitor){
-        .port.read = read_gauge, .statm = open(name, O_RDONLY | O_CLOEXEC), .stat = -1};
-    monitor->port.limit_bytes = find_limit(&monitor->stat, proc, sys);
+    *monitor = (struct memory_monitor){.port.read = read_gauge,
+                                       .statm = open(name, O_RDONLY | O_CLOEXEC),
+                                       .stat = -1,
+                                       .proc = proc,
+                                       .sys = sys,
+                                       .bytes_max = bytes_max};
+    find_limit(monitor);
 }
 
 void memory_monitor_finish(struct memory_monitor *monitor)
@@ -160,6 +206,8 @@ void memory_monitor_tick(struct memory_monitor *monitor)
     uint64_t bytes = read_heap(monitor);
     uint64_t base = monitor->trimmed_bytes;
     monitor->socket_bytes = read_sockets(monitor);
+    if (clock_monotonic_ms() - monitor->limit_ms >= LIMIT_MS)
+        find_limit(monitor);
     if (bytes >= base + TRIM_GROWTH_BYTES && bytes >= base + base / 4)
         trim(monitor, RETAINED_BYTES);
 }

@@ -23,6 +23,7 @@
 // Each check of a temporary grant looks up the names of all who passed the right on.
 #define INHERITED_BYTES_MAX 2048U
 #define RULE_OVERHEAD_BYTES (sizeof(struct rule) + 64) // with its places in the indexes
+#define SHRINK_MIN_BYTES 4096U // more than a new agent and the rules of new lines take
 #define ALLOWANCE_FORGIVEN_BYTES                                                                   \
     4096U // somebody who has used less gives up their place in the table
 
@@ -118,6 +119,34 @@ static enum weft_status read_map(struct node *node, struct rules *rules)
     return status;
 }
 
+static uint64_t memory_of_list(const struct node *node)
+{
+    const struct room *list = node->access.list;
+    return memory_estimate_used(list) + 2 * weft_doc_length(list->doc, WEFT_UTF8) +
+           (uint64_t)node->access.rules.line_count * RULE_OVERHEAD_BYTES;
+}
+
+/// Measures the list against the first limit at which grants are refused, and warns of it.
+static void report_usage(struct node *node)
+{
+    const struct access *access = &node->access;
+    uint64_t memory = 100 * memory_of_list(node) / memory_share_of_list(node, LIST_GROWTH_GRANT);
+    uint64_t grants = 100 * (uint64_t)access->rules.grant_bytes / (ACCESS_GRANT_BYTES_MAX / 2);
+    uint64_t atoms = 100 * weft_doc_stats(access->list->doc).atoms / ACCESS_SHARED_ATOMS_MAX;
+    uint64_t fixed = grants > atoms ? grants : atoms;
+    uint32_t percent = (uint32_t)(memory > fixed ? memory : fixed);
+    uint32_t before = node->metrics.access_list_percent;
+    node->metrics.access_list_percent = percent;
+    if ((percent >= 50 && before < 50) || (percent >= 100 && before < 100))
+        node_log(node, NODE_LOG_WARNING, percent >= 100 ? "access_list_full" : "access_list_large",
+                 "percent=%u lines=%u advice=\"grants are refused at 100; %s\"", percent,
+                 access->rules.line_count,
+                 memory > fixed   ? "give the nodes more memory, or revoke the links to a prefix "
+                                    "whose documents are all deleted"
+                 : grants > atoms ? "take back grants that nobody needs"
+                                  : "then only people who manage all documents can grant");
+}
+
 void access_list_refresh(struct node *node)
 {
     struct access *access = &node->access;
@@ -130,6 +159,8 @@ void access_list_refresh(struct node *node)
     struct rule_range ended = rules_ended(&access->rules, node->clock->wall_ms(node->clock));
     uint32_t ended_count = (uint32_t)(ended.end - ended.first);
     access->is_loaded = status == WEFT_OK;
+    if (access->is_loaded)
+        report_usage(node);
     bool is_newer = status == WEFT_OK && access->rules.unknown_count > 0;
     if (is_newer && access->changed)
         node_log(
@@ -253,6 +284,7 @@ static void put_pattern(struct list_edit *edit, struct span pattern)
 void list_edit_delete(struct list_edit *edit, struct rule *rule)
 {
     edit->doomed += !rule->doomed;
+    edit->doomed_size += rule->doomed ? 0 : rule->line.size;
     rule->doomed = true;
 }
 
@@ -289,15 +321,69 @@ static void revoke_links(struct list_edit *edit, const struct rules *rules, stru
     put_pattern(edit, pattern);
 }
 
+static bool has_name(struct span names, const struct rule *grant)
+{
+    uint8_t folded[ADDRESS_BYTES_MAX];
+    while (names.size > 0) {
+        struct rule_key key = rule_key_of(span_split(&names, '\n'), RULE_GRANT);
+        if (key.whom == grant->key.whom &&
+            span_equal(rule_fold_address(folded, key), grant->key.who))
+            return true;
+    }
+    return false;
+}
+
+/// Ends the links that were made with a grant, and give more than is left of it. Links have a time
+/// in whole seconds, and a later one gets at least the time of this line.
+/// @param who The grant's, as the API spells it.
+static void lower(struct list_edit *edit, const struct rules *rules, const struct rule *grant,
+                  struct span who, enum right left, uint64_t wall_ms)
+{
+    struct rule_range earlier = rules_with_stem(rules_find(rules, rule_key_of(who, RULE_LOWERED)),
+                                                pattern_stem(grant->pattern));
+    uint64_t time_ms =
+        (wall_ms > rules->lowered_ms ? wall_ms : rules->lowered_ms) / 1000 * 1000 + 1000;
+    size_t start = edit->text.size;
+    // Making a link needs the right to write, now or before an earlier lowering.
+    if (grant->key.whom == WHOM_ANYONE || right_includes(left, grant->right) ||
+        (grant->right < RIGHT_WRITE && earlier.first == earlier.end))
+        return;
+    for (; earlier.first < earlier.end; earlier.first++) {
+        struct rule *rule = *earlier.first;
+        if (span_equal(rule->pattern, grant->pattern) && right_includes(rule->right, left))
+            list_edit_delete(edit, rule);
+    }
+    put_who(edit, "?lowered ", who);
+    list_edit_printf(edit, " to %s before %" PRIu64, right_name(left), time_ms);
+    put_pattern(edit, grant->pattern);
+    edit->lowered_size += edit->text.size - start;
+
+    // Links with a name are listed, and only people who manage all documents can make them.
+    struct rule_range invitations =
+        span_is(grant->pattern, "*") ? rules_invitations(rules) : (struct rule_range){0};
+    for (; invitations.first < invitations.end; invitations.first++) {
+        struct rule *rule = *invitations.first;
+        struct span creators = rule->by;
+        span_split(&creators, '\n'); // the person who was invited
+        if (!right_includes(left, rule->right) && has_name(creators, grant) &&
+            !rules_support(rules, creators, (struct grant){rule->pattern, rule->right}, grant))
+            list_edit_delete(edit, rule);
+    }
+}
+
 /// Deletes all lines about somebody. A person is also locked out.
 static void revoke(struct list_edit *edit, const struct rules *rules, struct span who,
                    uint64_t time_ms)
 {
     struct rule_key key = rule_key_of(who, RULE_REVOKE);
-    doom_all(edit, rules_find(rules, rule_key_of(who, RULE_GRANT)));
+    struct rule_range grants = rules_find(rules, rule_key_of(who, RULE_GRANT));
+    doom_all(edit, grants);
     doom_all(edit, rules_find(rules, rule_key_of(who, RULE_OPERATE)));
-    if (key.whom != WHOM_PERSON)
+    if (key.whom != WHOM_PERSON) {
+        for (; grants.first < grants.end; grants.first++)
+            lower(edit, rules, *grants.first, who, RIGHT_NONE, time_ms);
         return;
+    }
     doom_all(edit, rules_find(rules, rule_key_of(who, RULE_ADMIT)));
     doom_all(edit, rules_find(rules, rule_key_of(who, RULE_INVITE)));
     for (struct rule_range range = rules_find(rules, key); range.first < range.end; range.first++)
@@ -325,15 +411,19 @@ static void admit(struct list_edit *edit, const struct access *access, struct sp
 /// Deletes the grants of one kind that a new grant replaces. It keeps those that give no more, and
 /// last longer.
 static void replace_grants(struct list_edit *edit, const struct rules *rules,
-                           const struct access_change *change, enum rule_kind kind)
+                           const struct access_change *change, enum rule_kind kind,
+                           uint64_t wall_ms)
 {
     struct rule_range range = rules_with_stem(rules_find(rules, rule_key_of(change->who, kind)),
                                               pattern_stem(change->pattern));
     for (; range.first < range.end; range.first++) {
         struct rule *rule = *range.first;
         bool stays = right_includes(change->right, rule->right) && rule->time_ms > change->until_ms;
-        if (span_equal(rule->pattern, change->pattern) && !stays)
-            list_edit_delete(edit, rule);
+        if (!span_equal(rule->pattern, change->pattern) || stays)
+            continue;
+        list_edit_delete(edit, rule);
+        if (kind == RULE_GRANT && edit->lowered_size == 0)
+            lower(edit, rules, rule, change->who, change->right, wall_ms);
     }
 }
 
@@ -379,12 +469,12 @@ static void put_source(struct list_edit *edit, const struct rules *rules,
 }
 
 static void grant(struct list_edit *edit, const struct access *access,
-                  const struct access_change *change)
+                  const struct access_change *change, uint64_t wall_ms)
 {
     if (change->right != RIGHT_OPERATE)
-        replace_grants(edit, &access->rules, change, RULE_GRANT);
+        replace_grants(edit, &access->rules, change, RULE_GRANT, wall_ms);
     if (change->right == RIGHT_OPERATE || change->right == RIGHT_NONE)
-        replace_grants(edit, &access->rules, change, RULE_OPERATE);
+        replace_grants(edit, &access->rules, change, RULE_OPERATE, wall_ms);
     if (change->right == RIGHT_NONE)
         return;
     admit(edit, access, change->who);
@@ -463,10 +553,14 @@ static enum weft_status check_change(const struct access *access,
 /// Returns whether the node has memory for more lines. The list is always loaded, with its history.
 static bool has_space(const struct node *node, const struct access_change *change)
 {
-    const struct room *list = node->access.list;
-    uint64_t rule_bytes = 2 * weft_doc_length(list->doc, WEFT_UTF8) +
-                          (uint64_t)node->access.rules.line_count * RULE_OVERHEAD_BYTES;
-    return memory_budget_used(list) + rule_bytes < memory_budget_list_bytes(node, change->growth);
+    return memory_of_list(node) < memory_share_of_list(node, change->growth);
+}
+
+/// Returns whether an edit frees more than it adds, although the history keeps deleted lines.
+static bool shrinks(const struct list_edit *edit)
+{
+    // A new line takes its text three times; deleting one adds a run, but frees its rule.
+    return 2 * edit->doomed_size > 3 * edit->text.size + SHRINK_MIN_BYTES;
 }
 
 /// Charges the new lines of a change to its payer's allowance.
@@ -552,7 +646,7 @@ enum weft_status access_list_edit(struct node *node, const struct access_change 
         ended.end = ended.first + ENDED_PER_EDIT;
     doom_all(&edit, ended);
     if (change->verb == ACCESS_GRANT)
-        grant(&edit, access, change);
+        grant(&edit, access, change, wall_ms);
     else if (change->verb == ACCESS_INVITE)
         invite(&edit, node, change);
     else if (change->verb == ACCESS_ADMIT)
@@ -561,9 +655,13 @@ enum weft_status access_list_edit(struct node *node, const struct access_change 
         revoke(&edit, &access->rules, change->who, wall_ms);
     else
         revoke_links(&edit, &access->rules, change->pattern, wall_ms);
-    enum weft_status refusal = edit.text.size > 0 && !has_space(node, change) ? WEFT_RANGE
-                               : !charge(node, change, edit.text.size)        ? WEFT_LIMIT
-                                                                              : WEFT_OK;
+    // A grant can always be taken back. The line that notes it only takes the grant's place.
+    size_t added = edit.text.size - edit.lowered_size;
+    if (change->lowered_out)
+        *change->lowered_out = edit.lowered_size > 0;
+    enum weft_status refusal = added > 0 && !shrinks(&edit) && !has_space(node, change) ? WEFT_RANGE
+                               : !charge(node, change, added)                           ? WEFT_LIMIT
+                                                                                        : WEFT_OK;
     edit.failed |= refusal != WEFT_OK; // so nothing is applied
     status = list_edit_end(&edit, node, agent);
     return refusal ? refusal : status;

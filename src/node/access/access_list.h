@@ -33,6 +33,8 @@ struct list_edit {
     struct weft_buffer text;
     bool failed; // memory ran out
     uint32_t doomed;
+    size_t doomed_size;  // of their lines
+    size_t lowered_size; // of the lines in `text` that note a lowered grant
 };
 
 /// Brings the rules up to date, and starts an edit. It needs no cleanup while it is empty.
@@ -71,6 +73,7 @@ struct access_change {
     struct span scope;
     struct span payer;       // whose allowance the new lines use up; empty: nobody's
     enum list_growth growth; // how much of the node's memory the list may take before it
+    bool *lowered_out;       // set if it lowers a grant with which links could be made; may be NULL
 };
 
 #define ACCESS_LIST_TOO_LARGE "the access list is too large; give the nodes more memory"
@@ -78,7 +81,8 @@ struct access_change {
 /// Applies a change to the list's document as `agent`, and deletes a few expired lines. The caller
 /// checks the right to do so, and stages the new operations. A grant that adds a right also ends a
 /// lockout. It, or an invitation, can exceed a limit. A revocation can only exceed its payer's
-/// allowance, half of which grants cannot use, or the node's memory.
+/// allowance, half of which grants cannot use, or the node's memory. A grant that lowers a right
+/// ends the links that give more.
 /// @return WEFT_OK, even if nothing had to change; WEFT_MALFORMED; WEFT_LIMIT; WEFT_RANGE: the list
 /// is too large for the node's memory; WEFT_NO_MEMORY, also if the list is unreadable;
 /// WEFT_CONFLICT: `who` is locked out, and the grant is temporary or has a `scope`.

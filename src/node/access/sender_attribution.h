@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Attribution: records in the audit log, and with a *receipt* in the document, who sent an edit
-// (docs/decisions/0071). A node without access control records nothing. The control socket gets
-// receipts only for imports, so that these cannot change the authors of earlier edits.
+// (docs/decisions/access.md#receipts). A node without access control records nothing. The control
+// socket gets receipts only for imports, so that these cannot change the authors of earlier edits.
 // Private to node/. May include: node/state.h, weft/labels.h.
 #ifndef WEFT_NODE_SENDER_ATTRIBUTION_H
 #define WEFT_NODE_SENDER_ATTRIBUTION_H

@@ -27,10 +27,9 @@ static bool parse(struct shard_line *line, struct span text)
         line->kind = SHARD_LINE_NODE;
         line->shard = words[1];
         line->url = words[2];
-        line->address = words[3];
-        line->gossip = words[4];
+        line->gossip = words[4]; // the word before it only repeats it
         return count == 6 && shard_name_valid(line->shard) &&
-               line->url.size <= PEER_NAME_BYTES_MAX && line->address.size <= PEER_NAME_BYTES_MAX;
+               line->url.size <= PEER_NAME_BYTES_MAX && words[3].size <= PEER_NAME_BYTES_MAX;
     }
 
     line->kind = span_is(words[2], "at") ? SHARD_LINE_AT : SHARD_LINE_FROM;

@@ -52,7 +52,6 @@ struct shard_line {
     struct span shard;
     struct span to;        // AT; empty: the slots are not moving
     struct span url;       // NODE
-    struct span address;   // NODE: for pulls
     struct span gossip;    // NODE
     struct slot_set slots; // AT, FROM
     uint64_t since_ms;     // AT

@@ -52,7 +52,7 @@ void node_log(struct node *node, enum node_log_level level, const char *event, c
     va_start(arguments, details);
     vsnprintf(line, sizeof(line), details, arguments);
     va_end(arguments);
-    node->log(node->log_context, level, event, line);
+    node->log(node->log_context, (int)level, event, line);
 }
 
 void node_log_document(struct node *node, enum node_log_level level, const char *event,

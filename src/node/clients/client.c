@@ -128,7 +128,8 @@ void client_opened(struct node *node, struct client_id id, bool trusted)
 {
     node->metrics.client_connects++;
     if (id.slot >= node->limits.clients_max ||
-        (!trusted && !memory_budget_admits(node, MEMORY_SMALL_BYTES)) ||
+        (!trusted &&
+         memory_budget_admit(node, &(struct memory_work){.size = MEMORY_SMALL_BYTES})) ||
         !grow_table(node, id.slot)) {
         node->metrics.limit_hits++;
         node->transport->close(node->transport, id, WIRE_TOO_MANY, wire_code_reason(WIRE_TOO_MANY));
@@ -218,7 +219,8 @@ void client_push(struct node *node, uint32_t slot, struct frame *frame)
     struct client *client = &node->clients.table[slot];
     struct client_id id = {slot, client->generation};
     assert(!client->blocked);
-    if (frame->size > MEMORY_UNMEASURED_BYTES && !memory_budget_admits(node, frame->size)) {
+    if (frame->size > MEMORY_UNMEASURED_BYTES &&
+        memory_budget_admit(node, &(struct memory_work){.size = frame->size})) {
         client_close(node, id, WIRE_TOO_MANY); // the transport copies what the client does not read
         block(node, slot);
         return;
@@ -234,7 +236,7 @@ static void add_to_backlog(struct node *node, struct client_id id, struct client
 {
     uint64_t bytes = (uint64_t)client->backlog_bytes + frame->size;
     if (bytes > CLIENT_BACKLOG_BYTES ||
-        !memory_budget_admits(node, bytes * CLIENT_BACKLOG_WEIGHT)) {
+        memory_budget_admit(node, &(struct memory_work){.size = bytes * CLIENT_BACKLOG_WEIGHT})) {
         node->metrics.limit_hits++;
         client_close(node, id, WIRE_SLOW_CONSUMER);
         return;
@@ -343,7 +345,8 @@ void client_tick(struct node *node, uint64_t late_ms)
         close_due(node, &node->clients.ready, 0, WIRE_DRAINING);
     close_due(node, &node->clients.greeting, CLIENT_HELLO_MS, WIRE_HELLO_TIMEOUT);
     close_due(node, &node->clients.ready, 3ULL * node->clients.heartbeat_ms, WIRE_SLOW_CONSUMER);
-    uint64_t limit_ms = memory_budget_is_short(node) ? CLIENT_BLOCKED_SHORT_MS : CLIENT_BLOCKED_MS;
+    uint64_t limit_ms =
+        memory_pressure_is_short(node) ? CLIENT_BLOCKED_SHORT_MS : CLIENT_BLOCKED_MS;
     while (node->clients.blocked.first != NO_SLOT) {
         uint32_t slot = node->clients.blocked.first;
         const struct client *client = &node->clients.table[slot];

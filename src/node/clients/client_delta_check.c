@@ -70,22 +70,22 @@ static struct refusal check_room(uint32_t *kinds_out, struct node *node, struct 
                                                                      : WIRE_INTERNAL,
                                 .reason = METRICS_REJECT_STORAGE};
     }
-    if (!memory_budget_admits(node, delta.size))
+    if (memory_budget_admit(node, &(struct memory_work){.size = delta.size}))
         return (struct refusal){
-            .code = WIRE_TOO_MANY, .reason = METRICS_REJECT_LIMIT, .detail = NODE_MEMORY_SHORT};
+            .code = WIRE_TOO_MANY, .reason = METRICS_REJECT_LIMIT, .detail = MEMORY_SHORT_TEXT};
     struct weft_delta_extent extent;
     enum weft_status status = weft_delta_measure(&extent, delta.data, delta.size);
     // A full document must let people delete. The name of their agent comes with that.
     bool shrinks =
         status == WEFT_OK && !(extent.kinds & ~(1U << WEFT_RUN_DELETE | 1U << WEFT_RUN_AUTHOR));
-    if (status == WEFT_OK && !edit_fits(node, room, shrinks ? 0 : delta.size, &code))
-        return (struct refusal){.code = code,
-                                .reason = METRICS_REJECT_LIMIT,
-                                .detail = edit_refusal_detail(node, room, code)};
+    struct edit_refusal why;
+    if (status == WEFT_OK && !edit_fits(node, room, shrinks ? 0 : delta.size, &why))
+        return (struct refusal){
+            .code = why.code, .reason = METRICS_REJECT_LIMIT, .detail = why.detail};
     if (status == WEFT_OK && !edit_extent_fits(node, room->doc, &extent))
         return (struct refusal){.code = WIRE_TOO_LARGE,
                                 .reason = METRICS_REJECT_LIMIT,
-                                .detail = edit_refusal_detail(node, room, WIRE_TOO_LARGE)};
+                                .detail = edit_too_large(node, room).detail};
     *kinds_out = status == WEFT_OK ? extent.kinds : 0;
     if (status == WEFT_OK)
         status = line_quota_check_delta(node, room, delta, &extent);
@@ -247,9 +247,11 @@ struct refusal client_delta_admit(struct node *node, const struct queue_item *it
     if (item->right < RIGHT_WRITE && weft_doc_stats(item->room->doc).atoms == 0)
         return missing; // a name alone would create the document
     refusal = survey(&news, node, item, delta);
+    struct edit_refusal why;
     if (!refusal.code && news.expansion_bytes > 0 &&
-        !edit_fits(node, item->room, delta.size + news.expansion_bytes, &refusal.code))
-        refusal.reason = METRICS_REJECT_LIMIT;
+        !edit_fits(node, item->room, delta.size + news.expansion_bytes, &why))
+        refusal = (struct refusal){
+            .code = why.code, .reason = METRICS_REJECT_LIMIT, .detail = why.detail};
     if (!refusal.code)
         refusal = check_comments(node, item, &news);
     if (refusal.code)

@@ -323,9 +323,9 @@ static bool check_served(struct node *node, struct client_id id, const struct wi
         refuse_join(node, id, message->ref, WIRE_MOVED, shard->url);
     } else if (!catch_up_knows(node, message->name)) {
         refuse_join(node, id, message->ref, WIRE_BEHIND, catch_up_detail(node));
-    } else if (!memory_budget_admits_document(node, message->name)) {
+    } else if (memory_budget_admit(node, &(struct memory_work){.document = message->name})) {
         node->metrics.limit_hits++;
-        refuse_join(node, id, message->ref, WIRE_TOO_MANY, NODE_MEMORY_SHORT);
+        refuse_join(node, id, message->ref, WIRE_TOO_MANY, MEMORY_SHORT_TEXT);
     } else {
         return true;
     }
@@ -415,7 +415,8 @@ static void sync_room(struct node *node, struct client_id id, const struct wire_
         return; // it left, or an EPOCH is on its way
     const struct weft_doc *doc = subscription->room->doc;
     // A reader of the history needs a number for each agent.
-    if (doc && !memory_budget_admits(node, weft_doc_stats(doc).agents * sizeof(uint32_t))) {
+    if (doc && memory_budget_admit(node, &(struct memory_work){.size = weft_doc_stats(doc).agents *
+                                                                       sizeof(uint32_t)})) {
         client_close(node, id, WIRE_TOO_MANY);
         return;
     }

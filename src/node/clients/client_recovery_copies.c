@@ -121,7 +121,7 @@ static uint32_t take_orphans(struct node *node, struct client_id client,
         return WIRE_MOVED;
     if (!journal_writable(node, &code))
         return code;
-    if (!memory_budget_admits_document(node, message->name))
+    if (memory_budget_admit(node, &(struct memory_work){.document = message->name}))
         return WIRE_TOO_MANY;
     enum weft_status status = room_open(node, message->name, &room);
     if (status)

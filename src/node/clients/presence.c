@@ -163,8 +163,8 @@ static const char *take(struct node *node, struct subscription *subscription, st
         return problem;
     if (state.size > PRESENCE_BYTES_MAX)
         return "the state is too large";
-    if (!memory_budget_admits(node, state.size))
-        return NODE_MEMORY_SHORT;
+    if (memory_budget_admit(node, &(struct memory_work){.size = state.size}))
+        return MEMORY_SHORT_TEXT;
     struct person *person = person_of(node, subscription, &problem);
     if (!person)
         return problem;

@@ -151,7 +151,7 @@ void gossip_beat(struct node *node, bool now)
         .self = self_of(node),
         .name = span_of_text(node->name),
         .gossip_address = span_of_text(node->gossip_address),
-        .pull_address = span_of_text(node->pull_address),
+        .pull_address = span_of_text(node->gossip_address),
         .client_address = span_of_text(node->client_address),
         .cluster = node->cluster.identity.ids,
         .build = span_of_text(node->build),

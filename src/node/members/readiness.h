@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Readiness (/readyz): whether people should be sent to this node. Implements node_unready() and
-// node_readiness() of node/node.h. See docs/decisions/0290-one-rule-for-load-balancers.md.
+// node_readiness() of node/node.h. See docs/decisions/cluster.md#readiness.
 //
 // Private to node/. May include: node/state.h.
 #ifndef WEFT_NODE_READINESS_H

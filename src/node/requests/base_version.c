@@ -379,5 +379,6 @@ void base_change_past(struct edit_from_version *edit, struct node *node,
     node->requests.outcome = (struct request_outcome){0};
     edit->status = change_past(edit, node, params, room);
     edit->problem = node->requests.outcome.problem;
-    node->requests.outcome.problem = NULL;
+    edit->cause = node->requests.outcome.cause;
+    node->requests.outcome = (struct request_outcome){0};
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Version tokens (X-Weft-Version), and edits that name one as their merge base with ?base=
-// (docs/decisions/0110).
+// (docs/decisions/merging.md#the-base).
 //
 //   epoch | u64 atoms | 8 bytes hash of the version | version vector | 4 bytes check      in hex
 //

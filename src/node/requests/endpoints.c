@@ -7,11 +7,8 @@
 
 // A field of the wrong type does not compile.
 #define FIELD(field, type)                                                                         \
-    _Generic(((struct request_params *)NULL)->field, type : offsetof(struct request_params, field))
-#define PARAMETER(name, kind, required, type)                                                      \
-    {                                                                                              \
-#name, PARAMETER_##kind, required, FIELD(name, type)                                       \
-    }
+    _Generic(((struct request_params *)NULL)->field, type: offsetof(struct request_params, field))
+#define PARAMETER(name, kind, required, type) {#name, PARAMETER_##kind, required, FIELD(name, type)}
 
 #define TEXT(name) PARAMETER(name, TEXT, false, struct span)
 #define REQUIRED_TEXT(name) PARAMETER(name, TEXT, true, struct span)
@@ -48,3 +45,8 @@ const struct endpoint *const endpoints[] = {
 #include "node/endpoints.def"
 #undef ENDPOINT
     NULL};
+
+static const uint8_t openapi[] = {
+#embed "openapi.json"
+};
+const struct span endpoints_openapi = {openapi, sizeof(openapi)};

@@ -180,13 +180,22 @@ bool request_allows_text(struct node *node, const struct request_params *params,
     return size <= weft_doc_length(room->doc, WEFT_UTF8) || quota_allows_text(node, room, size);
 }
 
+enum weft_status request_check_edit(struct node *node, const struct room *room,
+                                    enum large_edit kind, uint64_t added_bytes)
+{
+    enum memory_refusal cause =
+        memory_budget_admit(node, &(struct memory_work){.edit = {room, kind, added_bytes}});
+    node->requests.outcome.cause = cause;
+    return cause == MEMORY_REFUSED_SHARE ? WEFT_LIMIT : cause ? WEFT_NO_MEMORY : WEFT_OK;
+}
+
 enum weft_status request_check_share(struct node *node, const struct request_params *params,
                                      enum large_edit kind, uint64_t added_bytes)
 {
     if (params->endpoint->kind == ENDPOINT_NODE) // it has not opened the document
         return WEFT_OK;
-    const struct room *room = documents_find(node, params->document)->room;
-    return memory_budget_check_edit(&node->requests.outcome.problem, node, room, kind, added_bytes);
+    return request_check_edit(node, documents_find(node, params->document)->room, kind,
+                              added_bytes);
 }
 
 bool request_limits_lines(struct node *node, const struct request_params *params)

@@ -58,6 +58,9 @@ struct request {
     uint64_t earliest_ms;    // a revocation gets no response before this Unix time
     uint64_t deadline_ms;    // when it stops waiting, as in node->now_ms; UINT64_MAX: never
     uint64_t match_ms;       // until when it awaits the version in If-Match or ?base=; 0: not yet
+    uint64_t fetch_ms;       // until when it awaits the members' parts of a copy; 0: not yet
+    uint64_t fetch_commits;  // these are on disk after so many commits; 0: they have not all come
+    bool ended_links; // it has lowered a grant, and so ended the links that were made with it
     struct request *await_next;
     // REQUEST_WATCHING, REQUEST_FOLLOWING
     struct list_node stream; // in room->watchers, requests.exports or a list of requests.changes
@@ -84,9 +87,11 @@ struct request_batch {
 /// What the handler of an edit reports besides its status.
 struct request_outcome {
     const char *problem;            // a sentence about its error, borrowed; NULL: the usual one
+    enum memory_refusal cause;      // of its error, if the memory budget has refused it
     uint32_t code;                  // of its error; 0: the usual one
     struct weft_id comment;         // that it created; agent 0: none
     uint32_t left_out;              // the kinds of notes that a renewal could not keep
+    bool ended_links;               // see struct request
     bool keeps_part;                // what it has done before an error stays
     struct edit_from_version *past; // owned: what is left to do; the document is unchanged so far
 };
@@ -122,6 +127,7 @@ struct base_miss {
 
 struct requests {
     struct search_feed search;
+    uint32_t lists_continued;       // pages that go on in the next turn
     struct request_outcome outcome; // of the handler that ran last
     struct request_batch pending;
     struct request_batch inflight;

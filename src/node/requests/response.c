@@ -91,25 +91,32 @@ static const struct {
 };
 
 static void respond_problem(struct node *node, struct request_id id, uint16_t status,
-                            const char *title, uint32_t code, const char *detail,
+                            const char *title, uint32_t code, const char *cause, const char *detail,
                             const struct response_headers *head)
 {
-    char body[384];
+    char body[448];
     int size = snprintf(
         body, sizeof(body),
-        "{\"title\":\"%s\",\"status\":%u,\"code\":%u,\"reason\":\"%s\",\"detail\":\"%s\"}\n", title,
-        status, code, wire_code_reason(code), detail);
+        "{\"title\":\"%s\",\"status\":%u,\"code\":%u,\"reason\":\"%s%s%s\",\"detail\":\"%s\"}\n",
+        title, status, code, wire_code_reason(code), cause ? "\",\"cause\":\"" : "",
+        cause ? cause : "", detail);
     request_respond(node, id, status, "application/problem+json",
                     (struct span){(const uint8_t *)body, (size_t)size}, head, NULL);
 }
 
-void request_refuse(struct node *node, struct request_id id, uint32_t code, const char *detail)
+void request_refuse_for(struct node *node, struct request_id id, uint32_t code,
+                        enum memory_refusal cause, const char *detail)
 {
     size_t at = 0;
     while (problems[at].code != code && problems[at].code != WIRE_INTERNAL)
         at++;
     respond_problem(node, id, problems[at].status, problems[at].title, code,
-                    detail ? detail : problems[at].detail, NULL);
+                    memory_refusal_name(cause), detail ? detail : problems[at].detail, NULL);
+}
+
+void request_refuse(struct node *node, struct request_id id, uint32_t code, const char *detail)
+{
+    request_refuse_for(node, id, code, MEMORY_ADMITTED, detail);
 }
 
 void request_refuse_deleted(struct node *node, struct request_id id, const struct weft_epoch *epoch,
@@ -117,18 +124,25 @@ void request_refuse_deleted(struct node *node, struct request_id id, const struc
 {
     struct response_headers head = {0};
     epoch_hex(head.epoch, epoch);
-    respond_problem(node, id, 404, "Not Found", WIRE_NO_DOCUMENT, detail, &head);
+    respond_problem(node, id, 404, "Not Found", WIRE_NO_DOCUMENT, NULL, detail, &head);
 }
 
 void request_refuse_type(struct node *node, struct request_id id, const char *detail)
 {
-    respond_problem(node, id, 415, "Unsupported Media Type", WIRE_BAD_REQUEST, detail, NULL);
+    respond_problem(node, id, 415, "Unsupported Media Type", WIRE_BAD_REQUEST, NULL, detail, NULL);
+}
+
+void request_refuse_by_budget(struct node *node, struct request_id id, enum memory_refusal cause)
+{
+    bool is_final = cause == MEMORY_REFUSED_SHARE;
+    node->metrics.limit_hits += !is_final;
+    request_refuse_for(node, id, is_final ? WIRE_TOO_LARGE : WIRE_TOO_MANY, cause,
+                       memory_budget_detail(node, cause));
 }
 
 void request_refuse_memory(struct node *node, struct request_id id)
 {
-    node->metrics.limit_hits++;
-    request_refuse(node, id, WIRE_TOO_MANY, NODE_MEMORY_SHORT);
+    request_refuse_by_budget(node, id, MEMORY_REFUSED_SHORT);
 }
 
 /// Sends a problem that only HTTP has, and that therefore has no code.

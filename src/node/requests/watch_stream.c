@@ -14,6 +14,7 @@
 #include "node/requests/request.h"
 #include "node/rooms/room.h"
 #include "node/storage/listing_summary.h"
+#include "rich/formats/viewer.h"
 
 // ------------------------------------------------------------------------------------------ events
 
@@ -83,6 +84,7 @@ struct key_list {
     struct json *json;
     size_t count;
     size_t bytes;
+    bool has_private; // a key that viewers may not get
 };
 
 static void put_key(void *context, const struct weft_rich_change *change)
@@ -91,6 +93,7 @@ static void put_key(void *context, const struct weft_rich_change *change)
     struct span key = {change->value.key, change->value.key_size};
     if (change->kind != WEFT_CHANGED_ROOT || span_begins(key, span_of_text("$")))
         return;
+    list->has_private |= viewer_may_lack_key(key);
     list->bytes += key.size + 3;
     list->json->failed |= list->bytes > WATCH_TEXT_BYTES_MAX;
     if (list->json->failed)
@@ -99,8 +102,10 @@ static void put_key(void *context, const struct weft_rich_change *change)
     json_put_string(list->json, key);
 }
 
+/// @param is_private_out Whether the event names a key that viewers may not get.
 /// @return false if memory runs out, or if too many keys have changed.
-static bool put_change(struct node *node, struct weft_buffer *out, struct room *room)
+static bool put_change(struct weft_buffer *out, bool *is_private_out, struct node *node,
+                       struct room *room)
 {
     struct json json = {out, false};
     struct weft_digest digest;
@@ -114,6 +119,7 @@ static bool put_change(struct node *node, struct weft_buffer *out, struct room *
     struct key_list keys = {.json = &json};
     if (has_notes(room->doc) && weft_rich_changes(room->doc, WEFT_SCALARS, put_key, &keys))
         return false;
+    *is_private_out = keys.has_private;
     if (keys.count > 0)
         json_raw(&json, "]");
     return !json.failed;
@@ -173,7 +179,8 @@ void watch_flush(struct node *node, struct room *room)
     weft_buffer_init(&change, &node->allocator);
     weft_buffer_init(&texts[0], &node->allocator);
     weft_buffer_init(&texts[1], &node->allocator);
-    bool lost = room->patches_lost || !put_change(node, &change, room);
+    bool is_private = false;
+    bool lost = room->patches_lost || !put_change(&change, &is_private, node, room);
     bool hides = node->guard && has_hidden_text(room->doc);
 
     for (struct list_node *link = room->watchers.first; link; link = link->next) {
@@ -181,6 +188,7 @@ void watch_flush(struct node *node, struct room *room)
         bool filtered = hides && request_only_views(node, &request->params);
         struct weft_buffer *text = &texts[filtered];
         request->behind |= lost || request->blocked || filtered || request->filtered;
+        request->behind |= is_private && request_only_views(node, &request->params);
         request->filtered = filtered;
         if (request->blocked)
             continue;

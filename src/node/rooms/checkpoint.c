@@ -42,7 +42,7 @@ static void stage_snapshot(struct node *node, struct room *room,
 /// Returns whether a checkpoint fits into memory now. If not, the journal keeps the entries.
 static bool has_space(struct node *node, uint64_t bytes)
 {
-    if (memory_budget_has_space_to_save(node, bytes))
+    if (memory_pressure_has_space_to_save(node, bytes))
         return true;
     node->rooms.load_after_ms = node->now_ms + MEMORY_RETRY_MS;
     return false;
@@ -53,7 +53,7 @@ static void save(struct node *node, struct room *room)
 {
     assert(room->doc && room_is_publishable(room));
     struct doc_store_snapshot snapshot;
-    if (!has_space(node, memory_budget_snapshot_bytes(room)))
+    if (!has_space(node, memory_estimate_snapshot(room)))
         return;
     doc_store_snapshot_init(&snapshot, &node->allocator);
     if (doc_store_snapshot_encode(&snapshot, room->doc, &room->times) == WEFT_OK)
@@ -83,7 +83,7 @@ static bool delegate(struct node *node, struct room *room, bool now)
     }
     if (through <= room->head.through)
         return !now; // otherwise its commit brings it here again
-    uint64_t needed_bytes = room->memory + memory_budget_snapshot_bytes(room);
+    uint64_t needed_bytes = room->memory + memory_estimate_snapshot(room);
     struct task *task = node->rooms.task || !has_space(node, needed_bytes)
                             ? NULL
                             : task_create(node, TASK_CHECKPOINT, document_name(document), through);
@@ -176,9 +176,9 @@ enum fate {
 
 static bool may_load(struct node *node, struct span name)
 {
-    uint64_t bytes = memory_budget_document_bytes(node, name);
+    uint64_t bytes = memory_estimate_document(node, name);
     return bytes <= MEMORY_SMALL_BYTES ||
-           (node->now_ms >= node->rooms.load_after_ms && memory_budget_has_space(node, bytes));
+           (node->now_ms >= node->rooms.load_after_ms && memory_pressure_has_space(node, bytes));
 }
 
 static enum fate fate_of(struct prune *prune, struct document *document, uint64_t number)

@@ -9,7 +9,6 @@
 #include "codec/forks.h"
 #include "rich/formats/export.h"
 #include "rich/merge/merge_doc.h"
-#include "rich/merge/merge_rich_check.h"
 #include "rich/rich_work.h"
 
 // A merge writes four versions as Markdown. If one is larger than this, or takes more work than an
@@ -81,7 +80,7 @@ static void keep_markdown(struct edit_from_version *edit, const struct weft_doc 
     edit->status = weft_rich_is_rich(&is_rich, doc);
     // A base is also out of date if others have only commented, or been named as authors.
     bool has_changed = is_rich && (now.length != then.length || now.tombstones != then.tombstones ||
-                                   merge_rich_others_format(doc, edit->past));
+                                   merge_doc_others_format(doc, edit->past));
     edit->has_markdown = has_changed && write_markdown(&edit->base_markdown, edit->past) &&
                          write_markdown(&edit->remote_markdown, doc);
 }

@@ -6,14 +6,15 @@
 //
 // Both calls use nothing of the node. For a short history, the node makes them with the room's
 // document. For a long one, the worker makes them with its copy, and the node applies the resulting
-// delta like an edit from another node (docs/decisions/0257).
-// May include: base/, rich/merge/merge_check.h, weft/.
+// delta like an edit from another node (docs/decisions/node.md#old-versions).
+// May include: base/, node/memory_refusal.h, rich/merge/merge_check.h, weft/.
 #ifndef WEFT_NODE_EDIT_FROM_VERSION_H
 #define WEFT_NODE_EDIT_FROM_VERSION_H
 
 #include <weft/doc.h>
 
 #include "base/bytes.h"
+#include "node/memory_refusal.h"
 #include "rich/merge/merge_check.h"
 
 enum edit_from_version_kind {
@@ -34,10 +35,11 @@ struct edit_from_version_options {
 struct edit_from_version {
     struct edit_from_version_options options;
     struct weft_buffer version;
-    uint64_t agent_seq;      // the agent's next seq in the document when the edit was created
-    uint64_t corrector_seq;  // the same
-    enum weft_status status; // after an error, the remaining steps do nothing
-    const char *problem;     // a static sentence about the error, or NULL
+    uint64_t agent_seq;        // the agent's next seq in the document when the edit was created
+    uint64_t corrector_seq;    // the same
+    enum weft_status status;   // after an error, the remaining steps do nothing
+    enum memory_refusal cause; // of the error, if the memory budget has refused the edit
+    const char *problem;       // a static sentence about the error, or NULL
 
     // Set by edit_from_version_begin().
     struct weft_doc *past; // the document at the version, to be edited; NULL for a restore

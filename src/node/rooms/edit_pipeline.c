@@ -56,10 +56,10 @@ void edit_stage_new(struct node *node, struct room *room, enum edit_source sourc
     if (room->unhashed_bytes >= ROOM_UNHASHED_BYTES &&
         weft_doc_digest(&(struct weft_digest){0}, room->doc) == WEFT_OK)
         room->unhashed_bytes = 0;
-    uint64_t used_before = memory_budget_used(room);
+    uint64_t used_before = memory_estimate_used(room);
     room_changed(node, room);
     if (room->memory > MEMORY_SMALL_BYTES && (source == EDIT_MADE_HERE || source == EDIT_OF_CLIENT))
-        memory_budget_count_growth(node, room, used_before);
+        memory_share_count_growth(node, room, used_before);
 }
 
 /// Appends a version without the last operation of each agent.
@@ -109,7 +109,8 @@ void edit_ensure_in_feeds(struct node *node, struct room *room)
         journal_fail(node);
 }
 
-bool edit_fits(struct node *node, struct room *room, size_t more_bytes, uint32_t *code_out)
+bool edit_fits(struct node *node, struct room *room, size_t more_bytes,
+               struct edit_refusal *refusal_out)
 {
     assert(room->doc);
     uint64_t size = weft_doc_length(room->doc, WEFT_UTF8) + more_bytes;
@@ -117,25 +118,25 @@ bool edit_fits(struct node *node, struct room *room, size_t more_bytes, uint32_t
                         : quota_is_full_of_notes(node, room)) ||
         weft_doc_stats(room->doc).atoms > node->limits.document_atoms_max ||
         room->usage.percent >= 100) {
-        *code_out = WIRE_TOO_LARGE;
+        *refusal_out = edit_too_large(node, room);
         return false;
     }
-    if (!memory_budget_allows_growth(node, room) || memory_budget_outruns_peers(node, room)) {
-        *code_out = WIRE_TOO_MANY;
-        return false;
-    }
-    return true;
+    enum memory_refusal cause = memory_budget_admit(node, &(struct memory_work){.grows = room});
+    if (cause)
+        *refusal_out =
+            (struct edit_refusal){WIRE_TOO_MANY, cause, memory_budget_detail(node, cause)};
+    return !cause;
 }
 
-const char *edit_refusal_detail(const struct node *node, const struct room *room, uint32_t code)
+struct edit_refusal edit_too_large(const struct node *node, const struct room *room)
 {
-    if (code == WIRE_TOO_MANY && memory_budget_allows_growth(node, room))
-        return NODE_MEMORY_SHORT;
-    if (code == WIRE_TOO_MANY)
-        return "documents use too much memory; try again, or drop this one's history with weft "
-               "renew";
-    // The edit itself takes the rest.
-    return room->usage.percent >= 90 ? growth_problem(node, room) : NULL;
+    struct edit_refusal refusal = {.code = WIRE_TOO_LARGE};
+    if (room->usage.percent < 90)
+        return refusal; // otherwise the edit itself takes only the rest
+    refusal.detail = growth_problem(node, room);
+    if (!memory_share_fits_renewed(node, room, 0))
+        refusal.cause = MEMORY_REFUSED_SHARE;
+    return refusal;
 }
 
 bool edit_extent_fits(const struct node *node, const struct weft_doc *doc,

@@ -25,13 +25,19 @@ void edit_stage_new(struct node *node, struct room *room, enum edit_source sourc
 /// out, the pending batch fails. Replicated acks rely on it in two cases (members/replica_acks.h):
 /// an edit was resent, or this node has skipped a peer's edits of an ended epoch.
 void edit_ensure_in_feeds(struct node *node, struct room *room);
+
+/// Why a document takes no edit.
+struct edit_refusal {
+    uint32_t code;             // WIRE_TOO_LARGE: its quota or history; WIRE_TOO_MANY: for now
+    enum memory_refusal cause; // MEMORY_ADMITTED: not memory
+    const char *detail;        // static advice; NULL if the code's usual text will do
+};
 /// Returns whether a document may grow by this many bytes; with 0, whether it may be edited at
-/// all, for example to make it smaller. If not, *code_out is WIRE_TOO_LARGE (its quota or history)
-/// or WIRE_TOO_MANY (the node's memory).
-bool edit_fits(struct node *node, struct room *room, size_t more_bytes, uint32_t *code_out);
-/// Returns advice for somebody whose edit edit_fits() has refused with `code`, as a static string;
-/// NULL if the code's usual text will do.
-const char *edit_refusal_detail(const struct node *node, const struct room *room, uint32_t code);
+/// all, for example to make it smaller. It writes `refusal_out` only if not.
+bool edit_fits(struct node *node, struct room *room, size_t more_bytes,
+               struct edit_refusal *refusal_out);
+/// Describes the refusal of an edit that exceeds one of the document's limits.
+struct edit_refusal edit_too_large(const struct node *node, const struct room *room);
 
 /// Returns whether a client's edit keeps the document within document_atoms_max, and has believable
 /// Lamport times. Those may exceed the resulting number of atoms by at most that limit, since the

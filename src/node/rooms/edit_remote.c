@@ -121,7 +121,10 @@ static enum weft_status follow_epoch(struct node *node, struct room *room, const
 {
     struct span from = entry->kind == RECORD_EPOCH ? entry->delta : (struct span){0};
     uint64_t wall_ms = entry->wall_ms ? entry->wall_ms : node->clock->wall_ms(node->clock);
-    enum weft_status status = epoch_begin_at(node, room, &entry->epoch, false, from, wall_ms);
+    struct epoch_origin origin = {.from = from, .wall_ms = wall_ms};
+    if (entry->kind == RECORD_EPOCH && entry->epoch.counter == room->head.epoch.counter + 1)
+        origin.deleted_by = entry->deleted_by; // otherwise, somebody else may have ended this epoch
+    enum weft_status status = epoch_begin_at(node, room, &entry->epoch, origin);
     if (status == WEFT_OK && from.size > 0)
         renewal_expect_text(room, feed);
     return status;
@@ -196,7 +199,7 @@ enum edit_admission edit_admit(struct node *node, const struct peer_feed *declar
         return EDIT_GAP;
     if (feed == feeds_own(node))
         return EDIT_REFUSED; // another process writes this feed too; see pull_fence()
-    if (memory_budget_defers_peers(node, entry.document))
+    if (memory_pressure_defers_peers(node, entry.document))
         return EDIT_DEFERRED;
     struct room *room;
     status = room_open(node, entry.document, &room);

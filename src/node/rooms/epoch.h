@@ -36,11 +36,16 @@ WEFT_MUST_USE enum weft_status epoch_renew(uint32_t *left_out, struct node *node
 /// Describes `left_out` of epoch_renew(), which must not be 0, as in "some comments". The string is
 /// static.
 const char *epoch_left_out_text(uint32_t kinds);
-/// Works like epoch_begin(), for an epoch that began earlier at another node.
-/// @param wall_ms The date of the recovery copy, in Unix time.
-WEFT_MUST_USE enum weft_status epoch_begin_at(struct node *node, struct room *room,
-                                              const struct weft_epoch *epoch, bool own,
-                                              struct span from, uint64_t wall_ms);
+/// How an epoch has begun. Spans are borrowed.
+struct epoch_origin {
+    bool own;               // as for epoch_begin()
+    struct span from;       // the same
+    uint64_t wall_ms;       // the date of the recovery copy, in Unix time
+    struct span deleted_by; // a name for the recovery copy; empty: unknown
+};
+/// Works like epoch_begin(), for a deletion or an epoch that began earlier at another node.
+enum weft_status epoch_begin_at(struct node *node, struct room *room,
+                                const struct weft_epoch *epoch, struct epoch_origin origin);
 /// Returns a new random id for the epoch after the room's, without starting it.
 /// @param erases Whether it erases all earlier epochs. If not, it inherits an earlier erasure.
 struct weft_epoch epoch_next(struct node *node, const struct room *room, bool erases);

@@ -2,8 +2,9 @@
 // A grace period after a *renewal*, which drops a document's history and keeps its text: clients
 // stay in the old document for a moment. People go on typing at that moment, at all nodes. A client
 // can move its own edits to the new text only after it has seen all edits that the new text
-// contains, and if it knows which edits of others are missing there (docs/decisions/0016). So the
-// room is notified a moment after the new epoch begins:
+// contains, and if it knows which edits of others are missing there
+// (docs/decisions/recovery.md#reapplying). So the room is notified a moment after the new epoch
+// begins:
 //
 //      epoch begins         late edits of the old epoch             the room is notified
 //   ------+--------------------------+-------------+--------------------------+------> time

@@ -45,9 +45,9 @@ static enum weft_status save_whole(struct node *node, struct room *room, struct 
     enum weft_status status =
         doc_store_save_recovery_whole(&parts, doc_store, name, copy, doc, wall_ms);
     if (status == WEFT_OK && cuts->size > 0)
-        status =
-            doc_store_save_recovery_times(doc_store, name, &copy->name, &(struct times){0},
-                                          span_of_buffer(cuts), NULL, (struct span){0}, wall_ms);
+        status = doc_store_save_recovery_times(
+            doc_store, name, &copy->name, &(struct times){0},
+            &(struct doc_store_copy_details){.cuts = span_of_buffer(cuts)}, wall_ms);
     recovery_announce(node, name);
     node->metrics.recoveries += parts;
     stage_room(node, room);
@@ -252,8 +252,8 @@ static enum weft_status install_cuts(struct node *node, struct room *room, struc
         !journal_writable(node, NULL))
         return WEFT_BEHIND;
     // One batch gets a recovery copy of the document, and a snapshot of the rebuilt one.
-    if (!memory_budget_has_space_to_save(node, room->memory + memory_budget_history_bytes(room) +
-                                                   memory_budget_snapshot_bytes(room) / 2))
+    if (!memory_pressure_has_space_to_save(node, room->memory + memory_estimate_history(room) +
+                                                     memory_estimate_snapshot(room) / 2))
         return WEFT_BEHIND;
     enum weft_status status = heal_rebuild(&doc, &rebuilt, node, room, cuts, room->doc);
     if (status)

@@ -21,7 +21,7 @@ static uint32_t measure_percent(const struct node *node, const struct room *room
     struct weft_doc_stats stats = weft_doc_stats(room->doc);
     if (room->is_file || span_is(document_name(room->document), ACCESS_LIST))
         return 0;
-    uint64_t memory = 100 * memory_budget_used(room) / memory_budget_share(node);
+    uint64_t memory = 100 * memory_estimate_used(room) / memory_share_of_document(node);
     if (stats.atoms <= 2 * stats.length)
         return (uint32_t)memory; // max_document_bytes limits a document that is mostly its text
     uint64_t atoms = 100 * stats.atoms / (node->limits.document_atoms_max + 1);
@@ -34,16 +34,17 @@ static uint32_t measure_percent(const struct node *node, const struct room *room
 /// Returns whether a renewal would take a document below a percentage of its share.
 static bool renewal_helps(const struct node *node, const struct room *room, uint32_t percent)
 {
-    return memory_budget_fits_renewed(node, room,
-                                      memory_budget_share(node) / 100 * (100 - percent));
+    return memory_share_fits_renewed(node, room,
+                                     memory_share_of_document(node) / 100 * (100 - percent));
 }
 
 const char *growth_problem(const struct node *node, const struct room *room)
 {
     return renewal_helps(node, room, 100)
                ? "the history of this document is too large; weft renew drops it and keeps the text"
-               : "the text of this document needs more memory than one document can have; split "
-                 "it, or give the nodes more memory and max_documents_bytes";
+               : "the text of this document needs " MEMORY_SHARE_WORDS
+                 " one document can have; split it, or give the nodes more memory and "
+                 "max_documents_bytes";
 }
 
 static void warn(struct node *node, const struct room *room, uint32_t percent)
@@ -53,7 +54,7 @@ static void warn(struct node *node, const struct room *room, uint32_t percent)
     node_log_document(node, NODE_LOG_WARNING, is_full ? "history_full" : "history_large",
                       document_name(room->document),
                       "percent=%u advice=\"edits are refused at 100; %s\"", percent,
-                      renews ? "run weft renew" : memory_budget_remedy(node));
+                      renews ? "run weft renew" : memory_share_remedy(node));
 }
 
 void growth_report(struct node *node, struct room *room)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Monitors the size of documents' histories, which only a renewal makes smaller. The log and the
-// metrics name a document when its history has reached half of a limit (docs/decisions/0258).
-// Private to node/. May include: node/state.h.
+// metrics name a document when its history has reached half of a limit
+// (docs/decisions/limits.md#history). Private to node/. May include: node/state.h.
 #ifndef WEFT_NODE_HISTORY_GROWTH_H
 #define WEFT_NODE_HISTORY_GROWTH_H
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // A quota of lines, which keeps a rich document within the limit of its formats
-// (docs/decisions/0260). A line is one byte of text, but editing it can take a note, which needs
-// over a hundred bytes of memory.
+// (docs/decisions/limits.md#amplification). A line is one byte of text, but editing it can take a
+// note, which needs over a hundred bytes of memory.
 // All rooms must have their documents. Private to node/. May include: node/state.h.
 #ifndef WEFT_NODE_LINE_QUOTA_H
 #define WEFT_NODE_LINE_QUOTA_H

@@ -56,7 +56,7 @@ bool recovery_charge(struct node *node, const struct room *room, uint64_t bytes)
 
 uint64_t recovery_size(const struct room *room)
 {
-    return memory_budget_history_bytes(room) / 2 + room->cuts.size;
+    return memory_estimate_history(room) / 2 + room->cuts.size;
 }
 
 /// Returns whether clients have added so much to the pending batch that it takes no further copy.
@@ -68,8 +68,9 @@ static bool is_batch_full(struct node *node)
 
 bool recovery_may_begin(struct node *node, const struct room *room)
 {
-    return !is_batch_full(node) && memory_budget_admits(node, memory_budget_used(room)) &&
-           memory_budget_has_space(node, room->memory + memory_budget_history_bytes(room));
+    struct memory_work work = {.size = memory_estimate_used(room),
+                               .allocated_bytes = room->memory + memory_estimate_history(room)};
+    return !is_batch_full(node) && !memory_budget_admit(node, &work);
 }
 
 bool recovery_must_wait(struct node *node, struct room *room, struct span delta)

@@ -3,8 +3,8 @@
 // only up to a limit: with edits that they hand in and with edits of another branch. Beyond the
 // limit, documents get small shares.
 // There is no limit for content moved by DELETE or RENEW, which took the same space before, nor for
-// edits that nodes have acked but a document cannot take (docs/decisions/0014). Private to node/.
-// May include: node/state.h.
+// edits that nodes have acked but a document cannot take (docs/decisions/recovery.md#quota).
+// Private to node/. May include: node/state.h.
 #ifndef WEFT_NODE_RECOVERY_COPY_QUOTA_H
 #define WEFT_NODE_RECOVERY_COPY_QUOTA_H
 

@@ -44,19 +44,15 @@ static void track_entry(struct node *node, struct room *room, size_t size, uint6
     stage_room(node, room);
 }
 
-static enum weft_status put_own(struct node *node, struct room *room, enum record_entry_kind kind,
-                                struct span delta, uint64_t wall_ms, bool early)
+/// @param entry Its feed, epoch and document are filled in here.
+static enum weft_status put_own(struct node *node, struct room *room, struct record_entry entry,
+                                bool early)
 {
     const struct feed *own = feeds_own(node);
-    struct record_entry entry = {
-        .kind = kind,
-        .incarnation = own->incarnation,
-        .sequence = own->prefix + 1,
-        .epoch = room->head.epoch,
-        .document = document_name(room->document),
-        .delta = delta,
-        .wall_ms = wall_ms,
-    };
+    entry.incarnation = own->incarnation;
+    entry.sequence = own->prefix + 1;
+    entry.epoch = room->head.epoch;
+    entry.document = document_name(room->document);
     uint64_t number;
     node->scratch.size = 0;
     if (record_entry_encode(&node->scratch, &entry))
@@ -67,14 +63,15 @@ static enum weft_status put_own(struct node *node, struct room *room, enum recor
     return WEFT_OK;
 }
 
-static enum weft_status put_new(struct node *node, struct room *room, enum record_entry_kind kind,
-                                struct span delta, bool early)
+static enum weft_status put_new(struct node *node, struct room *room, struct record_entry entry,
+                                bool early)
 {
-    uint64_t wall_ms = node->clock->wall_ms(node->clock);
-    if (put_own(node, room, kind, delta, wall_ms, early))
+    entry.wall_ms = node->clock->wall_ms(node->clock);
+    if (put_own(node, room, entry, early))
         return WEFT_NO_MEMORY;
     // Arrival times are optional. If memory runs out, this node does without them.
-    if (kind == RECORD_DELTA && times_record_delta(&room->times, delta, wall_ms / 1000) != WEFT_OK)
+    if (entry.kind == RECORD_DELTA &&
+        times_record_delta(&room->times, entry.delta, entry.wall_ms / 1000) != WEFT_OK)
         node->metrics.limit_hits++;
     room->withheld_batches |= early ? 0U : BATCH_PENDING;
     catalog_changed(node, room);
@@ -84,19 +81,26 @@ static enum weft_status put_new(struct node *node, struct room *room, enum recor
 enum weft_status stage_own(struct node *node, struct room *room, enum record_entry_kind kind,
                            struct span delta)
 {
-    return put_new(node, room, kind, delta, false);
+    return put_new(node, room, (struct record_entry){.kind = kind, .delta = delta}, false);
+}
+
+enum weft_status stage_epoch(struct node *node, struct room *room, struct span from,
+                             struct span deleted_by)
+{
+    struct record_entry entry = {.kind = RECORD_EPOCH, .delta = from, .deleted_by = deleted_by};
+    return put_new(node, room, entry, false);
 }
 
 enum weft_status stage_early(struct node *node, struct room *room, struct span delta)
 {
-    return put_new(node, room, RECORD_DELTA, delta, true);
+    return put_new(node, room, (struct record_entry){.kind = RECORD_DELTA, .delta = delta}, true);
 }
 
 enum weft_status stage_again(struct node *node, struct room *room, enum record_entry_kind kind,
                              struct span delta)
 {
-    return put_own(node, room, kind, delta, 0,
-                   room_is_publishable(room)); // without a time: it is not new
+    struct record_entry entry = {.kind = kind, .delta = delta}; // without a time: it is not new
+    return put_own(node, room, entry, room_is_publishable(room));
 }
 
 enum weft_status stage_remote(struct node *node, struct room *room, struct feed *feed,

@@ -13,6 +13,9 @@
 /// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status stage_own(struct node *node, struct room *room,
                                          enum record_entry_kind kind, struct span delta);
+/// Like stage_own(), for the beginning of the room's epoch.
+enum weft_status stage_epoch(struct node *node, struct room *room, struct span from,
+                             struct span deleted_by);
 /// Like stage_own(), for a delta that everybody may see at once. Only its ack waits for the disk.
 /// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status stage_early(struct node *node, struct room *room, struct span delta);

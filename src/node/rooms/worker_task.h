@@ -7,7 +7,7 @@
 //
 // There is one task at a time, and no queue: whoever finds the worker busy tries again later. The
 // worker never touches a room, so nothing waits for it. Instead, whoever uses a result first checks
-// that it is not outdated. See docs/decisions/0166-one-worker-for-large-documents.md.
+// that it is not outdated. See docs/decisions/node.md#worker.
 // Private to node/. May include: rich/formats/export.h, node/state.h.
 #ifndef WEFT_NODE_WORKER_TASK_H
 #define WEFT_NODE_WORKER_TASK_H

@@ -48,8 +48,8 @@ void contacts_run(struct node *node);
 /// answers, the URL stays. Without a proxy, the nodes of a shard have different URLs, and redirects
 /// must avoid those that are down.
 void contacts_choose_urls(struct node *node);
-/// Encodes the response to a PULL_SHARD: this shard's slots, nodes and format level. Each node's
-/// `gossip_address` has its address for pulls. It says LATER while this node catches up or drains.
+/// Encodes the response to a PULL_SHARD: this shard's slots, nodes and format level. It says LATER
+/// while this node catches up or drains.
 void contacts_put_status(struct pack_writer *writer, struct node *node);
 /// Records the slots and nodes in a contact's response to a PULL_SHARD, and merges its cluster ids.
 /// Marks the contact as failed instead if it is not ready, or is of the wrong shard or cluster.

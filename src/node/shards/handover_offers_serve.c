@@ -119,11 +119,11 @@ static enum weft_status take_parts(struct node *node, struct peer_list parts)
     while (peer_next_bytes(&bytes, &parts)) {
         if (peer_decode(&part, bytes))
             return WEFT_BEHIND;
-        if (part.type == PEER_COPIES && recovery_sync_receive(node, part.entries))
+        if (part.type == PEER_COPIES && recovery_sync_receive(node, part.entries, NULL))
             continue;
         if (part.type != PEER_PART || slot_is_shared(part.document) ||
             !shard_map_wants(node, part.document) ||
-            memory_budget_defers_peers(node, part.document) ||
+            memory_pressure_defers_peers(node, part.document) ||
             room_open(node, part.document, &room))
             return WEFT_BEHIND;
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Attachments: a *file* that belongs to a document, such as an image. It is stored as a document of
-// its own, so it is replicated, backed up and checked like any other (docs/decisions/0105).
+// its own, so it is replicated, backed up and checked like any other
+// (docs/decisions/storage.md#files).
 //
 //   name    the document's name, U+0001, and the BLAKE2b-256 of the bytes in hex (store_record.h)
 //   text    the bytes in base64, and a line break. A text without it has not fully arrived.

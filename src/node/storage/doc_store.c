@@ -383,6 +383,7 @@ static bool visit_record(const struct listing *listing, struct span name,
                                   .first_line = record->first_line,
                                   .title = record->title,
                                   .folder = record->folder,
+                                  .path = record->path,
                                   .rich = record->rich,
                                   .comments = record->comments};
     fill_head(&head, record);
@@ -529,6 +530,7 @@ static enum weft_status put_head(const struct doc_store *doc_store, struct span 
         record.first_line = summary_first_line(summary);
         record.title = summary_title(&summary->heading);
         record.folder = summary_folder(&summary->heading);
+        record.path = summary_path(&summary->heading);
         record.trashed = summary->heading.trashed;
         record.rich = summary->rich;
         record.comments = summary->comments;

@@ -6,11 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/utf8.h"
 #include "codec/forks.h"
 
 #include <xxhash.h>
 
 #include "node/limits.h"
+#include "rich/formats/format.h"
+#include "rich/rich_work.h"
 
 #define LATE_PART (UINT64_C(1) << 63) // parts that arrived after the epoch ended
 // Not a delta: when the operations of the other parts arrived, which epoch continues the text of
@@ -129,15 +132,18 @@ enum weft_status doc_store_save_recovery_whole(uint64_t *parts_out,
 
 enum weft_status doc_store_save_recovery_times(const struct doc_store *doc_store, struct span name,
                                                const struct weft_epoch *epoch,
-                                               const struct times *times, struct span cuts,
-                                               const struct weft_epoch *renewed, struct span kept,
+                                               const struct times *times,
+                                               const struct doc_store_copy_details *details,
                                                uint64_t wall_ms)
 {
-    struct record_recovery record = {
-        .wall_ms = wall_ms, .branch = renewed != NULL, .cuts = cuts, .kept = kept};
+    struct record_recovery record = {.wall_ms = wall_ms,
+                                     .branch = details->renewed != NULL,
+                                     .cuts = details->cuts,
+                                     .kept = details->kept,
+                                     .deleted_by = details->deleted_by};
     struct weft_buffer bytes;
-    if (renewed)
-        record.epoch = *renewed;
+    if (details->renewed)
+        record.epoch = *details->renewed;
     weft_buffer_init(&bytes, &doc_store->allocator);
     enum weft_status status = times_encode(&bytes, times);
     record.delta = span_of_buffer(&bytes);
@@ -304,6 +310,7 @@ struct recoveries {
     void *context;
     struct doc_store_recovery copy; // being added up
     uint8_t document[RECORD_NAME_BYTES_MAX];
+    uint8_t deleted_by[WEFT_AUTHOR_BYTES_MAX];
     bool stopped;
 };
 
@@ -319,6 +326,13 @@ static bool flush(struct recoveries *recoveries)
     return more;
 }
 
+static void keep_deleter(struct recoveries *recoveries, struct span name)
+{
+    if (name.size > 0 && name.size <= sizeof(recoveries->deleted_by) && utf8_is_valid(name))
+        recoveries->copy.deleted_by =
+            (struct span){memcpy(recoveries->deleted_by, name.data, name.size), name.size};
+}
+
 static bool recoveries_visit(void *context, struct span key, struct span value)
 {
     struct recoveries *recoveries = context;
@@ -332,21 +346,28 @@ static bool recoveries_visit(void *context, struct span key, struct span value)
         return true;
     if (recoveries->name.size > 0 && !span_equal(document, recoveries->name))
         return false; // keys of this document come first: a zero follows its name
-    if (part == TIMES_PART)
+    bool continues = copy->parts > 0 && span_equal(document, copy->document) &&
+                     weft_epoch_compare(&epoch, &copy->epoch) == 0;
+    if (part == TIMES_PART) {
+        if (continues && value.data && record_recovery_decode(&record, value) == WEFT_OK)
+            keep_deleter(recoveries, record.deleted_by);
         return true;
-    if (copy->parts > 0 &&
-        (!span_equal(document, copy->document) || weft_epoch_compare(&epoch, &copy->epoch) != 0) &&
-        !flush(recoveries))
+    }
+    if (!continues && !flush(recoveries))
         return false;
     if (copy->parts == 0) {
         memcpy(recoveries->document, document.data, document.size);
-        *copy = (struct doc_store_recovery){{recoveries->document, document.size}, epoch, 0, 0, 0};
+        *copy = (struct doc_store_recovery){.document = {recoveries->document, document.size},
+                                            .epoch = epoch};
     }
     copy->parts++;
     copy->bytes += value.size;
-    if (value.data && record_recovery_decode(&record, value) == WEFT_OK &&
-        record.wall_ms > copy->wall_ms)
+    if (!value.data || record_recovery_decode(&record, value))
+        return true;
+    if (record.wall_ms > copy->wall_ms)
         copy->wall_ms = record.wall_ms;
+    if (copy->first_ms == 0 || record.wall_ms < copy->first_ms)
+        copy->first_ms = record.wall_ms;
     return true;
 }
 
@@ -569,7 +590,10 @@ static enum weft_status put_text(struct weft_buffer *out, struct reading *readin
     status = read_deleted(reading);
     if (status)
         return status;
-    status = weft_doc_text(out, reading->doc);
+    status = format_write_accepted(out, reading->doc, weft_doc_length(reading->doc, WEFT_SCALARS),
+                                   RICH_WORK_EDIT_MAX);
+    if (status == WEFT_LIMIT) // too many marks must not make a copy unreadable
+        status = weft_doc_text(out, reading->doc);
     if (status)
         return status;
     return put_unplaced(out, reading);

@@ -7,8 +7,10 @@
 
 #include <xxhash.h>
 
-#include "node/basics/basics.h"
+#include "base/memory.h"
 #include "node/basics/idmap.h"
+
+#define TAIL_CAPACITY_MIN 3U // journal numbers; they fill the smallest place in a slab
 
 uint64_t documents_hash(const struct node *node, struct span name)
 {
@@ -34,16 +36,17 @@ struct document *documents_get(struct node *node, struct span name)
     if (document)
         return document;
     node->storage.documents_created++;
-    document = node_alloc(node, sizeof(*document) + name.size);
+    document = memory_alloc(&node->long_lived, sizeof(*document) + name.size);
     if (!document)
         return NULL;
+    memset(document, 0, sizeof(*document));
     document->hash = documents_hash(node, name);
     document->through = UINT64_MAX;
     document->name_size = (uint32_t)name.size;
     memcpy(document->name, name.data, name.size);
     document->chain = idmap_find(&node->storage.documents, document->hash);
     if (idmap_set(&node->storage.documents, document->hash, document)) {
-        node_free(node, document, size_of(document));
+        memory_free(&node->long_lived, document, size_of(document));
         return NULL;
     }
     return document;
@@ -68,8 +71,9 @@ static void unlink_document(struct node *node, struct document *document)
 
 static void free_document(struct node *node, struct document *document)
 {
-    node_free(node, document->tail, document->tail_capacity * sizeof(*document->tail));
-    node_free(node, document, size_of(document));
+    memory_free(&node->long_lived, document->tail,
+                document->tail_capacity * sizeof(*document->tail));
+    memory_free(&node->long_lived, document, size_of(document));
 }
 
 void documents_free_if_unused(struct node *node, struct document *document)
@@ -117,8 +121,14 @@ enum weft_status document_reserve(struct node *node, struct document *document)
         document->tail_first = 0;
         return WEFT_OK;
     }
-    return node_grow(node, &document->tail, &document->tail_capacity,
-                     document->tail_first + document->tail_count, sizeof(*document->tail));
+    void *tail = document->tail;
+    if (!memory_grow(&node->long_lived, &tail, &document->tail_capacity,
+                     document->tail_capacity > 0 ? document->tail_capacity + UINT64_C(1)
+                                                 : TAIL_CAPACITY_MIN,
+                     sizeof(*document->tail)))
+        return WEFT_NO_MEMORY;
+    document->tail = tail;
+    return WEFT_OK;
 }
 
 void document_push(struct document *document, uint64_t number)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // A fingerprint is a content hash of a document's history. Two documents with the same one have
 // nothing to copy to each other. Unlike a digest, it includes the files, and ignores receipts, the
-// name and the epoch (docs/decisions/0247).
+// name and the epoch (docs/decisions/recovery.md#fingerprints).
 // May include: base/, weft/.
 #ifndef WEFT_NODE_FINGERPRINT_H
 #define WEFT_NODE_FINGERPRINT_H

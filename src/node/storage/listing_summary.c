@@ -146,12 +146,23 @@ static bool is_folder(struct span path)
     return path.size <= SUMMARY_FOLDER_BYTES_MAX;
 }
 
+struct span summary_listed_folder(struct span folder, struct span path)
+{
+    const uint8_t *slash = path.size > 0 ? memrchr(path.data, '/', path.size) : NULL;
+    if (folder.size > 0 || !slash || span_begins(path, span_of_text(".")))
+        return folder;
+    struct span directory = {path.data, (size_t)(slash - path.data)};
+    return memchr(slash, '.', path.size - directory.size) && is_folder(directory) ? directory
+                                                                                  : folder;
+}
+
 void summary_read_heading(struct summary_heading *heading_out, const struct weft_doc *doc)
 {
     struct weft_buffer text;
     heading_out->trashed = false;
     heading_out->title_size = 0;
     heading_out->folder_size = 0;
+    heading_out->path_size = 0;
     weft_buffer_init(&text, NULL);
     if (has_notes(doc)) {
         heading_out->trashed = span_is(rich_data_find(doc, "trashed"), "true");
@@ -160,6 +171,9 @@ void summary_read_heading(struct summary_heading *heading_out, const struct weft
         struct span folder = find_string(&text, doc, "folder");
         if (is_folder(folder))
             heading_out->folder_size = copy_shortened(heading_out->folder, folder, UINT64_MAX);
+        struct span path = find_string(&text, doc, RICH_DATA_PATH);
+        if (path.size <= SUMMARY_PATH_BYTES_MAX)
+            heading_out->path_size = copy_shortened(heading_out->path, path, UINT64_MAX);
     }
     weft_buffer_finish(&text);
 }

@@ -15,13 +15,15 @@
 #include "codec/arrival_times.h"
 #include "node/limits.h"
 
-/// The values `title`, `folder` and `trashed` of a document's root.
+/// The values `title`, `folder`, `weft/path` and `trashed` of a document's root.
 struct summary_heading {
     bool trashed;
     size_t title_size; // 0: it has no title, or one that is not a string
     uint8_t title[4 * SUMMARY_TITLE_CHARACTERS];
     size_t folder_size; // 0: it is in none
     uint8_t folder[SUMMARY_FOLDER_BYTES_MAX];
+    size_t path_size;
+    uint8_t path[SUMMARY_PATH_BYTES_MAX];
 };
 
 /// What lists show about a document. The texts are UTF-8, without a NUL.
@@ -62,6 +64,16 @@ static inline struct span summary_title(const struct summary_heading *heading)
 static inline struct span summary_folder(const struct summary_heading *heading)
 {
     return (struct span){heading->folder, heading->folder_size};
+}
+
+/// Returns the folder in which lists have a document: its own, or else its file's directory. Only a
+/// path with an ending, such as `team/plan.md`, counts as that of a file. The result is borrowed.
+struct span summary_listed_folder(struct span folder, struct span path);
+
+/// Returns the value for document_path_open(), borrowed from `heading`; empty if there is none.
+static inline struct span summary_path(const struct summary_heading *heading)
+{
+    return (struct span){heading->path, heading->path_size};
 }
 
 /// Returns the name of the last author, borrowed from `summary`; empty if unknown.

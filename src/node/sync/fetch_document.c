@@ -35,7 +35,8 @@
 
 static bool is_for_copies(const struct fetch *fetch)
 {
-    return fetch->reason == FETCH_COPIES || fetch->reason == FETCH_LOCAL_COPIES;
+    return fetch->reason == FETCH_COPIES || fetch->reason == FETCH_LOCAL_COPIES ||
+           fetch->reason == FETCH_ONE_COPY;
 }
 
 /// Compares the chains of a document that still differs after everything was fetched. One of its
@@ -99,7 +100,7 @@ static struct member *choose_member(struct node *node, const struct fetch *fetch
     for (uint32_t i = 0; i < node->cluster.member_count; i++) {
         struct member *member =
             node->cluster.members[(i + fetch->failures) % node->cluster.member_count];
-        if (member->state == MEMBER_CURRENT && member->pipe_count > 0 && member->pull_address[0])
+        if (member->state == MEMBER_CURRENT && member->pipe_count > 0 && member->met)
             return member;
     }
     return NULL;
@@ -235,7 +236,7 @@ static bool prepare(struct node *node, struct fetch *fetch)
 {
     assert(fetch->ticket == 0);
     if (is_being_fetched(node, fetch) || waits_for_disk(node, fetch) ||
-        memory_budget_defers_peers(node, fetch_name(fetch)))
+        memory_pressure_defers_peers(node, fetch_name(fetch)))
         return false;
     if (has_arrived(node, fetch)) {
         end_fetch(node, fetch, true);
@@ -433,13 +434,23 @@ static void receive_chains(struct node *node, struct fetch *fetch,
         retry_or_give_up(node, fetch);
 }
 
+static bool is_in_copy(struct span key, const struct weft_epoch *copy)
+{
+    struct span name;
+    struct weft_epoch epoch;
+    uint64_t part;
+    return record_key_recovery_decode(&name, &epoch, &part, key) &&
+           weft_epoch_compare(&epoch, copy) == 0;
+}
+
 static void receive_copies(struct node *node, struct fetch *fetch,
                            const struct peer_message *message)
 {
-    if (!recovery_sync_receive(node, message->entries) ||
+    const struct weft_epoch *only = fetch->reason == FETCH_ONE_COPY ? &fetch->copy : NULL;
+    if (!recovery_sync_receive(node, message->entries, only) ||
         weft_buffer_reserve(&fetch->cursor, message->cursor.size)) {
         retry_or_give_up(node, fetch);
-    } else if (message->cursor.size == 0) {
+    } else if (message->cursor.size == 0 || (only && !is_in_copy(message->cursor, only))) {
         end_fetch(node, fetch, true);
     } else {
         memcpy(fetch->cursor.data, message->cursor.data, message->cursor.size);
@@ -499,7 +510,7 @@ static void receive(struct node *node, struct fetch *fetch, const struct member 
     fetch->refused = message->type == expected && message->response == PEER_STATUS_LATER;
     if (message->type != expected || message->response != PEER_STATUS_OK)
         retry_or_give_up(node, fetch);
-    else if (memory_budget_defers_peers(node, fetch_name(fetch)))
+    else if (memory_pressure_defers_peers(node, fetch_name(fetch)))
         fetch->not_before_ms = node->now_ms + PULL_MEMORY_MS;
     else if (expected == PEER_COPIES)
         receive_copies(node, fetch, message);

@@ -9,6 +9,7 @@
 //   DAMAGED   a record on this disk is damaged: the document is repaired (repair_corruption.h)
 //   CHAINS    fetching did not remove the difference: compare each agent's history (fork_search.h)
 //   COPIES, LOCAL_COPIES   its recovery copies (recovery_copy_sync.h); without a name, all copies
+//   ONE_COPY  a recovery copy that somebody is restoring
 //
 // Comparisons and copies fetch many documents with one pull. A fetch is in flight exactly while it
 // has the `ticket` of a pull in progress. Otherwise it waits, at least until `not_before_ms`.
@@ -52,6 +53,11 @@ void fetch_behind(struct node *node, struct span name);
 /// Queues a fetch from any member to repair a damaged document; it is retried until it succeeds.
 /// Does nothing if the queue is full.
 void fetch_damaged(struct node *node, struct room *room);
+/// Queues a fetch of one recovery copy from each running member.
+/// @return false if there is no space for one of them.
+bool fetch_copy(struct node *node, struct span name, const struct weft_epoch *copy);
+/// Returns whether a running member has not answered fetch_copy() yet.
+bool fetch_awaits_copy(struct node *node, struct span name, const struct weft_epoch *copy);
 /// Removes a fetch from the queue, and frees it. It does not notify a comparison that waits for it.
 void fetch_remove(struct node *node, struct fetch *fetch);
 /// Sends the requests of the queued fetches that are due, which may load their documents. Frees

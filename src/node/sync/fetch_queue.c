@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "node/basics/basics.h"
+#include "node/members/members.h"
 #include "node/storage/documents_in_memory.h"
 #include "node/sync/pull.h"
 
@@ -14,25 +15,35 @@ void fetch_init_all(struct node *node)
     idmap_init(&node->cluster.fetch_index, &node->allocator);
 }
 
-enum fetch_outcome fetch_add(struct node *node, enum fetch_reason reason, uint64_t incarnation,
-                             struct span name, const struct weft_digest *digest)
+/// @param copy NULL, unless it is a FETCH_ONE_COPY.
+static bool is_queued(struct node *node, enum fetch_reason reason, uint64_t incarnation,
+                      struct span name, const struct weft_epoch *copy)
+{
+    const struct fetch *other = idmap_find(&node->cluster.fetch_index, documents_hash(node, name));
+    for (; other; other = other->chain)
+        if (other->reason == reason && other->incarnation == incarnation &&
+            span_equal(fetch_name(other), name) &&
+            (!copy || weft_epoch_compare(copy, &other->copy) == 0))
+            return true;
+    return false;
+}
+
+/// @return NULL if there is no space.
+static struct fetch *enqueue(struct node *node, enum fetch_reason reason, uint64_t incarnation,
+                             struct span name)
 {
     uint64_t hash = documents_hash(node, name);
     struct fetch *first = idmap_find(&node->cluster.fetch_index, hash);
-    for (const struct fetch *other = first; other; other = other->chain)
-        if (other->reason == reason && other->incarnation == incarnation &&
-            span_equal(fetch_name(other), name))
-            return FETCH_THERE;
     if (node->cluster.fetch_count >= FETCHES_WAITING_MAX) {
         node->metrics.limit_hits++;
-        return FETCH_FULL;
+        return NULL;
     }
     struct fetch *fetch = node_alloc(node, sizeof(*fetch) + name.size);
     if (!fetch)
-        return FETCH_FULL;
+        return NULL;
     if (!first && idmap_set(&node->cluster.fetch_index, hash, fetch)) {
         node_free(node, fetch, sizeof(*fetch) + name.size);
-        return FETCH_FULL;
+        return NULL;
     }
     if (first) {
         fetch->chain = first->chain;
@@ -46,12 +57,52 @@ enum fetch_outcome fetch_add(struct node *node, enum fetch_reason reason, uint64
     weft_buffer_init(&fetch->cursor, &node->allocator);
     fetch->name_size = (uint32_t)name.size;
     memcpy(fetch->name, name.data, name.size);
-    if (digest)
-        fetch->digest = *digest;
     list_append(&node->cluster.fetches, &fetch->link);
     node->cluster.fetch_count++;
     pull_soon(node);
-    return FETCH_ADDED;
+    return fetch;
+}
+
+enum fetch_outcome fetch_add(struct node *node, enum fetch_reason reason, uint64_t incarnation,
+                             struct span name, const struct weft_digest *digest)
+{
+    if (is_queued(node, reason, incarnation, name, NULL))
+        return FETCH_THERE;
+    struct fetch *fetch = enqueue(node, reason, incarnation, name);
+    if (fetch && digest)
+        fetch->digest = *digest;
+    return fetch ? FETCH_ADDED : FETCH_FULL;
+}
+
+bool fetch_copy(struct node *node, struct span name, const struct weft_epoch *copy)
+{
+    struct record_key first = record_key_recovery(name, copy, 0);
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
+        const struct member *member = node->cluster.members[i];
+        if (!members_is_running(member) ||
+            is_queued(node, FETCH_ONE_COPY, member->incarnation, name, copy))
+            continue;
+        struct fetch *fetch = enqueue(node, FETCH_ONE_COPY, member->incarnation, name);
+        if (!fetch)
+            return false;
+        fetch->copy = *copy;
+        if (weft_buffer_append(&fetch->cursor, first.bytes, first.size)) {
+            fetch_remove(node, fetch);
+            return false;
+        }
+    }
+    return true;
+}
+
+bool fetch_awaits_copy(struct node *node, struct span name, const struct weft_epoch *copy)
+{
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
+        const struct member *member = node->cluster.members[i];
+        if (members_is_running(member) &&
+            is_queued(node, FETCH_ONE_COPY, member->incarnation, name, copy))
+            return true;
+    }
+    return false;
 }
 
 static void unindex(struct node *node, const struct fetch *fetch)

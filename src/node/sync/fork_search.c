@@ -4,6 +4,9 @@
 
 #include <string.h>
 
+#include <xxhash.h>
+
+#include "base/spans.h"
 #include "codec/forks.h"
 #include "codec/version_vector.h"
 #include "node/basics/basics.h"
@@ -100,7 +103,6 @@ enum weft_status fork_search_request(struct node *node, struct fetch *fetch, str
         return status;
     if (page.count == 0 && !begins && !fetch->send_cuts)
         return WEFT_NOT_FOUND;
-    fetch->send_cuts = false;
     if (fetch->forks.size == 0) {
         // Text created by weft_doc_insert_initial() has no other agents.
         fetch->after = page.count > 0 ? page.last : UINT64_MAX;
@@ -237,6 +239,19 @@ static enum weft_status conclude(struct node *node, struct fetch *fetch, struct 
     return status;
 }
 
+/// Merges the cuts in a response, which also shows that the other node has those of the request.
+/// Each node derives cuts for what builds on a fork, and they may name different heirs. Unless both
+/// nodes get both, the text of those heirs is there twice, and no digest ever shows it.
+static enum weft_status exchange_cuts(struct node *node, struct fetch *fetch, struct room *room,
+                                      struct span cuts)
+{
+    uint64_t before = XXH3_64bits(room->cuts.data, room->cuts.size);
+    enum weft_status status = cuts.size > 0 ? heal_merge_cuts(node, room, cuts) : WEFT_OK;
+    fetch->send_cuts = XXH3_64bits(room->cuts.data, room->cuts.size) != before &&
+                       !span_equal(span_of_buffer(&room->cuts), cuts);
+    return status;
+}
+
 enum weft_status fork_search_handle_response(struct node *node, struct fetch *fetch,
                                              struct room *room, const struct peer_message *message)
 {
@@ -247,8 +262,7 @@ enum weft_status fork_search_handle_response(struct node *node, struct fetch *fe
     if (weft_epoch_compare(&message->epoch, &room->head.epoch) != 0)
         return WEFT_NOT_FOUND; // the epochs differ, which is not repaired here
 
-    if (message->cuts.size > 0)
-        status = heal_merge_cuts(node, room, message->cuts);
+    status = exchange_cuts(node, fetch, room, message->cuts);
     if (status == WEFT_OK && searching && list.count == 0)
         status = WEFT_CONFLICT; // it no longer has those agents; asking again would never end
 

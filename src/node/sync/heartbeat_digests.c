@@ -6,6 +6,7 @@
 
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
+#include "node/rooms/checkpoint.h"
 #include "node/rooms/room.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents_in_memory.h"
@@ -184,7 +185,9 @@ void digests_fetched(struct node *node, struct span name, const struct weft_dige
         return;
     }
     // Either the other node lacks something and fetches it from here, or an agent id has two
-    // histories.
+    // histories. For the former it must hear our digest. After eviction, only a snapshot has that.
+    documents_remember(node, document);
+    checkpoint_room(node, room, true);
     if (++room->digest_mismatches >= MISMATCHES_MAX) {
         room->digest_mismatches = 0;
         node->metrics.digests_diverged++;

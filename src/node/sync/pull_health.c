@@ -34,7 +34,7 @@ void pull_health_failed(struct node *node, struct member *member, uint64_t sent_
     node_log(node, NODE_LOG_WARNING, "cannot_fetch",
              "peer=%s address=%s reason=\"%s\" help=\"this node may serve old text; check the "
              "firewall, and that peer's --gossip or --announce\"",
-             member->name, member->pull_address, failures->reason);
+             member->name, member->gossip_address, failures->reason);
 }
 
 void pull_health_tick(struct node *node)
@@ -54,6 +54,6 @@ void pull_health_tick(struct node *node)
                  (member->contact ? member->contact->is_unreachable : failures->is_reported))
             snprintf(problem, sizeof(node->metrics.fetch_problem),
                      "cannot fetch from %s%s at %s: %s", member->contact ? "shard " : "",
-                     member->name, member->pull_address, failures->reason);
+                     member->name, member->gossip_address, failures->reason);
     }
 }

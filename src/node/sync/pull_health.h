@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // A passive health check of replication. It reports when this node cannot fetch from a member that
-// it hears, or from another shard (docs/decisions/0245). Private to node/.
+// it hears, or from another shard (docs/decisions/cluster.md#one-port). Private to node/.
 // May include: node/state.h.
 #ifndef WEFT_NODE_PULL_HEALTH_H
 #define WEFT_NODE_PULL_HEALTH_H

@@ -10,7 +10,7 @@ void pull_soon(struct node *node)
 uint64_t pull_send(struct node *node, enum pull_kind kind, struct member *member,
                    struct span request)
 {
-    return pull_send_to(node, kind, member->incarnation, member->pull_address, request);
+    return pull_send_to(node, kind, member->incarnation, member->gossip_address, request);
 }
 
 uint64_t pull_send_to(struct node *node, enum pull_kind kind, uint64_t incarnation,

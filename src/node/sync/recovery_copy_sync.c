@@ -133,7 +133,8 @@ static bool find_epoch(struct weft_epoch *epoch_out, struct node *node, struct s
     return true;
 }
 
-bool recovery_sync_receive(struct node *node, struct peer_list records)
+bool recovery_sync_receive(struct node *node, struct peer_list records,
+                           const struct weft_epoch *only)
 {
     struct span key;
     struct span value;
@@ -148,6 +149,8 @@ bool recovery_sync_receive(struct node *node, struct peer_list records)
             node->metrics.gossip_malformed++;
             continue;
         }
+        if (only && weft_epoch_compare(&copy, only) != 0)
+            continue;
         if (!find_epoch(&epoch, node, name))
             return false; // the copy may have been erased, or be the only one
         if (copy.counter < epoch_id_erased_before(&epoch))

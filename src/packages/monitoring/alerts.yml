@@ -72,6 +72,24 @@ groups:
       runbook: >-
         At the limit, the document gets no more edits. `weft renew DIR DOC` drops only its history. If it is mostly
         current text, give all nodes more memory.
+  - alert: WeftMemoryShort
+    expr: avg_over_time(weft_memory_short[10m]) > 0.5
+    for: 5m
+    labels: {severity: ticket}
+    annotations:
+      summary: "{{ $labels.instance }} is short of memory most of the time, and refuses work on large documents"
+      runbook: >-
+        Give all nodes of its shard more memory, or add a node if it has many connections. `weft dump DIR` lists the
+        largest documents.
+  - alert: WeftAccessListLarge
+    expr: weft_access_list_usage_ratio >= 0.5
+    labels: {severity: ticket}
+    annotations:
+      summary: "The access list has used half of what {{ $labels.instance }} allows"
+      runbook: >-
+        At the limit, grants are refused, and later so are deletions and revocations.
+        `journalctl -u weft -g access_list_large` says what helps; usually that is more memory for all nodes.
+        Revoking the links to a prefix that is no longer used also replaces the lines of its deleted documents.
   - alert: WeftIncomplete
     expr: increase(weft_documents_incomplete_total[1h]) > 0
     labels: {severity: ticket}

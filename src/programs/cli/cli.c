@@ -13,6 +13,7 @@
 #include "programs/cli/arguments.h"
 #include "programs/cli/command.h"
 #include "programs/cli/sibling_program.h"
+#include "programs/cli/spelling.h"
 
 #define NAMES_MAX 64
 
@@ -166,5 +167,5 @@ int cli_run(int argc, char **argv)
     }
     if (!command.run)
         return exec_bench(&command, argv);
-    return command_run(&command, argc - words, argv + words);
+    return command_run(&command, argc - words, argv + words, spelling_find_document);
 }

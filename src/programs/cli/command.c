@@ -44,8 +44,8 @@ void show_progress(size_t done, size_t count, const char *what)
     due_ms = now_ms + PROGRESS_MS;
     if (done == 0 || !isatty(STDERR_FILENO))
         return;
-    fprintf(stderr, "\r[%-*.*s] %zu of %zu %s", width, (int)(width * done / count), full, done,
-            count, what);
+    fprintf(stderr, "\r[%-*.*s] %zu of %zu %s", width, (int)((size_t)width * done / count), full,
+            done, count, what);
     has_bar = true;
 }
 
@@ -79,7 +79,7 @@ int print_error(enum exit_code code, const char *format, ...)
     vfprintf(stderr, format, arguments);
     fputc('\n', stderr);
     va_end(arguments);
-    return code;
+    return (int)code;
 }
 
 int print_error_about(enum exit_code code, const char *path, const char *error)
@@ -115,11 +115,14 @@ int command_match(const char *name, int argc, char **argv)
     return argc > 2 && strcmp(argv[2], second + 1) == 0 ? 2 : 0;
 }
 
-int command_run(const struct command *command, int argc, char **argv)
+int command_run(const struct command *command, int argc, char **argv,
+                int (*prepare)(struct arguments *arguments))
 {
     struct arguments arguments;
     set_command_name(command->name);
     int code = arguments_parse(&arguments, command, argc, argv);
+    if (code == EXIT_OK && !arguments.help && prepare)
+        code = prepare(&arguments);
     if (code == EXIT_OK && arguments.help)
         arguments_help(command);
     else if (code == EXIT_OK)

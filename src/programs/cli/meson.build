@@ -48,6 +48,7 @@ cli_lib = static_library('weft_cli',
     'commands/restore_to_time.c',
     'credential.c',
     'diff_text.c',
+    'encoding.c',
     'ids.c',
     'interrupt.c',
     'output.c',
@@ -61,17 +62,18 @@ cli_lib = static_library('weft_cli',
     'source/source_archive.c',
     'source/source_dir.c',
     'source/source_url.c',
+    'spelling.c',
     'temporary.c',
     'version_option.c',
     'versions.c',
     'why_position.c',
   ),
   include_directories: root_inc,
-  dependencies: [io_dep, config_dep, curl, jansson, xxhash, threads],
+  dependencies: [io_dep, config_dep, curl, jansson, utf8proc, xxhash, threads],
   gnu_symbol_visibility: 'hidden')
 cli_dep = declare_dependency(
   link_with: cli_lib,
   include_directories: root_inc,
-  dependencies: [serve_dep, io_dep, config_dep, curl, jansson, xxhash, threads])
+  dependencies: [serve_dep, io_dep, config_dep, curl, jansson, utf8proc, xxhash, threads])
 cli_main = declare_dependency(sources: files('main.c'), dependencies: cli_dep,
   link_args: '-Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc')

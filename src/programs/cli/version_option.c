@@ -4,6 +4,11 @@
 
 #include <stdio.h>
 
+#include <weft/labels.h>
+
+#include "base/datetime.h"
+#include "base/spans.h"
+#include "codec/version_vector.h"
 #include "programs/cli/source/source.h"
 #include "programs/cli/versions.h"
 
@@ -41,6 +46,77 @@ static enum weft_status note_present(struct version_option *version_option, stru
     return status;
 }
 
+/// The search for the first restore after a time at which the document was deleted.
+struct undeletion {
+    uint64_t second;
+    uint64_t restored_ms; // UINT64_MAX: none was found
+    struct weft_id label;
+};
+
+static bool find_undeletion(void *context, const struct weft_label *label)
+{
+    struct undeletion *first = context;
+    struct span prefix = span_of_text(VERSION_UNDELETED_LABEL);
+    char time[TIME_BYTES];
+    uint64_t deleted_ms;
+    if (!span_begins((struct span){label->name, label->name_size}, prefix))
+        return true;
+    span_copy_text(time, sizeof(time),
+                   (struct span){label->name + prefix.size, label->name_size - prefix.size});
+    if (time_parse(&deleted_ms, time, TIME_LAST) && deleted_ms / 1000 <= first->second &&
+        label->wall_ms / 1000 > first->second && label->wall_ms < first->restored_ms) {
+        first->restored_ms = label->wall_ms;
+        first->label = label->id;
+    }
+    return true;
+}
+
+/// Appends the version with the operations that two others have in common.
+static enum weft_status intersect(struct weft_buffer *out, struct span a, struct span b)
+{
+    struct weft_buffer entries;
+    struct version_reader reader;
+    struct version_entry entry;
+    uint64_t count = 0;
+    weft_buffer_init(&entries, NULL);
+    enum weft_status status = version_reader_init(&reader, a);
+    while (status == WEFT_OK && version_reader_next(&reader, &entry) == WEFT_OK) {
+        uint64_t next = version_next_seq(b, entry.agent);
+        entry.next = next < entry.next ? next : entry.next;
+        count += entry.next > 0;
+        status = entry.next > 0 ? version_put(&entries, entry) : WEFT_OK;
+    }
+    status = status ? status : version_put_count(out, count);
+    status = status ? status : weft_buffer_append(out, entries.data, entries.size);
+    weft_buffer_finish(&entries);
+    return status;
+}
+
+/// Removes from the version at a time what was deleted then. If nothing is left, it becomes the
+/// version before the restore: a text that was begun later, or none.
+static enum weft_status omit_deleted(struct version_option *version_option,
+                                     struct weft_buffer *vector, const struct weft_doc *doc,
+                                     uint64_t at_ms)
+{
+    struct undeletion first = {.second = at_ms / 1000, .restored_ms = UINT64_MAX};
+    enum weft_status status = weft_doc_visit_labels(doc, find_undeletion, &first);
+    if (status || first.restored_ms == UINT64_MAX)
+        return status;
+    struct weft_buffer before;
+    struct weft_buffer both;
+    weft_buffer_init(&before, NULL);
+    weft_buffer_init(&both, NULL);
+    status = weft_doc_label_version(&before, doc, first.label);
+    status = status ? status : intersect(&both, span_of_buffer(&before), span_of_buffer(vector));
+    const struct weft_buffer *found = both.size > 1 ? &both : &before;
+    version_option->was_deleted = found->size <= 1;
+    vector->size = 0;
+    status = status ? status : weft_buffer_append(vector, found->data, found->size);
+    weft_buffer_finish(&before);
+    weft_buffer_finish(&both);
+    return status;
+}
+
 static int find(struct version_option *version_option, const struct arguments *arguments,
                 const char *option, bool must_be_begun)
 {
@@ -57,6 +133,10 @@ static int find(struct version_option *version_option, const struct arguments *a
     if (code == EXIT_OK)
         code = version_read(&vector, doc, &times, arguments_word(arguments, 1), option,
                             arguments_value(arguments, option), TIME_LAST);
+    uint64_t at_ms;
+    if (code == EXIT_OK && !must_be_begun &&
+        time_parse(&at_ms, arguments_value(arguments, option), TIME_LAST))
+        code = print_status_error(omit_deleted(version_option, &vector, doc, at_ms));
     version_option->begun = vector.size > 1;
     if (code == EXIT_OK && must_be_begun)
         code = version_check_begun(doc, &vector, arguments_word(arguments, 1), option,

@@ -5,9 +5,11 @@
 #include <assert.h>
 #include <ctype.h>
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <ini.h>
 
@@ -27,6 +29,7 @@ struct setting {
 
 struct config {
     struct setting settings[OPTIONS_MAX][CONFIG_SOURCES];
+    char warning[CONFIG_ERROR_BYTES];
 };
 
 struct config *config_create(void)
@@ -225,13 +228,38 @@ struct reading {
     char error[CONFIG_ERROR_BYTES]; // for the first invalid line
 };
 
+/// Removes the comment from a value, and the quotes around it or around each item of a list.
+static void clean_value(char *value)
+{
+    char *to = value;
+    char *end = value; // of what is more than spaces
+    bool follows_space = true;
+    for (const char *at = value; *at != '\0' && !(*at == '#' && follows_space);) {
+        const char *closing = follows_space && strchr("\"'", *at) ? strchr(at + 1, *at) : NULL;
+        if (closing && strchr(" \t,", closing[1])) {
+            size_t size = (size_t)(closing - at - 1);
+            end = to = (char *)memmove(to, at + 1, size) + size;
+            at = closing + 1;
+            follows_space = false;
+        } else {
+            follows_space = isblank((unsigned char)*at);
+            *to++ = *at++;
+            end = follows_space ? end : to;
+        }
+    }
+    *end = '\0';
+}
+
 /// Handles one line for inih. Returns 0 for an error; ini_parse() then returns the line number.
 static int take_line(void *context, const char *section, const char *name, const char *value)
 {
     struct reading *reading = context;
     char error[CONFIG_ERROR_BYTES];
+    char cleaned[PATH_MAX];
     if (reading->error[0] != '\0')
         return 0;
+    snprintf(cleaned, sizeof(cleaned), "%s", value);
+    clean_value(cleaned);
     const struct config_option *option = config_find(name);
     if (section[0] != '\0') {
         snprintf(error, sizeof(error), "section [%.80s]: the configuration file has no sections",
@@ -243,20 +271,115 @@ static int take_line(void *context, const char *section, const char *name, const
         else
             snprintf(error, sizeof(error), "unknown key \"%.80s\"; did you mean \"%s\"?", name,
                      nearest);
-    } else if (set_items(reading->config, option, CONFIG_FILE, value, reading->path, error)) {
+    } else if ((value[0] == '"' || value[0] == '\'') && !strchr(value + 1, value[0])) {
+        snprintf(error, sizeof(error),
+                 "the quote is not closed; \" ;\" begins a comment even there");
+    } else if (set_items(reading->config, option, CONFIG_FILE, cleaned, reading->path, error)) {
         return 1;
     }
     memcpy(reading->error, error, sizeof(error));
     return 0;
 }
 
+/// Text from a web page can have no-break spaces around keys and values. They become plain ones.
+static void tidy_spaces(char *text)
+{
+    static const char no_break[] = "\u00a0";
+    for (char *at = text; (at = strstr(at, no_break)); at += 2)
+        if (at == text || strchr("\r\n\t =,", at[-1]) || strchr("\r\n\t =#;", at[2]) ||
+            strncmp(at + 2, no_break, 2) == 0)
+            memset(at, ' ', 2);
+}
+
+/// Ends all lines with "\n", and removes the spaces before a key. inih takes any indented line for
+/// more items of the list above it.
+static void tidy_lines(char *text)
+{
+    char *to = text;
+    for (const char *at = text; *at != '\0';) {
+        const char *key = at + strspn(at, " \t");
+        const char *after = key + strspn(key, "abcdefghijklmnopqrstuvwxyz_-");
+        at = after[strspn(after, " \t")] == '=' ? key : at;
+        size_t size = strcspn(at, "\r\n");
+        to = (char *)memmove(to, at, size) + size;
+        at += size;
+        if (*at != '\0') {
+            at += at[0] == '\r' && at[1] == '\n' ? 2 : 1;
+            *to++ = '\n';
+        }
+    }
+    *to = '\0';
+}
+
+static int take_data(void *context, const char *section, const char *name, const char *value)
+{
+    (void)section;
+    if (config_find(name) == config_find("data"))
+        snprintf(context, PATH_MAX, "%s", value);
+    return 1;
+}
+
+/// Up to 1.5.0, a comment or quotes became a part of the data directory's name, and lines that end
+/// with CR were not read. A node that has its data there stays there, and does not come up empty.
+static bool keep_directory(struct config *config, const char *literal)
+{
+    struct setting *settings = config->settings[index_of(config_find("data"))];
+    char **meant = &settings[CONFIG_FILE].values[0];
+    char file[PATH_MAX + 16];
+    snprintf(file, sizeof(file), "%s/data.mdb", literal);
+    if (!*meant || literal[0] == '\0' || strcmp(*meant, literal) == 0 ||
+        settings[CONFIG_FLAG].count > 0 || settings[CONFIG_ENVIRONMENT].count > 0 ||
+        access(file, F_OK) != 0)
+        return true;
+    snprintf(config->warning, sizeof(config->warning),
+             "the data directory stays <%.150s>, where an earlier version has put it; to use "
+             "<%.150s>, stop the node and move it there",
+             literal, *meant);
+    free(*meant);
+    *meant = strdup(literal);
+    return *meant != NULL;
+}
+
+const char *config_warning(const struct config *config)
+{
+    return config->warning[0] != '\0' ? config->warning : NULL;
+}
+
+/// Reads a text file, which may be a pipe.
+/// @return Owned by the caller; NULL with errno.
+static char *read_all(const char *path)
+{
+    char *text = NULL;
+    FILE *file = fopen(path, "re");
+    if (!file)
+        return NULL;
+    if (getdelim(&text, &(size_t){0}, '\0', file) < 0) {
+        free(text);
+        text = ferror(file) ? NULL : strdup("");
+    }
+    fclose(file);
+    return text;
+}
+
 bool config_read_file(struct config *config, const char *path, char *error)
 {
     struct reading reading = {.config = config, .path = path};
-    int line = ini_parse(path, take_line, &reading);
-    if (line == 0)
+    char literal[PATH_MAX] = "";
+    char *text = read_all(path);
+    int line = -1;
+    if (text) {
+        const char *line_end = strpbrk(text, "\r\n");
+        if (line_end && line_end[0] == '\r' && line_end[1] != '\n')
+            snprintf(literal, sizeof(literal), "%s", config_find("data")->text);
+        ini_parse_string(text, take_data, literal);
+        tidy_spaces(text);
+        tidy_lines(text);
+        line = ini_parse_string(text, take_line, &reading);
+        free(text);
+    }
+    if (line == 0 && keep_directory(config, literal))
         return true;
-    if (line < 0)
+    if (line <= 0)
         snprintf(error, CONFIG_ERROR_BYTES, "%.200s: %s", path, strerror(errno));
     else if (reading.error[0] == '\0')
         snprintf(error, CONFIG_ERROR_BYTES, "%.200s:%d: must look like key = value", path, line);
@@ -292,7 +415,7 @@ static void store_number(uint8_t *field, size_t width, uint64_t number)
     else if (width == sizeof(yes))
         memcpy(field, &yes, width);
     else
-        assert(!"a width that no field has");
+        assert(false && "a width that no field has");
 }
 
 struct serve_options config_options(const struct config *config)

@@ -80,8 +80,10 @@ bool config_set(struct config *config, const struct config_option *option,
 /// Reads all variables that begin with WEFT_.
 /// @param environment Like environ; borrowed.
 bool config_read_environment(struct config *config, char *const *environment, char *error);
-/// Reads `key = value` lines; # and ; begin comments.
+/// Reads `key = value` lines; # and ; begin comments, and a value may be in quotes.
 bool config_read_file(struct config *config, const char *path, char *error);
+/// Returns a sentence about a setting that does not count, borrowed; NULL if there is none.
+const char *config_warning(const struct config *config);
 /// Returns the file named in the environment, or NULL.
 const char *config_file_of_environment(char *const *environment);
 

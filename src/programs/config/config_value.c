@@ -3,6 +3,7 @@
 
 #include <ctype.h>
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -45,20 +46,17 @@ static const char *parse_units(uint64_t *number_out, enum config_kind kind, cons
         return "must begin with a digit";
     uint64_t number = 0;
     const char *at = text;
-    for (; isdigit((unsigned char)*at); at++) {
-        uint64_t digit = (uint64_t)(*at - '0');
-        if (number > (UINT64_MAX - digit) / 10)
+    for (; isdigit((unsigned char)*at); at++)
+        if (ckd_mul(&number, number, 10) || ckd_add(&number, number, *at - '0'))
             return "is too large";
-        number = number * 10 + digit;
-    }
     while (*at == ' ')
         at++;
     for (const struct unit *unit = units_of(kind); unit->name; unit++) {
         if (strcmp(at, unit->name) != 0)
             continue;
-        if (number > UINT64_MAX / unit->factor)
+        if (ckd_mul(&number, number, unit->factor))
             return "is too large";
-        *number_out = number * unit->factor;
+        *number_out = number;
         return NULL;
     }
     if (kind == CONFIG_SIZE)

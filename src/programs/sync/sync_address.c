@@ -54,7 +54,10 @@ bool sync_address_next(struct sync_address_reader *reader)
 {
     struct span text = reader->text;
     for (size_t at = reader->end; at < text.size; at++) {
-        const struct syntax *syntax = find_syntax(text, at);
+        uint8_t first = text.data[at]; // of each opening; this is the hottest loop
+        bool may_open = first == ']' || first == '!' ||
+                        (first == 's' && at + 3 < text.size && text.data[at + 3] == '=');
+        const struct syntax *syntax = may_open ? find_syntax(text, at) : nullptr;
         if (!syntax)
             continue;
         reader->is_markdown = syntax->opening[0] == ']';
@@ -79,7 +82,7 @@ bool sync_address_next(struct sync_address_reader *reader)
 }
 
 json_t *sync_address_replace(const json_t *text, enum sync_brackets brackets,
-                             bool (*change)(char address[SYNC_ADDRESS_BYTES], void *context),
+                             bool (*change)(struct sync_address_reader *reader, void *context),
                              void *context)
 {
     struct sync_address_reader reader = {.text = span_of_json(text)};
@@ -88,7 +91,7 @@ json_t *sync_address_replace(const json_t *text, enum sync_brackets brackets,
     bool failed = false;
     weft_buffer_init(&out, NULL);
     while (!failed && sync_address_next(&reader)) {
-        if (!reader.is_markdown || !change(reader.address, context))
+        if (!reader.is_markdown || !change(&reader, context))
             continue;
         size_t bracket = brackets == SYNC_ADD_NEEDED_BRACKETS && strpbrk(reader.address, " ()") &&
                          reader.text.data[reader.start - 1] != '<';

@@ -31,10 +31,10 @@ bool sync_address_next(struct sync_address_reader *reader);
 /// What happens to the angle brackets around an address that is replaced.
 enum sync_brackets { SYNC_KEEP_BRACKETS, SYNC_ADD_NEEDED_BRACKETS, SYNC_DROP_BRACKETS };
 
-/// Replaces each Markdown address for which `change` returns true.
+/// Replaces each Markdown address for which `change` returns true with the reader's `address`.
 /// @return Owned by the caller; NULL if memory runs out.
 json_t *sync_address_replace(const json_t *text, enum sync_brackets brackets,
-                             bool (*change)(char address[SYNC_ADDRESS_BYTES], void *context),
+                             bool (*change)(struct sync_address_reader *reader, void *context),
                              void *context);
 
 /// Replaces each %XX with its byte. The result is no longer, so it may overwrite the address.

@@ -4,7 +4,7 @@
 // file. Both end before the "#". The file's record maps each address to its link.
 //
 // An address shows a title and a folder, which the document's readers may have no right to see. So
-// it must become a link again before it is uploaded (docs/decisions/0261).
+// it must become a link again before it is uploaded (docs/decisions/sync.md#writers).
 // May include: jansson.
 #ifndef WEFT_PROGRAMS_SYNC_LINKS_H
 #define WEFT_PROGRAMS_SYNC_LINKS_H

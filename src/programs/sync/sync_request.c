@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Sends the requests of all threads, and retries them while a node is behind.
+#include <assert.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -20,6 +21,7 @@ void sync_new_session(struct sync *sync)
 
 bool sync_call(struct sync *sync, struct remote *remote, const struct remote_request *request)
 {
+    assert(!sync->is_dry || !request->method);
     for (int i = 0;; i++) {
         int code = sync->stopped ? sync->code : remote_call(remote, request);
         if (code != EXIT_OK) {

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Looks up and updates what a pass knows about files, records and documents.
+#include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/utf8.h"
+#include "programs/cli/spelling.h"
 #include "programs/sync/sync.h"
 #include "programs/sync/sync_address.h"
 
@@ -14,6 +18,16 @@ const char *sync_path_of(const struct sync *sync, const char *name)
 bool sync_has_file(const struct sync *sync, const char *path)
 {
     return json_object_get(sync->scan.files, path) != NULL;
+}
+
+bool sync_is_confirmed(const struct sync *sync, const char *path)
+{
+    return json_object_get(sync->confirmed, path) != NULL;
+}
+
+bool sync_keeps_both(const struct sync *sync, const char *path)
+{
+    return json_object_get(sync->kept, path) || json_object_get(sync->kept, ".");
 }
 
 bool sync_is_trashed(const json_t *row)
@@ -50,6 +64,14 @@ void sync_reload_entry(struct sync *sync, const char *name)
     sync_set_entry(sync, name, sync_folder_summarize(sync_folder_load(&sync->folder, name)));
 }
 
+bool sync_is_one_file(const struct sync *sync, const char *path, const char *other)
+{
+    struct stat a, b;
+    return fstatat(sync->folder.root, path, &a, AT_SYMLINK_NOFOLLOW) == 0 &&
+           fstatat(sync->folder.root, other, &b, AT_SYMLINK_NOFOLLOW) == 0 &&
+           a.st_dev == b.st_dev && a.st_ino == b.st_ino;
+}
+
 json_t *sync_read_text(struct sync *sync, const char *path)
 {
     json_t *text = NULL;
@@ -82,6 +104,41 @@ bool sync_is_new_text(const struct sync *sync, const char *path)
 {
     return !json_object_get(sync->owners, path) && utf8_is_valid(span_of_text(path)) &&
            !sync_address_is_image(span_of_text(path));
+}
+
+const char *sync_spell_path(char buffer[PATH_MAX], const struct sync *sync, const char *own)
+{
+    char name[SYNC_NAME_BYTES + PATH_MAX];
+    snprintf(buffer, PATH_MAX, "%s", own);
+    sync_scan_respell(buffer, &sync->scan);
+    snprintf(name, sizeof(name), "%s%s", sync->prefix, buffer);
+    return json_object_get(sync->owners, buffer) || json_object_get(sync->rows, name) ? own
+                                                                                      : buffer;
+}
+
+void sync_spell_name(char name[SYNC_NAME_BYTES], const struct sync *sync)
+{
+    char path[PATH_MAX];
+    char composed[SYNC_NAME_BYTES];
+    if (!spelling_convert(path, name + strlen(sync->prefix), SPELLING_COMPOSED) ||
+        snprintf(composed, sizeof(composed), "%s%s", sync->prefix, path) >= SYNC_NAME_BYTES)
+        return;
+    const json_t *row = json_object_get(sync->rows, composed);
+    if (!json_object_get(sync->rows, name) && !sync_path_of(sync, name) &&
+        !sync_is_unknown(sync, name) && (!row || sync_is_trashed(row)) &&
+        !sync_path_of(sync, composed) && !sync_has_file(sync, path))
+        memcpy(name, composed, strlen(composed) + 1);
+}
+
+bool sync_is_backup(const char *path, const char *original)
+{
+    const char *leaf = strrchr(original, '/') ? strrchr(original, '/') + 1 : original;
+    const char *ending = strrchr(leaf, '.');
+    size_t length = strlen(original);
+    if (strncmp(path, original, length) == 0)
+        return !strchr(path + length, '/') && (ending || path[length] == '.');
+    size_t stem = ending ? (size_t)(ending - original) : length;
+    return strncmp(path, original, stem) == 0 && strcmp(path + stem, ".bak") == 0;
 }
 
 bool sync_protect(struct sync *sync, json_t *record)

@@ -6,6 +6,9 @@
 
 #include <weft/history.h>
 
+#include "base/json_scan.h"
+#include "rich/formats/viewer.h"
+
 // These limit the time and the memory that converting a document takes.
 #define TEXT_BYTES_MAX (8U << 20)
 #define BEGINNING_BYTES_MAX (256U << 10)
@@ -57,11 +60,16 @@ static enum weft_status write_content(struct weft_buffer *out, const struct weft
                           ? options->json_bytes_max
                           : EXPORT_BYTES_MAX;
     enum weft_status status = WEFT_OK;
-    if (is_json && options->hides_suggestions)
+    if (is_json && options->is_for_viewer)
         status = format_reject_suggestions(&copy, doc, work_max, &out->allocator);
     if (status == WEFT_OK)
         status = format_write_response(out, copy ? copy : doc, name, options->format, size_max,
                                        work_max);
+    struct span data = status == WEFT_OK && is_json && options->is_for_viewer
+                           ? json_scan_member(span_of_buffer(out), "\"attrs\"")
+                           : (struct span){0};
+    if (data.data)
+        status = viewer_filter_data(out, data, doc, options->hides_folder);
     weft_doc_destroy(copy);
     return status;
 }

@@ -22,8 +22,9 @@ struct export_options {
     // One that the document has, or empty. EXPORT_CONTENT shows it instead of the latest, and
     // EXPORT_HISTORY has only what came after it.
     struct span version;
-    enum doc_format format; // EXPORT_CONTENT, as the next two
-    bool hides_suggestions; // also in JSON
+    enum doc_format format; // EXPORT_CONTENT, as the next three
+    bool is_for_viewer;     // JSON has no suggestions either, and only the data of viewer.h
+    bool hides_folder;      // from a viewer
     size_t json_bytes_max;  // if this is more than EXPORT_BYTES_MAX
     uint32_t length;        // EXPORT_BEGINNING: in characters
 };

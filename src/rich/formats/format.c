@@ -47,8 +47,10 @@ enum weft_status format_write_response(struct weft_buffer *out, const struct wef
         return schema_write_json(&sink, doc, work_max);
     if (format == DOC_FORMAT_MARKDOWN && weft_rich_is_rich(&rich, doc))
         return WEFT_NO_MEMORY;
-    if (format != DOC_FORMAT_HTML && !rich)
+    if (format == DOC_FORMAT_MARKDOWN && !rich)
         return weft_doc_text(out, doc);
+    if (format == DOC_FORMAT_TEXT)
+        return format_write_accepted(out, doc, weft_doc_length(doc, WEFT_SCALARS), work_max);
     return write_markup(&sink, doc, format, work_max);
 }
 
@@ -59,25 +61,41 @@ enum weft_status format_write_beginning(struct weft_buffer *out, const struct we
                                 length);
 }
 
+/// Returns what follows the start of the first placeholder; it is empty if there is none.
+static struct span after_placeholder(struct span markdown)
+{
+    size_t size = strlen(PLACEHOLDER_START);
+    const uint8_t *found =
+        markdown.size > 0 ? memmem(markdown.data, markdown.size, PLACEHOLDER_START, size) : NULL;
+    if (!found)
+        return (struct span){0};
+    return (struct span){found + size, markdown.size - (size_t)(found + size - markdown.data)};
+}
+
 /// Converts a rich document to Markdown and back. Comparing new Markdown with the result shows what
 /// its author changed, as opposed to what Markdown cannot express.
-/// @param input The new Markdown. If it has no placeholder, its author may never have seen one.
+/// @param input The new Markdown. If several placeholders have all vanished from it, a tool may
+///              have stripped its HTML, so that deletes nothing.
 static enum weft_status read_base(struct format_content *content, const struct weft_doc *doc,
                                   struct span input, const struct weft_allocator *allocator)
 {
     struct weft_buffer markdown;
     const char *problem;
     struct sink sink = {.out = &markdown, .end = MARKDOWN_BYTES_MAX};
-    sink.omits_placeholders = input.size == 0 || !memmem(input.data, input.size, PLACEHOLDER_START,
-                                                         strlen(PLACEHOLDER_START));
     weft_buffer_init(&markdown, allocator);
     enum weft_status status = weft_rich_tree_create(&content->base, allocator);
     if (status)
         goto out;
     status = write_markup(&sink, doc, DOC_FORMAT_MARKDOWN, rich_work_edit_max(doc));
+    if (status == WEFT_OK && after_placeholder(input).size == 0 &&
+        after_placeholder(after_placeholder(span_of_buffer(&markdown))).size > 0) {
+        markdown.size = 0;
+        sink.omits_placeholders = true;
+        status = write_markup(&sink, doc, DOC_FORMAT_MARKDOWN, rich_work_edit_max(doc));
+    }
     if (status)
         goto out;
-    status = markdown_read(&problem, content->base, span_of_buffer(&markdown), allocator);
+    status = markdown_read(&problem, content->base, span_of_buffer(&markdown), false, allocator);
 out:
     if (status == WEFT_LIMIT)
         content->problem = "this document is too large or too complex for Markdown; if it has a "
@@ -113,13 +131,32 @@ enum weft_status format_read(struct format_content *content_out, const struct we
         return status;
     if (format == DOC_FORMAT_RICH_JSON)
         return read_json(content_out, doc, input);
-    status = markdown_read(&content_out->problem, content_out->tree, input, allocator);
+    status = markdown_read(&content_out->problem, content_out->tree, input, false, allocator);
     if (status)
         return status;
     status = weft_rich_is_rich(&rich, doc);
     if (status || !rich)
         return status;
     return read_base(content_out, doc, input, allocator);
+}
+
+enum weft_status format_write_reading(struct weft_buffer *out, struct span markdown)
+{
+    struct weft_rich_tree *tree = NULL;
+    struct weft_doc *doc = NULL;
+    const char *problem;
+    enum weft_status status = weft_rich_tree_create(&tree, &out->allocator);
+    if (status == WEFT_OK)
+        status = markdown_read(&problem, tree, markdown, true, &out->allocator);
+    if (status == WEFT_OK)
+        status = weft_doc_create(&doc, &(struct weft_doc_options){.allocator = &out->allocator});
+    if (status == WEFT_OK)
+        status = weft_rich_insert_initial(doc, tree);
+    weft_rich_tree_destroy(tree);
+    if (status == WEFT_OK)
+        status = weft_rich_json(out, doc);
+    weft_doc_destroy(doc);
+    return status;
 }
 
 void format_content_finish(struct format_content *content)

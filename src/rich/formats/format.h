@@ -27,7 +27,7 @@ struct format_names {
 extern const struct format_names format_names[DOC_FORMAT_COUNT];
 
 /// Appends a document in a format. The Markdown of a document that is not rich is its text.
-/// In Markdown and HTML, open suggestions count as rejected.
+/// Except in JSON, open suggestions count as rejected.
 /// @param size_max The most bytes to append. Nesting can make the result much larger than the text.
 /// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY; `out` may then end with a part of the result.
 WEFT_MUST_USE enum weft_status format_write(struct weft_buffer *out, const struct weft_doc *doc,
@@ -47,6 +47,12 @@ WEFT_MUST_USE enum weft_status format_write_response(struct weft_buffer *out,
                                                      const struct weft_doc *doc, struct span name,
                                                      enum doc_format format, size_t size_max,
                                                      uint64_t work_max);
+
+/// Appends Markdown as JSON that is meant to be read, not edited. A footnote or an admonition is a
+/// quote, whose attribute `opening` has its first signs, such as "[^1]:".
+/// @param markdown Untrusted UTF-8.
+/// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status format_write_reading(struct weft_buffer *out, struct span markdown);
 
 /// Copies the content of a document, with its open suggestions rejected.
 /// @param copy_out Owned by the caller; NULL if the document has no suggestions.
@@ -68,6 +74,26 @@ bool format_has_suggested_text(const struct weft_doc *doc);
 WEFT_MUST_USE enum weft_status format_write_accepted(struct weft_buffer *out,
                                                      const struct weft_doc *doc, uint64_t length,
                                                      uint64_t work_max);
+
+/// Like format_write_accepted(), followed by the addresses of links to other sites. Each of those
+/// begins with a form feed. They end after 1 MiB, and are left out if they exceed `work_max`.
+WEFT_MUST_USE enum weft_status format_write_searched(struct weft_buffer *out,
+                                                     const struct weft_doc *doc, uint64_t length,
+                                                     uint64_t work_max);
+
+/// Like format_write_accepted(), for any range of scalars.
+/// @param work See rich/rich_work.h. Reduced by what it took.
+WEFT_MUST_USE enum weft_status format_write_accepted_range(struct weft_buffer *out,
+                                                           const struct weft_doc *doc,
+                                                           uint64_t index, uint64_t length,
+                                                           uint64_t *work);
+/// Puts a document's suggested text back into a new text that was made from the one without it. A
+/// text counts as such if it keeps most of that one, and is closer to it than to the whole text.
+/// @param out Empty. It stays so if `text` is to be used as it is.
+/// @param text Valid UTF-8.
+/// @return WEFT_OK or WEFT_NO_MEMORY. Cost: as two calls of diff_words(), if there are suggestions.
+WEFT_MUST_USE enum weft_status format_keep_suggested(struct weft_buffer *out,
+                                                     const struct weft_doc *doc, struct span text);
 
 /// New content for a document: the arguments of weft_rich_replace().
 struct format_content {

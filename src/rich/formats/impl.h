@@ -80,7 +80,7 @@ enum mark_type {
     MARK_VERBATIM, // the text is Markdown, and is written as it is
     // These two are invisible. They remember how the Markdown was written.
     MARK_SOFT_BREAK, // if the text begins with a space, a line ended there
-    MARK_UNESCAPED,  // brackets had no backslash, so another renderer may give them a meaning
+    MARK_UNESCAPED,  // one of [ ] ~ * had no backslash; other renderers may give it a meaning
     MARK_OTHER,
 };
 
@@ -178,9 +178,10 @@ WEFT_MUST_USE enum weft_status html_write_beginning(struct sink *sink, const str
 WEFT_MUST_USE enum weft_status markdown_write(struct sink *sink, const struct weft_doc *doc);
 /// Fills a tree without nodes from GitHub Flavored Markdown.
 /// @param problem_out Set to a static sentence with WEFT_LIMIT.
+/// @param opens_notes See `struct verbatim_parser`.
 /// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status markdown_read(const char **problem_out, struct weft_rich_tree *tree,
-                                             struct span markdown,
+                                             struct span markdown, bool opens_notes,
                                              const struct weft_allocator *allocator);
 
 #endif

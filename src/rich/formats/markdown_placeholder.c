@@ -3,7 +3,8 @@
 //
 //   <span data-weft='{"inlineMath":{"latex":"x^2"}}'></span>
 //
-// It has the whole node, so an edit can move it anywhere (docs/decisions/0274).
+// It has the whole node, so an edit can move it anywhere
+// (docs/decisions/rich-text.md#placeholders).
 #include <stdio.h>
 
 #include "base/json_scan.h"

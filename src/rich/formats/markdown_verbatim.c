@@ -3,9 +3,13 @@
 // of the same kind, so that all of them together take linear time.
 #include "rich/formats/markdown_verbatim.h"
 
+#include <stdio.h>
 #include <string.h>
 
+#include <utf8proc.h>
+
 #include "base/spans.h"
+#include "base/utf8.h"
 #include "rich/formats/impl.h"
 
 #define CODE_INDENT 4 // columns; a line that is indented this far continues a block
@@ -181,6 +185,34 @@ size_t verbatim_url_size(struct span text)
     return size;
 }
 
+/// Returns whether a text begins with a reference that may stand for punctuation.
+static bool may_hide_sign(const char *text)
+{
+    static const char *const harmless[] = {"&amp;", "&nbsp;", "&#160;"};
+    for (size_t i = 0; i < sizeof(harmless) / sizeof(harmless[0]); i++)
+        if (strncmp(text, harmless[i], strlen(harmless[i])) == 0)
+            return false;
+    size_t size = 1;
+    while (text[size] == '#' || is_alpha((uint8_t)text[size]) || is_digit((uint8_t)text[size]))
+        size++;
+    return text[size] == ';';
+}
+
+void markdown_find_bare_signs(char signs_out[MARKDOWN_BARE_SIGNS_SIZE], const char *source)
+{
+    // Brackets stay text only while the signs that would complete a link keep their backslashes.
+    bool brackets = true, tildes = true, asterisks = true;
+    for (const char *at = source; (at = strpbrk(at, "\\&")) && at[1] != '\0'; at++) {
+        uint8_t escaped = *at == '&' ? 0 : (uint8_t)*++at;
+        bool hides_any = escaped == 0 && may_hide_sign(at);
+        brackets &= !hides_any && !is_one_of(escaped, "[]()!:^<>\"'");
+        tildes &= !hides_any && escaped != '~';
+        asterisks &= !hides_any && escaped != '*';
+    }
+    snprintf(signs_out, MARKDOWN_BARE_SIGNS_SIZE, "\n%s%s%s", brackets ? "[]" : "",
+             tildes ? "~" : "", asterisks ? "*" : "");
+}
+
 /// Returns a node with a copy of some text.
 static cmark_node *create_leaf(cmark_mem *memory, cmark_node_type type, struct span text)
 {
@@ -191,12 +223,29 @@ static cmark_node *create_leaf(cmark_mem *memory, cmark_node_type type, struct s
     return node;
 }
 
+static bool is_word_character(const uint8_t *character)
+{
+    utf8proc_category_t category = utf8proc_category((int32_t)utf8_decode(character));
+    return category >= UTF8PROC_CATEGORY_LU && category <= UTF8PROC_CATEGORY_NO;
+}
+
+/// Returns whether a tilde is between two letters or digits. Then it means a range, as in 3~5.
+static bool is_inside_word(struct span text, size_t index)
+{
+    if (index == 0 || index + 1 >= text.size)
+        return false;
+    size_t before = index - 1;
+    while (before > 0 && (text.data[before] & 0xc0) == 0x80)
+        before--;
+    return is_word_character(text.data + before) && is_word_character(text.data + index + 1);
+}
+
 static cmark_node *match_inline(cmark_syntax_extension *self, cmark_parser *parser,
                                 cmark_node *block, unsigned char c, cmark_inline_parser *inlines)
 {
     (void)parser;
     struct verbatim_parser *state = cmark_syntax_extension_get_private(self);
-    if (c != '$' && c != ':')
+    if (c != '$' && c != ':' && c != '~')
         return NULL;
     if (state->block != block) {
         state->block = block;
@@ -206,11 +255,13 @@ static cmark_node *match_inline(cmark_syntax_extension *self, cmark_parser *pars
     if (begins(skip(state->content, offset), VERBATIM_SIGNAL))
         offset += strlen(VERBATIM_SIGNAL);
     struct span text = skip(state->content, offset);
-    text.size = c == ':' ? verbatim_url_size(text) : verbatim_inline_size(text);
+    text.size = c == '$'   ? verbatim_inline_size(text)
+                : c == ':' ? verbatim_url_size(text)
+                           : is_inside_word(state->content, offset);
     if (text.size == 0)
         return NULL;
     cmark_inline_parser_set_offset(inlines, (int)(offset + text.size));
-    return create_leaf(state->memory, c == ':' ? CMARK_NODE_TEXT : CMARK_NODE_HTML_INLINE, text);
+    return create_leaf(state->memory, c == '$' ? CMARK_NODE_HTML_INLINE : CMARK_NODE_TEXT, text);
 }
 
 /// Copies a text with signals, and returns the size of the copy.
@@ -265,22 +316,54 @@ static bool opens_math(struct span text)
     return begins(text, "$$") && count_double_dollars(text) == 1;
 }
 
-bool verbatim_opens_block(struct span text)
+/// Returns the size of what opens a footnote, an admonition or a tab; 0 if the line opens none.
+/// These have indented content, which would otherwise become code.
+static size_t measure_note_opening(struct span text)
 {
-    // Admonitions and tabs have indented content, which would otherwise become code.
-    static const char *const starts[] = {"\\begin{", "\\[\n", "!!! ", "??? ", "???+ ", "=== \""};
+    static const char *const starts[] = {"!!! ", "??? ", "???+ ", "=== \""};
     for (size_t i = 0; i < sizeof(starts) / sizeof(starts[0]); i++)
         if (begins(text, starts[i]))
-            return true;
-    return opens_math(text) ||
-           (begins(text, "[^") && begins(skip(text, find_any(text, 2, "] ")), "]:"));
+            return find_any(text, 0, "\n");
+    size_t end = begins(text, "[^") ? find_any(text, 2, "] ") : text.size;
+    return begins(skip(text, end), "]:") ? end + 2 : 0;
+}
+
+bool verbatim_opens_block(struct span text)
+{
+    return begins(text, "\\begin{") || begins(text, "\\[\n") || opens_math(text) ||
+           measure_note_opening(text) > 0;
+}
+
+/// Opens a block whose content is parsed. Its `on_enter` text is the opening.
+static cmark_node *open_note(cmark_syntax_extension *self, cmark_parser *parser, cmark_node *parent,
+                             struct span line, size_t opening_size)
+{
+    struct verbatim_parser *state = cmark_syntax_extension_get_private(self);
+    int start = cmark_parser_get_first_nonspace(parser);
+    cmark_node *block = cmark_parser_add_child(parser, parent, CMARK_NODE_CUSTOM_BLOCK, start + 1);
+    char *opening = state->memory->calloc(opening_size + 1, 1);
+    memcpy(opening, line.data + start, opening_size);
+    cmark_node_set_on_enter(block, opening);
+    cmark_node_set_syntax_extension(block, self);
+    cmark_parser_advance_offset(parser, (const char *)line.data,
+                                start + (int)opening_size - cmark_parser_get_offset(parser), false);
+    return block;
+}
+
+static bool continue_note(cmark_parser *parser, const unsigned char *line)
+{
+    if (cmark_parser_get_indent(parser) < CODE_INDENT)
+        return cmark_parser_is_blank(parser);
+    cmark_parser_advance_offset(parser, (const char *)line, CODE_INDENT, true);
+    return true;
 }
 
 /// Math ends with its $$. Other blocks end like a paragraph, unless indented lines follow.
 static int continue_block(cmark_syntax_extension *self, cmark_parser *parser, unsigned char *line,
                           int size, cmark_node *block)
 {
-    (void)block;
+    if (cmark_node_get_type(block) == CMARK_NODE_CUSTOM_BLOCK)
+        return continue_note(parser, line);
     struct verbatim_parser *state = cmark_syntax_extension_get_private(self);
     struct span text =
         skip((struct span){line, (size_t)size}, (size_t)cmark_parser_get_first_nonspace(parser));
@@ -293,6 +376,24 @@ static int continue_block(cmark_syntax_extension *self, cmark_parser *parser, un
     }
     return state->follows_blank || cmark_parser_get_indent(parser) >= CODE_INDENT ||
            !(followed_blank || begins(text, "```") || begins(text, "~~~") || begins(text, "#"));
+}
+
+/// Follows the boxes of other dialects, such as :::info and {% hint %}. Returns whether a line ends
+/// one that began outside of all blocks.
+static bool ends_outer_box(struct verbatim_parser *state, struct span line, bool is_outside)
+{
+    line = trim_end(line);
+    bool is_fence = begins(line, ":::");
+    bool is_tag = (begins(line, "{%") || begins(line, "{{<") || begins(line, "{{%")) &&
+                  line.data[line.size - 1] == '}' && find_any(line, 3, "{") == line.size;
+    if (!is_fence && !is_tag)
+        return false;
+    while (is_one_of(byte_at(line, 0), ":{%<- "))
+        line = skip(line, 1);
+    bool ends = is_fence ? line.size == 0 : begins(line, "end") || begins(line, "/");
+    bool was_outside = state->boxes & 1;
+    state->boxes = ends ? state->boxes >> 1 : state->boxes << 1 | is_outside;
+    return ends && was_outside;
 }
 
 cmark_node *verbatim_open_block(cmark_syntax_extension *self, bool indented, cmark_parser *parser,
@@ -308,6 +409,17 @@ cmark_node *verbatim_open_block(cmark_syntax_extension *self, bool indented, cma
     bool continues_text =
         in_paragraph || (state->text_line == number - 1 && cmark_node_first_child(parent));
     state->has_open_math &= continues_text;
+    // The end of a box is neither a row of the table before it, nor a lazy line of an item.
+    bool in_table = strcmp(cmark_node_get_type_string(parent), "table") == 0;
+    bool is_swallowed = in_table || (continues_text && !in_paragraph);
+    bool in_leaf = in_table || in_paragraph || cmark_node_get_type(parent) == CMARK_NODE_LIST;
+    bool is_top = !indented && !cmark_node_parent(in_leaf ? cmark_node_parent(parent) : parent);
+    if (ends_outer_box(state, text, is_top && !is_swallowed) && is_top && is_swallowed) {
+        state->text_line = number;
+        return cmark_parser_add_child(parser, parent, CMARK_NODE_PARAGRAPH, start + 1);
+    }
+    if (state->opens_notes && !indented && !in_paragraph && measure_note_opening(text) > 0)
+        return open_note(self, parser, parent, line, measure_note_opening(text));
     // Only math interrupts a paragraph, because its lines may look like items of a list.
     bool opens = !continues_text ? verbatim_opens_block(text)
                                  : in_paragraph && !state->has_open_math && opens_math(text);

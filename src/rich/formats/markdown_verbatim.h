@@ -25,6 +25,11 @@ bool verbatim_closes_math(uint8_t before, uint8_t after);
 /// Returns whether a line that begins with this text opens a block.
 bool verbatim_opens_block(struct span text);
 
+#define MARKDOWN_BARE_SIGNS_SIZE 6
+/// Writes a line end, and those of [ ] ~ * that the source of a block never escapes. Where the
+/// parser reads one as text, another renderer may give it a meaning, which a backslash would end.
+void markdown_find_bare_signs(char signs_out[MARKDOWN_BARE_SIGNS_SIZE], const char *source);
+
 // ---------------------------------------------------------------------------- extending the parser
 
 /// Precedes inline parts that begin with a character of cmark-gfm's own, which an extension would
@@ -34,8 +39,10 @@ bool verbatim_opens_block(struct span text);
 /// The state of the extension during one parse. It turns the parts into HTML nodes.
 struct verbatim_parser {
     cmark_mem *memory;   // the parser's; it never returns NULL, and frees everything afterwards
+    bool opens_notes;    // footnotes, admonitions and tabs become custom blocks with parsed content
     cmark_node *block;   // whose inline content is being parsed
     struct span content; // of that block
+    uint64_t boxes; // a bit for each open one, the innermost lowest: it began outside of all blocks
     // The current paragraph.
     int text_line;      // the number of its last line
     bool has_open_math; // it has an odd number of $$

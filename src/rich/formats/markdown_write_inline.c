@@ -88,6 +88,26 @@ static bool may_be_reference(struct span text)
     return end < text.size && text.data[end] == ';';
 }
 
+/// Returns the first byte of a text that is not in a set; 0 if the text or its line ends before.
+static uint8_t byte_after(struct span text, const char *set)
+{
+    size_t at = 0;
+    while (at < text.size && text.data[at] != 0 && strchr(set, text.data[at]))
+        at++;
+    return at < text.size && text.data[at] >= ' ' ? text.data[at] : 0;
+}
+
+/// Returns whether a text that begins with < may be read as HTML, or as a link.
+static bool may_be_tag(struct span text)
+{
+    uint8_t next = text.size > 1 ? text.data[1] : 0;
+    size_t end = 1; // of what could be the first half of an email address
+    while (end < text.size && !strchr(" <@", text.data[end]))
+        end++;
+    return ((next | 0x20) >= 'a' && (next | 0x20) <= 'z') || strchr("/!?", next) ||
+           end == text.size || text.data[end] == '@';
+}
+
 /// Returns whether a line that begins with this text may be read as another kind of block.
 /// @param next The second byte; 0 if that is not known.
 static bool may_open_block(struct span text, uint8_t next)
@@ -97,11 +117,13 @@ static bool may_open_block(struct span text, uint8_t next)
     case '|':
         return true;
     case '#':
+        return byte_after(text, "#") <= ' ';
     case '=':
+        return !byte_after(text, "= ") || verbatim_opens_block(text);
     case '+':
-        return next <= ' ' || next == text.data[0];
+        return next <= ' ' || !byte_after(text, "+ ");
     case '-':
-        return next <= ' ' || strchr("-|:", next);
+        return next <= ' ' || !byte_after(text, "-|: ");
     case ':':
         return next == 0 || next == '-';
     default:
@@ -119,25 +141,26 @@ static bool needs_escape(const struct writer *writer, struct span text, bool is_
         return next >= 0x80 || !is_letter(next) || writer->has_escaped_bracket ||
                verbatim_opens_block(text);
     case '*':
-        return next != ' ' || last_scalar(writer, NULL) != ' ' ||
-               writer->sink->out->size == writer->text_start;
+        return !is_unescaped && (next != ' ' || last_scalar(writer, NULL) != ' ' ||
+                                 writer->sink->out->size == writer->text_start);
     case '[':
     case ']':
         return !is_unescaped;
     case '`':
-    case '~':
         return true;
+    case '~':
+        return !is_unescaped;
     case '_':
         return !is_letter(last_scalar(writer, NULL)) || next >= 0x80 || !is_letter(next);
     case '<':
-        return next != ' ';
+        return may_be_tag(text);
     case '&':
         return may_be_reference(text);
     case '$':
         return writer->escapes_dollars;
     case '.':
     case ')':
-        return follows_number(writer) && is_space(next);
+        return writer->line != TYPE_HEADING && follows_number(writer) && is_space(next);
     default:
         break;
     }
@@ -183,6 +206,52 @@ static size_t skip_plain(struct span text, size_t at)
     return at;
 }
 
+static struct span bytes_of(const struct writer *writer, struct range range)
+{
+    return range.size > 0 ? (struct span){writer->bytes.data + range.start, range.size}
+                          : span_of_text("");
+}
+
+static struct piece *pieces_end(const struct writer *writer)
+{
+    uint8_t *start = writer->pieces.data;
+    return (void *)(start ? start + writer->pieces.size : NULL);
+}
+
+/// Returns whether a tilde or an asterisk in a piece could join a delimiter, or open a block.
+/// Beside a space that becomes a reference, it could be a delimiter itself.
+static bool may_join(const struct writer *writer, const struct piece *piece, uint8_t sign)
+{
+    uint32_t emphasis = 1U << MARK_BOLD | 1U << MARK_ITALIC | 1U << MARK_STRIKE;
+    const struct weft_buffer *out = writer->sink->out;
+    if (piece->marks & emphasis || (out->size > 0 && out->size == writer->emphasis_end) ||
+        last_scalar(writer, NULL) == ';')
+        return true;
+    for (; piece != pieces_end(writer) && !(piece->marks & emphasis); piece++) {
+        struct span text = bytes_of(writer, piece->text);
+        while (text.size > 0 && text.data[0] == sign)
+            text = (struct span){text.data + 1, text.size - 1};
+        if (text.size == 0)
+            continue;
+        uint32_t after = utf8_decode(text.data);
+        bool is_first = out->size == writer->text_start;
+        return is_space(after) ? is_first || (after != ' ' && after != '\n')
+                               : is_first && sign == '~';
+    }
+    return piece != pieces_end(writer) || out->size == writer->text_start;
+}
+
+/// Returns whether a character was read without a backslash, and may be written that way. The mark
+/// grows over what people type after it.
+static bool stays_unescaped(const struct writer *writer, const struct piece *piece, size_t at,
+                            struct span text)
+{
+    uint8_t c = text.data[at];
+    if (!has_mark(piece, MARK_UNESCAPED) || (c != '~' && c != '*'))
+        return has_mark(piece, MARK_UNESCAPED);
+    return !byte_after((struct span){text.data, at}, "[]~*") && !may_join(writer, piece, c);
+}
+
 static void put_text(struct writer *writer, const struct piece *piece, struct span text)
 {
     bool keeps_math = piece->type == TYPE_IMAGE; // in a description, it has no mark
@@ -205,7 +274,7 @@ static void put_text(struct writer *writer, const struct piece *piece, struct sp
                    (writer->needs_boundary && is_letter(c))) {
             put_reference(writer, c);
         } else {
-            bool is_escaped = needs_escape(writer, rest, has_mark(piece, MARK_UNESCAPED));
+            bool is_escaped = needs_escape(writer, rest, stays_unescaped(writer, piece, at, text));
             writer->has_escaped_bracket |= is_escaped && c == '[';
             print(writer, is_escaped ? "\\" : "");
             size = skip_plain(rest, size);
@@ -276,12 +345,6 @@ static void put_target(struct writer *writer, struct span url_json, struct span 
 
 // ------------------------------------------------------------------------------------------ pieces
 
-static struct span bytes_of(const struct writer *writer, struct range range)
-{
-    return range.size > 0 ? (struct span){writer->bytes.data + range.start, range.size}
-                          : span_of_text("");
-}
-
 static struct range save(struct writer *writer, struct span bytes)
 {
     struct range range = {writer->bytes.size, bytes.size};
@@ -289,12 +352,6 @@ static struct range save(struct writer *writer, struct span bytes)
         return range;
     writer->sink->status = WEFT_NO_MEMORY;
     return (struct range){0};
-}
-
-static struct piece *pieces_end(const struct writer *writer)
-{
-    uint8_t *start = writer->pieces.data;
-    return (void *)(start ? start + writer->pieces.size : NULL);
 }
 
 static void read_marks(struct piece *piece, struct weft_rich_values marks)
@@ -338,8 +395,7 @@ void markdown_collect(struct writer *writer, const struct weft_rich_node *node)
         if (!has_mark(&piece, markdown_mark_repeated(inner)))
             piece.marks &= ~(1U << inner);
     // MARK_UNESCAPED grows over what people type after it.
-    if (type != TYPE_OTHER || has_mark(&piece, MARK_CODE) ||
-        (text.data[0] != '[' && text.data[0] != ']'))
+    if (type != TYPE_OTHER || has_mark(&piece, MARK_CODE) || !memchr("[]~*", text.data[0], 4))
         piece.marks &= ~(1U << MARK_UNESCAPED);
     if (writer->line == TYPE_CODE_BLOCK)
         piece.marks |= 1U << (writer->is_verbatim ? MARK_VERBATIM : MARK_CODE);

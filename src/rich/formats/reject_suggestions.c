@@ -233,14 +233,20 @@ static bool read_stretch(void *context, const struct weft_rich_stretch *stretch)
     return !reading->failed;
 }
 
+enum weft_status format_write_accepted_range(struct weft_buffer *out, const struct weft_doc *doc,
+                                             uint64_t index, uint64_t length, uint64_t *work)
+{
+    struct reading reading = {doc, out, false};
+    struct rich_work_range range = {WEFT_SCALARS, index, length, "insertion"};
+    enum weft_status status =
+        may_have_suggested_text(doc)
+            ? rich_work_marks(work, doc, range, read_stretch, &reading)
+            : weft_doc_read(doc, WEFT_SCALARS, index, length, read_piece, &reading);
+    return reading.failed ? WEFT_NO_MEMORY : status;
+}
+
 enum weft_status format_write_accepted(struct weft_buffer *out, const struct weft_doc *doc,
                                        uint64_t length, uint64_t work_max)
 {
-    struct reading reading = {doc, out, false};
-    struct rich_work_range range = {WEFT_SCALARS, 0, length, "insertion"};
-    enum weft_status status =
-        may_have_suggested_text(doc)
-            ? rich_work_marks(&work_max, doc, range, read_stretch, &reading)
-            : weft_doc_read(doc, WEFT_SCALARS, 0, length, read_piece, &reading);
-    return reading.failed ? WEFT_NO_MEMORY : status;
+    return format_write_accepted_range(out, doc, 0, length, &work_max);
 }

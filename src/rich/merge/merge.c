@@ -4,11 +4,13 @@
 #include "rich/merge/merge.h"
 
 #include <assert.h>
+#include <stdlib.h>
 
 #include "base/spans.h"
 #include "doc/diff/diff_tokens.h"
 #include "doc/diff/word_boundaries.h"
 #include "rich/merge/merge_heading.h"
+#include "rich/merge/merge_moves.h"
 
 enum {
     /// Two conflicts with at most this much text between them are one, so that each side's phrase
@@ -21,9 +23,9 @@ enum {
 struct merger {
     const struct merge_input *input;
     struct merge *result;
-    struct weft_buffer lines[MERGE_SIDES]; // struct diff_box each: the edits of lines
-    struct weft_buffer words[MERGE_SIDES]; // the edits of words in the current group of lines
+    struct weft_buffer words[MERGE_SIDES]; // struct diff_box each, in the current group of lines
     struct weft_buffer gaps;               // between the lines that two insertions have in common
+    struct weft_buffer moved;              // the conflicts of merge_moves_repeat()
     int32_t remote_at;                     // the result is complete up to here in the remote text
     bool failed;                           // memory ran out
     struct merge_heading_finder headings[MERGE_SIDES];
@@ -266,12 +268,25 @@ static void drop_chance_lines(struct weft_buffer *gaps, const struct tokens_text
     gaps->size = kept * sizeof(end);
 }
 
+static struct merge_heading find_heading(struct merger *merger, struct part part)
+{
+    const struct merge_input *input = merger->input;
+    struct span text = text_of(merger, part);
+    if (!input->is_rich)
+        return merge_heading_find(&merger->headings[part.side], input->texts[part.side],
+                                  (size_t)part.start, (size_t)part.end);
+    if (!input->rank || span_split(&text, '\n').size > 0)
+        return (struct merge_heading){0};
+    uint32_t rank = input->rank(input->context, part.side,
+                                merge_origin(merger->result, part.side, part.start, NULL));
+    return (struct merge_heading){rank < MERGE_RANK_TEXT ? rank : 0, span_split(&text, '\n')};
+}
+
 static bool have_different_headings(struct merger *merger, const struct part parts[MERGE_SIDES])
 {
     struct merge_heading found[MERGE_SIDES];
     for (enum merge_side side = 0; side < MERGE_SIDES; side++) {
-        found[side] = merge_heading_find(&merger->headings[side], merger->input->texts[side],
-                                         (size_t)parts[side].start, (size_t)parts[side].end);
+        found[side] = find_heading(merger, parts[side]);
         if (found[side].level == 0)
             return false;
     }
@@ -332,8 +347,7 @@ static void put_union(struct merger *merger, const struct part parts[MERGE_SIDES
                          !tokens_starts_line(input->texts[first.side], first.start);
     merger->gaps.size = 0;
     merger->failed |= tokens_diff_lines(&merger->gaps, &texts) != WEFT_OK;
-    if (!input->is_rich && would_mix(&merger->gaps, &texts) &&
-        have_different_headings(merger, parts)) {
+    if (would_mix(&merger->gaps, &texts) && have_different_headings(merger, parts)) {
         put_both(merger, first, second);
         return;
     }
@@ -425,8 +439,8 @@ static bool match_words(struct merger *merger, struct edits large, struct edits 
         return false;
     while (walk_next(merger, &outer)) {
         struct span word = text_of(merger, outer.word);
-        bool is_elsewhere =
-            !is_lines && is_in_new_line(&outer) && !is_in_new_line(&inner) && words_any(word);
+        bool is_elsewhere = !is_lines && is_in_new_line(&outer) && !is_in_new_line(&inner) &&
+                            !is_space(word.data[0]);
         bool is_shared = is_left && !is_elsewhere && span_equal(word, text_of(merger, inner.word));
         if (writes && is_shared)
             put_shared(merger, outer.word, inner.word.start, large.side == MERGE_REMOTE);
@@ -719,9 +733,9 @@ static void find_words(struct merger *merger, const struct group *lines, enum me
     struct tokens_texts texts = texts_of(merger, side);
     merger->words[side].size = 0;
     for (size_t i = lines->first[side]; i < lines->next[side];) {
-        struct diff_box box = *tokens_box(&merger->lines[side], i++);
+        struct diff_box box = *tokens_box(&merger->result->lines[side], i++);
         for (; joins && i < lines->next[side]; i++) {
-            const struct diff_box *next = tokens_box(&merger->lines[side], i);
+            const struct diff_box *next = tokens_box(&merger->result->lines[side], i);
             // Insertions before and after an empty line have no old words to compare. Joining them
             // can shift one away from the other side's equal insertion, which is then doubled.
             if (is_blank(merger, box.old_start, next->old_end) ||
@@ -755,6 +769,34 @@ static bool adds_lines(const struct merger *merger, const struct group *group, e
            (has_break(text_of(merger, part)) || is_whole_lines(merger, part));
 }
 
+/// Gives the text from `start` on the line break that both sides have at its edge. If both remove a
+/// line, and one rewrites the next, each may have removed another of the two breaks.
+static void keep_break(struct merger *merger, const struct group *group, size_t start)
+{
+    struct merge *result = merger->result;
+    struct span line_break = span_of_text("\n");
+    bool (*has_edge)(struct span, struct span) = merger->input->is_rich ? span_begins : span_ends;
+    struct span text =
+        tokens_part(span_of_buffer(&result->text), (int32_t)start, (int32_t)result->text.size);
+    if (!words_any(text) || has_edge(text, line_break) ||
+        !has_edge(text_of(merger, group->parts[MERGE_LOCAL]), line_break) ||
+        !has_edge(text_of(merger, group->parts[MERGE_REMOTE]), line_break))
+        return;
+    put_separator(merger,
+                  span_ends(text_of(merger, group->parts[MERGE_REMOTE]), span_of_text("\r\n")) &&
+                          !merger->input->is_rich
+                      ? "\r\n"
+                      : "\n");
+    if (!merger->input->is_rich || merger->failed)
+        return;
+    memmove(result->text.data + start + 1, result->text.data + start, text.size);
+    result->text.data[start] = '\n';
+    struct merge_piece *pieces = (void *)result->pieces.data;
+    for (size_t i = result->pieces.size / sizeof(*pieces);
+         i-- > 0 && (size_t)pieces[i].at >= start;)
+        pieces[i].at++;
+}
+
 /// Like put_group(), and lists the group if it has a conflict.
 static void put_overlap(struct merger *merger, const struct group *group, bool is_phrase)
 {
@@ -762,6 +804,7 @@ static void put_overlap(struct merger *merger, const struct group *group, bool i
     uint32_t conflicts = result->conflicts;
     struct merge_overlap overlap = {.at[MERGE_RESULT] = (int32_t)result->text.size};
     put_group(merger, group, is_phrase);
+    keep_break(merger, group, (size_t)overlap.at[MERGE_RESULT]);
     if (result->conflicts == conflicts)
         return;
     for (enum merge_side side = 0; side < MERGE_SIDES; side++)
@@ -807,13 +850,60 @@ static bool is_settled(const struct merger *merger, const struct group *lines)
     return (is_long || has_several) && is_same_change(merger, lines);
 }
 
+static size_t count_breaks(struct span text)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < text.size; i++)
+        count += text.data[i] == '\n';
+    return count;
+}
+
+/// Returns whether both sides have changed a group of lines. In rich text, one must add some.
+static bool may_double(const struct merger *merger, const struct group *lines)
+{
+    if (!has_edits(lines, MERGE_LOCAL) || !has_edits(lines, MERGE_REMOTE))
+        return false;
+    size_t old = count_breaks(tokens_part(merger->input->base, lines->start, lines->end));
+    return !merger->input->is_rich ||
+           count_breaks(text_of(merger, lines->parts[MERGE_LOCAL])) > old ||
+           count_breaks(text_of(merger, lines->parts[MERGE_REMOTE])) > old;
+}
+
+static int compare_overlaps(const void *a, const void *b)
+{
+    return ((const struct merge_overlap *)a)->at[MERGE_RESULT] -
+           ((const struct merge_overlap *)b)->at[MERGE_RESULT];
+}
+
+/// Adds the conflicts between moves to the overlaps, and gives all the positions of the input.
+static enum weft_status add_moved_overlaps(struct merge *result, const struct weft_buffer *moved)
+{
+    const struct merge_piece *pieces = (const void *)result->pieces.data;
+    if (weft_buffer_append(&result->overlaps, moved->data, moved->size))
+        return WEFT_NO_MEMORY;
+    struct merge_overlap *all = (void *)result->overlaps.data;
+    size_t count = result->overlaps.size / sizeof(*all);
+    result->conflicts += (uint32_t)(moved->size / sizeof(*all));
+    for (struct merge_overlap *overlap = all; count > 0 && overlap < all + count; overlap++) {
+        for (size_t i = 0; overlap->at[MERGE_RESULT] < 0 && --result->work > 0 &&
+                           i < result->pieces.size / sizeof(*pieces);
+             i++) {
+            int32_t offset = overlap->at[pieces[i].side] - pieces[i].from;
+            if (offset >= 0 && offset < pieces[i].size)
+                overlap->at[MERGE_RESULT] = pieces[i].at + offset;
+        }
+        for (enum merge_side side = 0; side < MERGE_SIDES; side++)
+            overlap->at[side] = merge_origin(result, side, overlap->at[side], NULL);
+    }
+    if (moved->size > 0)
+        qsort(all, count, sizeof(*all), compare_overlaps);
+    return WEFT_OK;
+}
+
 static void put_texts(struct merger *merger)
 {
-    for (enum merge_side side = 0; side < MERGE_SIDES; side++) {
-        struct tokens_texts texts = texts_of(merger, side);
-        merger->failed |= tokens_diff_lines(&merger->lines[side], &texts) != WEFT_OK;
-    }
-    for (struct group group = {0}; !merger->failed && next_group(&group, merger->lines, true);) {
+    for (struct group group = {0};
+         !merger->failed && next_group(&group, merger->result->lines, true);) {
         if (is_settled(merger, &group)) {
             put_remote_until(merger, group.parts[MERGE_REMOTE].start);
             put_twin(merger, group.parts[MERGE_REMOTE], group.parts[MERGE_LOCAL].start);
@@ -826,10 +916,9 @@ static void put_texts(struct merger *merger)
             is_shared |= has_edits(&next, MERGE_LOCAL) && has_edits(&next, MERGE_REMOTE) &&
                          !is_same_change(merger, &next);
             extend(&group, &next);
-        } while (next_group(&next, merger->lines, true) &&
+        } while (next_group(&next, merger->result->lines, true) &&
                  is_blank(merger, group.end, next.start) && !is_settled(merger, &next));
-        merger->result->has_shared_lines |=
-            has_edits(&group, MERGE_LOCAL) && has_edits(&group, MERGE_REMOTE);
+        merger->result->has_shared_lines |= may_double(merger, &group);
         if (has_edits(&group, MERGE_LOCAL))
             put_lines(merger, &group, is_shared);
     }
@@ -839,6 +928,12 @@ static void put_texts(struct merger *merger)
 void merge_init(struct merge *merge, const struct weft_allocator *allocator)
 {
     *merge = (struct merge){.work = TOKENS_WORK_MAX};
+    for (enum merge_side side = 0; side < MERGE_SIDES; side++)
+        weft_buffer_init(&merge->lines[side], allocator);
+    for (size_t text = 0; text < MERGE_TEXTS; text++) {
+        weft_buffer_init(&merge->reordered[text], allocator);
+        weft_buffer_init(&merge->origins[text], allocator);
+    }
     weft_buffer_init(&merge->text, allocator);
     weft_buffer_init(&merge->pieces, allocator);
     weft_buffer_init(&merge->overlaps, allocator);
@@ -846,6 +941,12 @@ void merge_init(struct merge *merge, const struct weft_allocator *allocator)
 
 void merge_finish(struct merge *merge)
 {
+    for (size_t text = 0; text < MERGE_TEXTS; text++) {
+        weft_buffer_finish(&merge->reordered[text]);
+        weft_buffer_finish(&merge->origins[text]);
+    }
+    for (enum merge_side side = 0; side < MERGE_SIDES; side++)
+        weft_buffer_finish(&merge->lines[side]);
     weft_buffer_finish(&merge->text);
     weft_buffer_finish(&merge->pieces);
     weft_buffer_finish(&merge->overlaps);
@@ -858,14 +959,26 @@ enum weft_status merge_texts(struct merge *merge, const struct merge_input *inpu
     if (input->base.size > MERGE_TEXT_BYTES_MAX || local_size > MERGE_TEXT_BYTES_MAX ||
         remote_size > MERGE_TEXT_BYTES_MAX)
         return WEFT_LIMIT;
-    struct merger merger = {.input = input, .result = merge};
-    struct weft_buffer *buffers[] = {&merger.lines[0], &merger.lines[1], &merger.words[0],
-                                     &merger.words[1], &merger.gaps};
+    struct weft_allocator allocator = merge->text.allocator;
+    merge_finish(merge);
+    merge_init(merge, &allocator);
+    merge->texts[MERGE_BASE] = input->base;
+    memcpy(merge->texts, input->texts, sizeof(input->texts));
+
+    struct merge_input unmoved = *input;
+    struct merger merger = {.input = &unmoved, .result = merge};
+    struct weft_buffer *buffers[] = {&merger.words[0], &merger.words[1], &merger.gaps,
+                                     &merger.moved};
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
-        weft_buffer_init(buffers[i], &merge->text.allocator);
-    merge->text.size = merge->pieces.size = merge->overlaps.size = 0;
+        weft_buffer_init(buffers[i], &allocator);
+    merger.failed = merge_moves_repeat(merge, &merger.moved, input) != WEFT_OK;
+    unmoved.base = merge->texts[MERGE_BASE];
+    memcpy(unmoved.texts, merge->texts, sizeof(unmoved.texts));
     put_texts(&merger);
+    enum weft_status status = merger.failed ? WEFT_NO_MEMORY : separate_words(merge);
+    if (status == WEFT_OK && merge->has_moves)
+        status = add_moved_overlaps(merge, &merger.moved);
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_finish(buffers[i]);
-    return merger.failed ? WEFT_NO_MEMORY : separate_words(merge);
+    return status;
 }

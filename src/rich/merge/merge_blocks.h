@@ -1,41 +1,71 @@
 // SPDX-License-Identifier: MIT
-// A three-way merge of rich documents by whole blocks (docs/decisions/0342). A block is a row of a
-// table, or else a line with the boxes that begin there. Two blocks are the same if their text,
-// marks and structure are.
+// Writes the tree of a rich document as a text that merge_texts() can merge, and remembers where
+// each part of that text comes from. A line is a paragraph, a line of code, or a row of a table.
+// What looks alike in a document's own text gets a *tag*, a character that is a word by itself:
 //
-//   base     Plan | Bring boots                    | Old
-//   local    Plan | - Bring boots | - Bring a map  | Old     A block that both have is taken once.
-//   remote   Plan | - Bring boots | - Bring a map  | New     One that either has removed is left
-//   merged   Plan | - Bring boots | - Bring a map  | New     out. All others must be taken.
+//   Markdown   ![](a.png) See [PDF](b.pdf)     | Thu | Ben |
+//   text       \n<a.png> See <b.pdf>PDF        \n<Day>Thu<Who>Ben
 //
-// The result must have exactly the text that merge_texts() gives, which also decides the order.
-// May include: base, rich/merge/merge.h, rich/merge/merge_doc.h, weft/.
+// Other values and marks are not in the text.
+// May include: base, rich/merge/merge.h, rich/rich_tree.h.
 #ifndef WEFT_RICH_MERGE_BLOCKS_H
 #define WEFT_RICH_MERGE_BLOCKS_H
 
-#include <weft/rich.h>
-
 #include "base/ordmap.h"
 #include "rich/merge/merge.h"
-#include "rich/merge/merge_doc.h"
+#include "rich/rich_tree.h"
 
-/// Creates the tree that has the changes of both sides. Its root has no values. The caller owns it.
-/// @param known Empty. Gets the hashes of blocks, each with a bit for the versions that have it.
-/// @param doc, versions As for merge_doc_correct().
-/// @param order How to merge the texts, which are taken from the trees.
-/// @param shares_change Whether the sides are known to have made the same change before.
-/// @return WEFT_OK, WEFT_CONFLICT (the sides share no change, or whole blocks cannot give that
-/// text), WEFT_LIMIT (as weft_rich_visit()) or WEFT_NO_MEMORY.
-/// Cost: twice weft_doc_checkout(), three times weft_rich_visit(), and merge_texts().
-WEFT_MUST_USE enum weft_status merge_blocks(struct weft_rich_tree **tree_out, struct ordmap *known,
-                                            const struct weft_doc *doc,
-                                            const struct merge_doc_versions *versions,
-                                            const struct merge_input *order, bool shares_change);
+enum merge_segment_kind : uint8_t {
+    MERGE_BREAK, // begins a line of the tree, a line of code, or a row without cells
+    MERGE_WORDS,
+    MERGE_EMBED,
+    MERGE_LABEL, // a tag that stands for nothing in the tree's text
+};
 
-/// After WEFT_CONFLICT and another kind of merge, checks that no block has the text of a known one,
-/// but marks or structure that nobody gave it.
-/// @return WEFT_OK, WEFT_CONFLICT, WEFT_LIMIT or WEFT_NO_MEMORY. Cost: weft_rich_visit().
-WEFT_MUST_USE enum weft_status merge_blocks_check(const struct weft_doc *doc,
-                                                  const struct ordmap *known);
+/// A part of the text that comes from one node. It ends where the next one begins.
+struct merge_segment {
+    int32_t at;
+    uint32_t node;
+    uint32_t position; // in the tree's text
+    int32_t line;      // the index of the last break before this segment, or -1
+    enum merge_segment_kind kind;
+    bool is_in_table;
+    uint8_t opened, closed; // a break: how many boxes and lines begin there, and end with its line
+};
+
+/// One version of a document. The tree is borrowed.
+struct merge_blocks {
+    const struct weft_rich_tree *tree;
+    struct weft_buffer text;
+    struct weft_buffer segments; // in order, and one more for the end of the text
+};
+
+/// The three versions of a merge. The caller sets the trees, `find` and `context`.
+struct merge_versions {
+    struct merge_blocks of[MERGE_TEXTS];
+    /// Finds a byte of a version's document in the document that has the operations of both sides.
+    /// Returns false if it is deleted there, and then finds the next one that is not.
+    bool (*find)(int32_t *out, void *context, size_t text, int32_t at);
+    void *context;
+    struct ordmap known; // the tags, and the rows of columns
+    uint32_t tag_count;
+};
+
+/// Writes the texts. Call merge_blocks_finish() whatever it returns.
+/// @return WEFT_OK or WEFT_NO_MEMORY. Cost: O(size + nodes).
+WEFT_MUST_USE enum weft_status merge_blocks_init(struct merge_versions *versions,
+                                                 const struct weft_allocator *allocator);
+void merge_blocks_finish(struct merge_versions *versions);
+
+/// Returns the segment that has a byte of the text.
+const struct merge_segment *merge_blocks_find(const struct merge_blocks *blocks, int32_t at);
+/// Returns where a byte of the text is in the tree's text, or else in its document.
+int32_t merge_blocks_position(const struct merge_blocks *blocks, int32_t at, bool in_document);
+/// Returns the rank of the line that has a byte of the text.
+uint32_t merge_blocks_rank(const struct merge_blocks *blocks, int32_t at);
+
+/// Returns whether each row in a merged text has the columns of the row above it, or differs from
+/// that as it does in some version. It does not if one side adds a row, and the other a column.
+bool merge_blocks_fit(const struct merge_versions *versions, struct span text);
 
 #endif

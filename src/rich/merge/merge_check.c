@@ -669,7 +669,8 @@ static void report_overlaps(struct checker *checker)
             checked = overlap_start(checker, &all[i], text);
             line = checked ? locate(checker, text, &checked) : NULL;
             is_known = is_in_dropped(checker, text, line, checked);
-            is_added = is_added && (text == MERGE_RESULT || keeps_lines(checker, line, text));
+            is_added = is_added &&
+                       (text == MERGE_RESULT || keeps_lines(checker, line, (enum merge_side)text));
         }
         if (is_known)
             continue;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Merges a whole text into a document that others have edited since it was read, in two steps
-// (docs/decisions/0150):
+// (docs/decisions/merging.md#two-steps):
 //
 //   1. The sender edits a copy of the base. These operations depend only on the base and the text.
 //   2. They are applied to the document. Another agent then corrects the text to what
@@ -51,14 +51,16 @@ struct merge_doc_versions {
     const struct merge_doc_markdown *markdown; // NULL: only the plain text is checked
 };
 
-/// Step 2. Plain text becomes exactly the result of merge_texts(). Rich text becomes that of
-/// merge_blocks(), if that is needed and possible. If the sender has only written the same text
-/// again, the remote version is restored. Otherwise each part between two lines that both sides
-/// have kept is merged by itself, unless that would harm its structure. See `enum outcome`.
+/// Returns whether a document may have notes, other than comments, that `sent` lacks.
+/// @param doc Its notes have been read since it last changed.
+bool merge_doc_others_format(const struct weft_doc *doc, const struct weft_doc *sent);
+
+/// Step 2. Plain text becomes exactly the result of merge_texts(), and rich text that of
+/// merge_tree(). Whatever is in its place already keeps its elements.
 /// @param report Empty. Gets what merge_check() finds in the result.
 /// @param agent Makes the corrections. Not the sender's.
 /// @return As weft_doc_insert(); after an error, some corrections may have been made.
-/// Cost: O(spans + runs), and as merge_texts(), merge_blocks() and merge_check().
+/// Cost: O(spans + runs), and as merge_texts(), merge_tree() and merge_check().
 WEFT_MUST_USE enum weft_status merge_doc_correct(struct merge_report *report, struct weft_doc *doc,
                                                  uint64_t agent,
                                                  const struct merge_doc_versions *versions);

@@ -158,7 +158,7 @@ static enum weft_status replace_lines(const struct marked_text *edit, uint64_t i
         // An embed pairs only with one in the same line.
         while (i < old.size && old.data[i] != '\n' && (j == new.size || new.data[j] == '\n'))
             i = find_typed(old, i + 1);
-        while (j < new.size &&new.data[j] != '\n' && (i == old.size || old.data[i] == '\n'))
+        while (j < new.size && new.data[j] != '\n' && (i == old.size || old.data[i] == '\n'))
             j = find_typed(new, j + 1);
         if (!span_equal((struct span){old.data, i}, (struct span){new.data, j}))
             status =

@@ -5,6 +5,7 @@
 #include <assert.h>
 
 #include "base/spans.h"
+#include "rich/merge/merge.h"
 
 enum { INDENT_MAX = 3, LEVEL_MAX = 6, FENCE_BYTES_MIN = 3 };
 
@@ -131,4 +132,14 @@ struct merge_heading merge_heading_find(struct merge_heading_finder *finder, str
         return heading;
     }
     return (struct merge_heading){0};
+}
+
+uint32_t merge_heading_rank(struct merge_heading_finder *finder, struct span text, size_t start)
+{
+    size_t level = merge_heading_find(finder, text, start, text.size).level;
+    struct span line = span_split(&(struct span){text.data + start, text.size - start}, '\n');
+    struct span content = skip(line, SPACES);
+    bool is_item = skip_marker(line).size < content.size || span_begins(content, span_of_text("|"));
+    size_t rank = (is_item ? MERGE_RANK_ITEM : MERGE_RANK_TEXT) + 2 * (line.size - content.size);
+    return (uint32_t)(level > 0 ? level : rank);
 }

@@ -28,6 +28,10 @@ struct merge_heading_finder {
 struct merge_heading merge_heading_find(struct merge_heading_finder *finder, struct span text,
                                         size_t start, size_t end);
 
+/// Returns the rank (rich/merge/merge.h) of the line that begins at `start`, which is not blank.
+/// Cost, and the order of calls: as merge_heading_find().
+uint32_t merge_heading_rank(struct merge_heading_finder *finder, struct span text, size_t start);
+
 /// Returns a text without the spaces, tabs and line breaks at its ends.
 struct span merge_heading_trim(struct span text);
 

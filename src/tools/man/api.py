@@ -14,7 +14,7 @@ import mdoc
 SECTION = re.compile(r"^// -+ (\w[\w ]*)$")
 CALLED = re.compile(r"\b(weft_\w+)\(")
 NAMED = re.compile(r"^(?:(?:struct|enum) (weft_\w+)|#define (WEFT_\w+))")
-IGNORED = {"WEFT_MUST_USE", "WEFT_API", "WEFT_STATUS_MAP", "WEFT_STATUS_ENUM"}
+IGNORED = {"WEFT_MUST_USE", "WEFT_NODISCARD", "WEFT_API", "WEFT_STATUS_MAP", "WEFT_STATUS_ENUM"}
 
 
 class Declaration:
@@ -22,7 +22,7 @@ class Declaration:
 
     def __init__(self, header, section, comment, code):
         self.header, self.section = header, section
-        self.code = re.sub(r"^WEFT_API (WEFT_MUST_USE )?", "", code).rstrip()
+        self.code = re.sub(r"^WEFT_API (WEFT_MUST_USE )?|(?<=^enum )WEFT_NODISCARD ", "", code).rstrip()
         self.is_function = code.startswith("WEFT_API")
         found = (CALLED if code.startswith(("WEFT_API", "typedef")) else NAMED).search(self.code)
         self.name = next(filter(None, found.groups())) if found else None

@@ -66,6 +66,7 @@ function labelsOf(people, narrow) {
 }
 
 export class Names {
+  /** @type {HTMLElement} */
   element;
   shown = "[]";
 

@@ -32,6 +32,7 @@ function adopt(root, css) {
 export class CaretSheet {
   /** @type {{ sheet: CSSStyleSheet | null, remove: () => unknown } | null} */
   #owner;
+  /** @type {number} */
   #fixed; // the number of rules before those of the colors
   #prefix = `weft-color-${Math.random().toString(36).slice(2)}-`; // a page may have several copies of this module
   #colors = ""; // those that have rules

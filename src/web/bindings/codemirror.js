@@ -95,12 +95,18 @@ function difference(before, after) {
 }
 
 class Binding {
+  /** @type {EditorView} */
   view;
+  /** @type {WeftDocument} */
   doc;
+  /** @type {ConstructorParameters<typeof Binding>[2]} */
   options;
+  /** @type {Carets | null} */
   carets;
+  /** @type {(() => void)[]} */
   listening;
   destroyed = false;
+  /** @type {EditorView["state"]["doc"]} */
   seen; // the view's text at its last update
   /** @type {ChangeSet | null} */
   held = null;

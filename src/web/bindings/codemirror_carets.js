@@ -71,13 +71,18 @@ class PlacedCaret extends Caret {
 }
 
 export class Carets {
+  /** @type {EditorView} */
   view;
+  /** @type {() => Person[]} */
   others;
   /** @type {Map<string, PlacedCaret>} */
   carets = new Map();
   selected = "[]"; // the selections that are drawn, as JSON
+  /** @type {HTMLElement} */
   under;
+  /** @type {HTMLElement} */
   over;
+  /** @type {Names | null} */
   names;
   request = { key: this, read: () => this.measure(), write: (read) => this.draw(read) };
   pointing = new AbortController();

@@ -2,19 +2,28 @@
 // Makes a drop move the text as it is at that moment. CodeMirror inserts what it captured when the drag began, and
 // deletes what is in that range at the drop. That would delete whatever others have typed in it meanwhile.
 import { EditorView, ViewPlugin } from "@codemirror/view";
-import { ensureDragEnd } from "./drag_end.js";
+import { deletesDragged, ensureDragEnd } from "./drag_end.js";
 
-/** @import { Text } from "@codemirror/state" */
+/** @import { EditorState, Text } from "@codemirror/state" */
+
+/** @type {(state: EditorState) => string} */
+const selectedIn = (state) => state.sliceDoc(state.selection.main.from, state.selection.main.to);
 
 /**
  * Returns the extension. It only corrects the event's text, and leaves the drop itself to CodeMirror or the app.
  * @param {(view: EditorView) => void} catchUp shows the edits that are held back
  */
 export const dropCurrentText = (catchUp) =>
-  ViewPlugin.define(() => ({ docAtStart: /** @type {Text | null} */ (null) }), {
+  ViewPlugin.define(() => ({ docAtStart: /** @type {Text | null} */ (null), dragged: "" }), {
+    eventHandlers: {
+      beforeinput(event, view) {
+        return deletesDragged(event) && selectedIn(view.state) !== this.dragged;
+      },
+    },
     eventObservers: {
       dragstart(event, view) {
         this.docAtStart = view.state.doc;
+        this.dragged = selectedIn(view.state);
         ensureDragEnd(event, view.contentDOM);
       },
       drop(event, view) {

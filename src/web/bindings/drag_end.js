@@ -8,6 +8,14 @@
 const ID_TYPE = "application/x-weft-drag";
 
 /**
+ * Whether a "beforeinput" event is about to delete dragged text, because it was dropped in a field. That field gets
+ * what the browser captured when the drag began. So if others have changed the text since, cancel the event: the drop
+ * then copies, and their words stay.
+ * @param {InputEvent} event
+ */
+export const deletesDragged = ({ inputType }) => inputType === "deleteByDrag";
+
+/**
  * Call this during "dragstart", once nothing will clear the event's data any more. If the editor's element gets no
  * "dragend", this sends one before anything in the page handles a later drag.
  * @param {DragEvent} start

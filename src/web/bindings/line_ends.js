@@ -31,8 +31,11 @@ function countBelow(numbers, limit, step = 0) {
 }
 
 export class LineEnds {
+  /** @type {string} */
   text; // the document's; it is kept only if `tracking`
+  /** @type {boolean} */
   tracking; // false: all line ends are "\n"
+  /** @type {number[]} */
   wide; // where "\n" is shown for "\r\n", ascending
 
   /** @param {string} text the document's */

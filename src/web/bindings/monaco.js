@@ -18,10 +18,15 @@ import { ModelText } from "./monaco_text.js";
 const BINDING = Symbol.for("weft.monaco"); // on an editor: its binding, whichever copy of this module made it
 
 class Binding {
+  /** @type {typeof Monaco} */
   monaco;
+  /** @type {Monaco.editor.IStandaloneCodeEditor} */
   editor;
+  /** @type {WeftDocument} */
   doc;
+  /** @type {(cursor: Selection) => void} */
   tell;
+  /** @type {(() => void)[]} */
   stops;
   /** @type {{ text: ModelText, carets: Carets, actions: Monaco.IDisposable[] } | null} */
   attached = null; // null while the editor has no model

@@ -20,7 +20,9 @@ function rootOf(element) {
 let count = 0; // numbers the ids in this page
 
 class CaretWidget extends Caret {
+  /** @type {typeof Monaco} */
   monaco;
+  /** @type {Monaco.editor.ICodeEditor} */
   editor;
   id = `weft.caret.${count++}`;
   /** @type {Monaco.IPosition | null} */
@@ -72,12 +74,17 @@ class CaretWidget extends Caret {
 }
 
 export class Carets {
+  /** @type {typeof Monaco} */
   monaco;
+  /** @type {Monaco.editor.ICodeEditor} */
   editor;
   /** @type {Map<string, CaretWidget>} */
   carets = new Map();
+  /** @type {CaretSheet} */
   sheet;
+  /** @type {Monaco.editor.IEditorDecorationsCollection} */
   selections;
+  /** @type {Monaco.IDisposable[]} */
   listening;
 
   /**

@@ -32,13 +32,19 @@ function linesOf(text) {
 }
 
 export class ModelText {
+  /** @type {typeof Monaco} */
   monaco;
+  /** @type {Monaco.editor.ITextModel} */
   model;
+  /** @type {WeftDocument} */
   doc;
   /** @type {Set<User>} */
   users = new Set();
+  /** @type {(() => void)[]} */
   stops;
+  /** @type {number} */
   version;
+  /** @type {LineEnds} */
   lines; // of the text that the model had at `version`
   kind = ""; // of the edits in the current undo step
   /** @type {Monaco.editor.ICodeEditor | null} */

@@ -17,6 +17,7 @@ export const mayWrite = ({ access }) => !["none", "view", "read", "comment"].inc
  * @param {() => () => void} lock
  */
 export function lockWhileForbidden(doc, lock) {
+  /** @type {(() => void) | null} */
   let unlock = null;
   const look = () => {
     if (mayWrite(doc) === (unlock === null)) return;

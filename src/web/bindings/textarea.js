@@ -16,7 +16,7 @@ import { difference } from "../client/text_diff.js";
 import { lockWhileForbidden } from "./read_only.js";
 import { Alignment } from "./ime_alignment.js";
 import { batchOf, positionAfter } from "./batch.js";
-import { ensureDragEnd } from "./drag_end.js";
+import { deletesDragged, ensureDragEnd } from "./drag_end.js";
 import { LineEnds, shown } from "./line_ends.js";
 
 /** @import { WeftDocument } from "../client/index.js" */
@@ -24,6 +24,8 @@ import { LineEnds, shown } from "./line_ends.js";
 const BINDING = Symbol.for("weft.textarea"); // on an area: its binding, whichever copy of this module made it
 // A word counts as done this long after the last key. Android keyboards keep composing a word until the next starts.
 const PAUSE_MS = /Android/.test(globalThis.navigator?.userAgent) ? 1000 : 10000;
+// Whether #afterDrop() works. Otherwise a drop only copies text that has changed.
+const CORRECTS_DROPS = !/Gecko\//.test(globalThis.navigator?.userAgent);
 const HALF = /[\ud800-\udfff]/gu; // of a surrogate pair; a document has none
 
 const property = (object, name) =>
@@ -39,9 +41,11 @@ function undoOfKey({ key, code, ctrlKey, metaKey, altKey, shiftKey }) {
 
 class Binding {
   #area;
+  /** @type {WeftDocument} */
   #doc;
   /** @type {LineEnds} */
   #lines; // the document's text, as of the changes that it has reported
+  /** @type {string} */
   #seen; // the area's text at the last comparison
   /** @type {Alignment} */
   #alignment; // between #seen and the text to show
@@ -119,6 +123,7 @@ class Binding {
     on(area, "keydown", (event) => undo(event, undoOfKey(event)));
     on(area, "dragstart", (event) => this.#startDrag(event));
     on(area, "dragend", () => (this.#dragged = this.#dropped = null));
+    on(area, "beforeinput", (event) => deletesDragged(event) && this.#losesByDrop && event.preventDefault());
     on(area, "drop", (event) => this.#beforeDrop(event));
     on(area, "input", ({ inputType }) => inputType === "insertFromDrop" && this.#afterDrop());
     on(area, "input", (event) => undo(event, undoOfInput(event)) || this.#edited());
@@ -196,7 +201,11 @@ class Binding {
   #beforeDrop(event) {
     if (this.#dragged === null || this.#selected === this.#dragged) return;
     if (this.#selected === "") event.preventDefault();
-    else this.#dropped = this.#selected;
+    else if (CORRECTS_DROPS) this.#dropped = this.#selected;
+  }
+
+  get #losesByDrop() {
+    return this.#dragged !== null && this.#selected !== this.#dragged && this.#dropped === null;
   }
 
   // Only the browser knows where the text lands. It leaves that text selected.

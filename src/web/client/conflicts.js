@@ -8,7 +8,7 @@
 //     while connected    the Lamport time of an edit proves that its author had not seen some own edits; further edits
 //                        count as well until the node has acked those
 //
-// So people who take turns never get a conflict. See docs/decisions/0230-conflicts-are-shown.md.
+// So people who take turns never get a conflict. See docs/decisions/merging.md#conflicts.
 import { readVersion, writeVersion } from "./version_vectors.js";
 
 /** @import { Document } from "../core/core.js" */
@@ -25,7 +25,9 @@ import { readVersion, writeVersion } from "./version_vectors.js";
 
 /** Watches one replica. */
 export class Conflicts {
+  /** @type {WeftDocument} */
   #document;
+  /** @type {Replica} */
   #replica;
   /** @type {Vector} */
   #unacked = new Map(); // where the own edits begin that had no ack when this device reconnected

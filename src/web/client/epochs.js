@@ -95,6 +95,12 @@ export function erases(epoch, older) {
 }
 
 /**
+ * Whether an epoch began with an erasure, and not with a later deletion or renewal.
+ * @param {Uint8Array | null} epoch
+ */
+export const isErasure = (epoch) => epoch !== null && erases(epoch, FIRST_EPOCH) && view(epoch).getInt32(14) === -1;
+
+/**
  * Selects the rows, or messages from tabs, that belong to a replica of a document (replica.js). Rows without a cluster
  * match by URL. A replica without a cluster adopts the one that was last seen at its URLs.
  *

@@ -10,7 +10,7 @@
 import { Core } from "../core/core.js";
 import { core, fullCore, RICH_BY_DEFAULT } from "./wasm_source.js";
 import { WeftDocument } from "./document.js";
-import { forgetUser } from "./storage/sign_out.js";
+import { countEdits, forgetUser, markOpen, sendAll } from "./storage/sign_out.js";
 import { Session, socketUrl } from "./connection/session.js";
 import { IndexedDBStore } from "./storage/store_indexeddb.js";
 import { MemoryStore } from "./storage/store_memory.js";
@@ -29,7 +29,9 @@ const cores = new Map(); // name or URL of a module -> promise of its one Core
 const connections = new Set(); // see sessionFor()
 const closedTokens = new Map(); // user and name -> the token of a document that was closed with unsent edits
 /** @type {BroadcastChannel | null} */
-let tabsOfAll = null; // a channel that announces which user signed out
+let tabsOfAll = null; // a channel with { forget: user, anyway }, and the answer { keep: user, unsent }
+/** @type {Map<string, { unsent: number }>} by user: what other tabs have answered to the last forget() here */
+const objections = new Map();
 
 // Returns a random positive number below 2^63, unique in practice.
 function drawAgent() {
@@ -152,11 +154,22 @@ function onSignOut() {
   tabsOfAll = new BroadcastChannel("weft");
   tabsOfAll.unref?.(); // does not keep a node process alive
   tabsOfAll.onmessage = ({ data }) => {
-    for (const document of documentsOf(data.forget)) {
-      document.sessionFailed({ reason: "signed_out", permanent: true });
-      document.destroy();
-    }
+    const answers = objections.get(data.keep);
+    if (answers) answers.unsent += data.unsent;
+    if (data.forget) followSignOut(data.forget, data.anyway);
   };
+}
+
+async function followSignOut(user, anyway) {
+  if (!anyway) await sendAll(documentsOf(user));
+  const unsent = anyway ? 0 : countEdits(documentsOf(user));
+  // Without `forget`, an older client would close the documents that have no user.
+  if (unsent > 0) return tabsOfAll?.postMessage({ forget: false, keep: user, unsent });
+  for (const document of documentsOf(user)) {
+    document.sessionFailed({ reason: "signed_out", permanent: true });
+    if (anyway) document.discard();
+    else document.destroy();
+  }
 }
 
 const retrySessions = () => connections.forEach(({ session }) => session.retryNow());
@@ -200,6 +213,7 @@ export function connect(url, name, options = {}) {
   const isSaved = storage !== false && (storage || hasIndexeddb());
   const sendsClosed = isSaved && options.sendClosed !== false;
   const store = storage || (isSaved ? new IndexedDBStore({ database }) : new MemoryStore());
+  const markClosed = user ? markOpen(database) : null;
   const document = new WeftDocument({
     name,
     session,
@@ -225,7 +239,10 @@ export function connect(url, name, options = {}) {
         leave(from, document, true);
         return connection.session;
       },
-      closed: (closed) => sendsClosed && onClosed(closed, user),
+      closed: (closed) => {
+        markClosed?.();
+        if (sendsClosed) onClosed(closed, user);
+      },
     },
   });
   connection.documents.add(document);
@@ -255,6 +272,11 @@ export function forget(user, { database, anyway = false } = {}) {
     database: databaseOf({ database, user }),
     open: () => documentsOf(user),
     connect: [...connections].find(({ key }) => key.user === user)?.open ?? null,
-    notify: () => tabsOfAll?.postMessage({ forget: user }),
+    notify: () => {
+      const answers = { unsent: 0 };
+      objections.set(user, answers);
+      tabsOfAll?.postMessage({ forget: user, anyway });
+      return answers;
+    },
   });
 }

@@ -29,8 +29,8 @@ export { placesOf, wordsOf } from "./search_words.js";
  * @typedef {object} List
  * @property {Listed[]} documents
  * @property {boolean} more
- * @property {"unreachable" | "moving" | "indexing" | "failed" | "off" | "unfinished" | null} incomplete Why documents
- *   may be missing; null if none are.
+ * @property {"unreachable" | "moving" | "indexing" | "truncated" | "failed" | "off" | "unfinished" | null} incomplete
+ *   Why documents may be missing; null if none are.
  * @property {string[]} missing The shards that did not answer.
  */
 
@@ -47,6 +47,7 @@ const PAGE_MAX = 1000; // the most rows that a node returns at once
 const TRIES = 5; // while slots move between shards
 const RETRY_MS = 300;
 const REQUEST_MS = 30000;
+const NEXT_NODE_MS = 2000; // without an answer, the next node is asked too
 const FOLLOW_MS = 1000; // before a stream that has ended is opened again
 const FIRST_SHARD = "a"; // a cluster without shards becomes this one
 
@@ -100,7 +101,9 @@ const emptyPart = (name) => ({ name, rows: [], slots: [] });
  * Merges the lists of all shards. It remembers the shards, so that the next list needs one round trip.
  */
 export class Lister {
+  /** @type {string} */
   url;
+  /** @type {(path: string, url: string | null) => Promise<Response>} */
   get;
   /** @type {{ name: string, url: string | null }[]} */
   #shards = [{ name: FIRST_SHARD, url: null }];
@@ -220,13 +223,61 @@ const getterOf =
   };
 
 /**
+ * Resolves to the first response of some nodes. Whenever one fails or is slow, it asks the next one too.
+ * @param {string[]} nodes the one that responds is moved to the front
+ * @param {(node: string, signal: AbortSignal) => Promise<Response>} ask
+ * @returns {Promise<Response>}
+ */
+function askInTurn(nodes, ask) {
+  const untried = [...nodes];
+  /** @type {Set<AbortController>} */
+  const open = new Set();
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  let timer;
+  return new Promise((resolve, reject) => {
+    const end = () => {
+      untried.length = 0;
+      clearTimeout(timer);
+      for (const request of open) request.abort();
+    };
+    const askNext = async () => {
+      const node = untried.shift();
+      if (node === undefined) return;
+      const request = new AbortController();
+      open.add(request);
+      clearTimeout(timer);
+      timer = setTimeout(askNext, NEXT_NODE_MS);
+      const timeout = AbortSignal.timeout(REQUEST_MS);
+      timeout.addEventListener("abort", () => request.abort(timeout.reason));
+      try {
+        resolve(await ask(node, request.signal).finally(() => open.delete(request)));
+      } catch (error) {
+        const isFinal = [307, 400, 401, 403, 409].includes(error.status); // other nodes would answer the same
+        if (!isFinal && open.size + untried.length > 0) return void askNext();
+        reject(error);
+      }
+      nodes.unshift(...nodes.splice(nodes.indexOf(node), 1));
+      end();
+    };
+    askNext();
+  });
+}
+
+/**
  * Resolves to the first `limit` documents of all shards. Rejects if no shard answers.
- * @param {string} url of a node
+ * @param {string | string[]} url of a node, or of several, which are tried in turn: http, https, ws or wss
  * @param {ListOptions} [options]
  * @returns {Promise<List>}
  */
 export function listDocuments(url, { token, trashed, ...query } = {}) {
-  return new Lister({ url, get: getterOf(url, token) }).list({
+  const nodes = [url].flat().map((each) => String(each).replace(/^ws(?=s?:)/i, "http"));
+  if (nodes.length === 0) throw new TypeError("weft: listDocuments() needs the URL of a node");
+  /** @type {Lister["get"]} */
+  const get = (path, shard) =>
+    shard === null
+      ? askInTurn(nodes, (node, signal) => getterOf(node, token)(path, null, signal))
+      : getterOf(shard, token)(path, shard);
+  return new Lister({ url: nodes.find((node) => /^https/.test(node)) ?? nodes[0], get }).list({
     ...query,
     trashed: trashed === undefined ? undefined : Number(trashed),
   });

@@ -4,6 +4,7 @@
 const RANGES_MAX = 1000; // above this, neighbouring ranges are merged
 
 export class Merged {
+  /** @type {number} */
   since;
   /** @type {number[][]} */
   ranges = []; // [from, to), in order; they may touch

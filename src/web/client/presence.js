@@ -54,6 +54,7 @@ export class Presence extends Unwrapped {
    * @type {number | null}
    */
   timer = null;
+  /** @type {ConstructorParameters<typeof Presence>[0]} */
   #host;
   /** @type {Map<string, { name?: string, color?: string, cursor?: { anchor: Cursor, head: Cursor } }>} */
   #states = new Map(); // of other people, by id

@@ -8,7 +8,7 @@
 //                                          shown and edited               still shown and edited
 //
 // The first replica is current from the start: it holds what this device saved. Each replica picks a new agent, which
-// no other replica uses (docs/decisions/0012-each-page-is-an-agent.md).
+// no other replica uses (docs/decisions/crdt.md#agents).
 import { authorDelta } from "./author.js";
 import { Ledger } from "./storage/durability_ledger.js";
 import { faultOf } from "./storage/damaged_rows.js";
@@ -21,8 +21,11 @@ import { faultOf } from "./storage/damaged_rows.js";
 const NOTHING_BYTES = 1; // of a version vector without agents
 
 export class Replica {
+  /** @type {Uint8Array | null} */
   epoch;
+  /** @type {string[]} */
   clusters;
+  /** @type {Ledger} */
   ledger;
   /** @type {Document} */
   doc;
@@ -38,6 +41,7 @@ export class Replica {
   repair = null; // saved rows are damaged: they wait until a node has sent what it has, and are then due to be replaced
   /** @type {Set<bigint>} */
   #agents = new Set(); // of this device that have written here, oldest first
+  /** @type {ConstructorParameters<typeof Replica>[3]} */
   #options;
   #takenSeq = 0n; // the storage, the tabs and the room have the agent's atoms below this seq
   #edits = 0; // the number of edits that they do not have yet

@@ -26,6 +26,7 @@ function inRange(call, index, count) {
 }
 
 export class Text extends Unwrapped {
+  /** @type {ConstructorParameters<typeof Text>[0]} */
   #host;
   /** @type {string | null} */
   #cached = null;

@@ -7,7 +7,9 @@ import { hold, Unwrapped } from "./emitter.js";
 const APART_MS = 3600000; // added to the clock to force a new step; longer than any pause that groups edits
 
 export class UndoManager extends Unwrapped {
+  /** @type {(name: "redo" | "undo") => boolean} */
   #step;
+  /** @type {() => void} */
   #notify;
   #ahead = 0;
   #time = 0;

@@ -45,6 +45,7 @@ const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 export class CoreError extends Error {
   name = "CoreError";
+  /** @type {string} */
   status;
 
   /**
@@ -80,7 +81,9 @@ function side(value) {
 export class Core {
   /** @type {Exports} */
   exports;
+  /** @type {number} */
   #answer; // the address of the last call's results
+  /** @type {number} */
   #scratch;
   /** @type {{ buffer: ArrayBuffer, data: DataView, bytes: Uint8Array } | null} */
   #views = null;
@@ -253,8 +256,11 @@ export class Core {
 }
 
 export class Document {
+  /** @type {Core} */
   core;
+  /** @type {number} */
   handle;
+  /** @type {Exports} */
   exports;
 
   /**
@@ -532,7 +538,9 @@ function readConflict(data, start, bytes) {
 }
 
 export class Undo {
+  /** @type {Document} */
   #document;
+  /** @type {number} */
   #handle;
 
   /**

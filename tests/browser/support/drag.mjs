@@ -111,6 +111,31 @@ export async function dropsCurrentText(page, kind, undoStepCount = 1) {
   return undefined;
 }
 
+/** A drop in another field moves the text, unless others have changed it meanwhile. Then it only copies. */
+export async function keepsChangedTextAtADropInAField(page, kind) {
+  if (cannotDrag) return cannotDrag;
+  const scenes = [
+    [[], "top\none .\nend"],
+    [[["top", "the top"]], "the top\none .\nend"],
+    [[["two ", "two new "]], "top\none two new words.\nend"],
+  ];
+  for (const [edits, wanted] of scenes) {
+    const start = await beforeADrag(page, kind);
+    await drag(page, start, () => editElsewhere(page, edits), await addField(page));
+    await page.waitForFunction(() => document.querySelector("#field").value === "two words");
+    await page.waitForFunction(() => editors.every(isEqual));
+    assert.equal(await page.evaluate(() => docs[0].text.toString()), wanted);
+  }
+  return undefined;
+}
+
+// Adds an empty field to the page, and resolves to a function that returns a point in it.
+async function addField(page) {
+  await page.evaluate(() => document.body.insertAdjacentHTML("beforeend",
+    "<input id=field style='position: fixed; left: 400px; top: 400px; width: 200px; height: 40px'>"));
+  return () => [450, 420];
+}
+
 /** After a cancelled drag, a drop from another program only adds its text, even if that is the same text. */
 export async function forgetsACancelledDrag(page, kind) {
   if (cannotDrag) return cannotDrag;

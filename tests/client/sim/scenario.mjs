@@ -220,7 +220,7 @@ export class Scenario {
   }
 
   // Edits from before the first connection are saved without an epoch. If the storage fails, and they are sent before
-  // it has saved the epoch, nothing says that a renewal has included them (docs/reference/guarantees.md).
+  // it has saved the epoch, nothing says that a renewal has included them (docs/reference/limits.md).
   #close(editor) {
     const { name, page, undated } = editor;
     if (!page.datedRecords.delete(name)) for (const character of undated) this.mayDouble.add(character);

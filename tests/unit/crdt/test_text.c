@@ -39,7 +39,9 @@ static void fill(struct text *text)
 /// What a character counts in a unit.
 static uint32_t units_of(const char *one, enum weft_unit unit)
 {
-    return unit == WEFT_SCALARS ? 1 : unit == WEFT_UTF16 ? 1 + (strlen(one) == 4) : strlen(one);
+    return unit == WEFT_SCALARS ? 1
+           : unit == WEFT_UTF16 ? 1U + (strlen(one) == 4)
+                                : (uint32_t)strlen(one);
 }
 
 static void check(const struct text *text, uint32_t iv, uint32_t length)

@@ -170,6 +170,17 @@ Test(conflicts, a_result_that_one_side_wanted_is_none)
     expect("a big dog", "a [big]{small}", "", "");
 }
 
+Test(conflicts, a_deletion_in_text_that_is_cut_and_pasted_is_one)
+{
+    const char *base = "a\nYou must not share it\nz";
+    const char *move = "a[\nYou must not share it]\nz{\nYou must not share it}";
+    expect(base, move, "a\nYou must [not ]", "(|You must share it|)");
+    expect(base, "a[\nYou must not share it]", move, "(||)");
+    expect(base, move, "{b}", "");
+    expect(base, "a[\nYou must not share it]\nz{\nOther words instead}", "a\nYou must [not ]", "");
+    expect(base, "a\nYou must [not ]share it\nz{ not}", "a\nYou must [not ]", "");
+}
+
 Test(conflicts, a_bad_version_is_refused)
 {
     struct merge merge;

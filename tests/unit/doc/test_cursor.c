@@ -23,7 +23,7 @@ static void insert(struct weft_doc *doc, uint64_t index, const char *text)
                  WEFT_OK);
 }
 
-static void delete (struct weft_doc *doc, uint64_t index, uint64_t length)
+static void delete(struct weft_doc *doc, uint64_t index, uint64_t length)
 {
     cr_assert_eq(weft_doc_delete(doc, WEFT_SCALARS, index, length), WEFT_OK);
 }
@@ -66,14 +66,14 @@ Test(cursor, survives_the_deletion_of_its_character)
     struct weft_doc *doc = doc_with("abcdef");
     struct weft_cursor after = at(doc, 3, WEFT_AFTER);   // of c
     struct weft_cursor before = at(doc, 3, WEFT_BEFORE); // of d
-    delete (doc, 1, 4);
+    delete(doc, 1, 4);
     cr_expect_eq(where(doc, after), 1);
     cr_expect_eq(where(doc, before), 1);
     insert(doc, 1, "B");
     insert(doc, 0, ">");
     cr_expect_geq(where(doc, after), 2);
     cr_expect_leq(where(doc, after), 3);
-    delete (doc, 0, weft_doc_length(doc, WEFT_SCALARS));
+    delete(doc, 0, weft_doc_length(doc, WEFT_SCALARS));
     cr_expect_eq(where(doc, after), 0);
     cr_expect_eq(where(doc, before), 0);
     weft_doc_destroy(doc);
@@ -98,7 +98,7 @@ Test(cursor, cursors_at_the_start_and_end_stay_there)
     insert(doc, 5, "9");
     cr_expect_eq(where(doc, first), 1);
     cr_expect_eq(where(doc, last), 5);
-    delete (doc, 0, 6);
+    delete(doc, 0, 6);
     cr_expect_eq(where(doc, WEFT_CURSOR_START), 0);
     cr_expect_eq(where(doc, WEFT_CURSOR_END), 0);
     weft_doc_destroy(doc);
@@ -138,7 +138,7 @@ Test(cursor, is_refused_at_an_invalid_position)
     cr_expect_eq(weft_doc_cursor_at(&cursor, doc, WEFT_UTF16, 2, WEFT_BEFORE), WEFT_RANGE);
     cr_expect_eq(weft_doc_cursor_at(&cursor, doc, WEFT_UTF8, 2, WEFT_AFTER), WEFT_RANGE);
     cr_expect(is(cursor, WEFT_CURSOR_END), "untouched on failure");
-    delete (doc, 0, 1);
+    delete(doc, 0, 1);
     static const struct weft_id nowhere[] = {{7, 3}, {7, 2}, {8, 0}, {0, 0}, {7, UINT64_MAX}};
     for (size_t i = 0; i < sizeof(nowhere) / sizeof(nowhere[0]); i++) {
         struct weft_cursor wrong = {nowhere[i], WEFT_AFTER};
@@ -164,7 +164,7 @@ Test(cursor, means_the_same_on_another_replica)
                  WEFT_OK);
     cr_assert_eq(weft_doc_set_agent(there, 8), WEFT_OK);
     insert(there, 4, "and a half, ");
-    delete (there, 0, 2);
+    delete(there, 0, 2);
     cr_expect_eq(where(there, cursor), 14);
     cr_expect_eq(where(here, cursor), 4);
     weft_buffer_finish(&delta);

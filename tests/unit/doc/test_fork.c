@@ -26,7 +26,7 @@ static void insert(struct weft_doc *doc, uint64_t agent, uint64_t index, const c
                  WEFT_OK);
 }
 
-static void delete (struct weft_doc *doc, uint64_t agent, uint64_t index, uint64_t length)
+static void delete(struct weft_doc *doc, uint64_t agent, uint64_t index, uint64_t length)
 {
     cr_assert_eq(weft_doc_set_agent(doc, agent), WEFT_OK);
     cr_assert_eq(weft_doc_delete(doc, WEFT_SCALARS, index, length), WEFT_OK);
@@ -108,7 +108,7 @@ Test(fork, the_chain_of_a_prefix_is_unaffected_by_later_edits)
     memset(text, 'x', sizeof(text) - 1);
     text[sizeof(text) - 1] = '\0';
     insert(doc, FORKED, 0, text);
-    delete (doc, FORKED, 10, 5);
+    delete(doc, FORKED, 10, 5);
     cr_assert_eq(weft_doc_chain(&next, then, doc, FORKED), WEFT_OK);
     insert(doc, OTHER, 4, "other");
     insert(doc, FORKED, 1, text);
@@ -136,7 +136,7 @@ Test(fork, one_branch_is_kept_and_the_other_dropped_along_with_their_dependents)
     insert(a, OTHER, 10, "(to alpha) ");
     insert(a, THIRD, 0, "apart ");
     insert(b, THIRD + 1, 9, "(to beta) ");
-    delete (b, THIRD + 1, 5, 1); // the e of beta
+    delete(b, THIRD + 1, 5, 1); // the e of beta
     assert_text(a, "apart one alpha (to alpha) ");
     assert_text(b, "one bta (to beta) ");
     struct weft_buffer cuts;
@@ -176,7 +176,7 @@ Test(fork, a_deletion_across_the_cut_still_applies_to_the_surviving_text)
     pull(b, a);
     insert(a, FORKED, 4, "efgh");
     insert(b, FORKED, 4, "xy");
-    delete (a, OTHER, 2, 4); // c d of all, e f of the branch
+    delete(a, OTHER, 2, 4); // c d of all, e f of the branch
     insert(a, OTHER, 0, "after ");
     struct weft_buffer cuts;
     choose(&cuts, b, 4);
@@ -196,7 +196,7 @@ Test(fork, backspacing_into_the_surviving_branch_moves_with_it)
     insert(a, FORKED, 0, "abcd");
     insert(a, FORKED, 4, "efgh");
     for (uint64_t i = 8; i > 2; i--)
-        delete (a, OTHER, i - 1, 1);
+        delete(a, OTHER, i - 1, 1);
     assert_text(a, "ab");
     struct weft_buffer cuts;
     choose(&cuts, a, 4);
@@ -280,9 +280,9 @@ Test(fork, a_delta_from_another_branch_is_detected_at_its_first_differing_atom)
     weft_doc_destroy(empty);
     struct weft_doc *c = make(FORKED);
     pull(c, a);
-    delete (a, FORKED, 1, 3); // forward
+    delete(a, FORKED, 1, 3); // forward
     for (uint64_t i = 4; i > 1; i--)
-        delete (c, FORKED, i - 1, 1); // backward: the same elements, in another order
+        delete(c, FORKED, i - 1, 1); // backward: the same elements, in another order
     cr_assert_eq(check(&at, a, NULL, c, FORKED, 0), WEFT_CONFLICT);
     cr_assert_eq(at.seq, 11);
     weft_doc_destroy(a);

@@ -31,7 +31,7 @@ static void insert(struct weft_doc *doc, uint64_t index, const char *text)
                  WEFT_OK);
 }
 
-static void delete (struct weft_doc *doc, uint64_t index, uint64_t length)
+static void delete(struct weft_doc *doc, uint64_t index, uint64_t length)
 {
     cr_assert_eq(weft_doc_delete(doc, WEFT_SCALARS, index, length), WEFT_OK);
 }
@@ -112,7 +112,7 @@ __attribute__((format(printf, 2, 3))) static bool say(struct words *words, const
 static bool say_span(void *context, const struct weft_diff_span *span)
 {
     return say(context, "%c%llu:%llu@%llu,%llu+%llu'%.*s' ", "=+-"[span->kind],
-               (unsigned long long)span -> id.agent, (unsigned long long)span->id.seq,
+               (unsigned long long)span->id.agent, (unsigned long long)span->id.seq,
                (unsigned long long)span->index_before, (unsigned long long)span->index_after,
                (unsigned long long)span->units, (int)span->text_size, (const char *)span->text);
 }
@@ -160,7 +160,7 @@ Test(history, returns_the_text_as_it_was_at_a_version)
     check_text_at(doc, nothing, "");
     insert(doc, 0, "hello");
     struct at first = now(doc);
-    delete (doc, 1, 3);
+    delete(doc, 1, 3);
     struct at second = now(doc);
     insert(doc, 1, "\xc3\xa4 \xf0\x9f\x98\x80");
     struct at third = now(doc);
@@ -186,8 +186,8 @@ Test(history, a_version_counts_only_its_own_undeletes)
     insert(a, 0, "some word");
     pull(b, a);
     cr_assert_eq(weft_undo_create(&undo, a, 1, NULL), WEFT_OK);
-    delete (a, 4, 5);
-    delete (b, 4, 2);
+    delete(a, 4, 5);
+    delete(b, 4, 2);
     pull(a, b);
     struct at both = now(a);
     cr_assert_eq(weft_undo_undo(&delta, undo, a), WEFT_OK);
@@ -213,7 +213,7 @@ Test(history, a_diff_lists_kept_added_and_removed_text_with_both_positions)
     struct at before = now(a);
     pull(b, a);
     insert(b, 4, "\xf0\x9f\x98\x80");
-    delete (a, 3, 4);
+    delete(a, 3, 4);
     struct at mine = now(a);
     pull(a, b);
     struct at after = now(a);
@@ -258,7 +258,7 @@ Test(history, a_long_text_is_returned_page_by_page_and_blamed_as_one_run)
         cr_assert_eq(weft_buffer_append(&text, &"abcdefghijklmnopq"[i % 17], 1), WEFT_OK);
     cr_assert_eq(weft_doc_insert(doc, WEFT_SCALARS, 0, text.data, SIZE), WEFT_OK);
     struct at whole = now(doc);
-    delete (doc, 10, SIZE - 20);
+    delete(doc, 10, SIZE - 20);
     cr_assert_eq(
         weft_doc_visit_diff(doc, WEFT_UTF8, NULL, 0, whole.bytes, whole.size, add_span, &told),
         WEFT_OK);
@@ -284,7 +284,7 @@ Test(history, blame_says_who_wrote_each_part)
     pull(b, a);
     insert(b, 3, "\xf0\x9f\x98\x80\xc3\xa4");
     pull(a, b);
-    delete (a, 1, 1);
+    delete(a, 1, 1);
     check_text(a, "ac\xf0\x9f\x98\x80\xc3\xa4"
                   "def");
     check_blame(a, WEFT_SCALARS, 0, 7, "1:0*1@0+1 1:2*1@1+1 2:0*2@2+2 1:3*3@4+3 ");
@@ -313,7 +313,7 @@ Test(history, blame_says_who_wrote_each_part)
         cr_expect_eq(weft_doc_visit_blame_at(a, all.bytes, all.size, (enum weft_unit)bad[i][0],
                                              bad[i][1], bad[i][2], say_run, &words),
                      WEFT_RANGE, "case %zu", i);
-        delete (a, 0, 1);
+        delete(a, 0, 1);
         cr_expect_eq(words.visits, 0);
     }
     weft_doc_destroy(a);
@@ -334,8 +334,8 @@ Test(history, restoring_brings_back_the_same_elements_and_can_be_undone)
     struct at old = now(a);
     cr_assert_eq(weft_doc_id_at(&id, a, WEFT_SCALARS, 4), WEFT_OK);
     pull(b, a);
-    delete (a, 4, 4);
-    delete (b, 2, 4);
+    delete(a, 4, 4);
+    delete(b, 2, 4);
     pull(a, b);
     insert(a, 2, " new");
     check_text(a, "th newtext");
@@ -453,13 +453,13 @@ static struct weft_doc *busy_document(const struct weft_doc_options *options, st
     cr_assert_eq(weft_undo_create(&undo, doc, 1, NULL), WEFT_OK);
     for (int i = 0; i < 200; i++)
         insert(doc, (uint64_t)i * 7 % (uint64_t)(i + 1), "word ");
-    delete (doc, 100, 50);
+    delete(doc, 100, 50);
     cr_assert_eq(weft_undo_undo(&delta, undo, doc), WEFT_OK);
     cr_assert_eq(weft_undo_redo(&delta, undo, doc), WEFT_OK);
     *old_out = now(doc);
     cr_assert_eq(weft_doc_set_agent(doc, 2), WEFT_OK);
     for (uint64_t i = 0; i < 100; i++)
-        delete (doc, 5 * i, 3);
+        delete(doc, 5 * i, 3);
     insert(doc, 50, "more of it");
     weft_undo_destroy(undo);
     weft_buffer_finish(&delta);

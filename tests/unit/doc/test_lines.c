@@ -164,7 +164,8 @@ static bool filter_latest(void *context, const struct weft_run *run)
     return true;
 }
 
-// Nodes that apply one edit must make one operation of it (decision 8), also in another build.
+// Nodes that apply one edit must make one operation of it (docs/decisions/merging.md#retries), also
+// in another build.
 Test(lines, an_edit_attaches_to_the_same_place_in_every_build)
 {
     static const struct {

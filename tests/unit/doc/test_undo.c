@@ -37,7 +37,7 @@ static void insert(struct editor *editor, uint64_t index, const char *text, uint
     cr_assert_eq(weft_undo_note(editor->undo, editor->doc, now_ms), WEFT_OK);
 }
 
-static void delete (struct editor *editor, uint64_t index, uint64_t length, uint64_t now_ms)
+static void delete(struct editor *editor, uint64_t index, uint64_t length, uint64_t now_ms)
 {
     cr_assert_eq(weft_doc_delete(editor->doc, WEFT_SCALARS, index, length), WEFT_OK);
     cr_assert_eq(weft_undo_note(editor->undo, editor->doc, now_ms), WEFT_OK);
@@ -110,7 +110,7 @@ Test(undo, a_pause_or_a_change_of_position_ends_a_step)
     struct editor a = editor_make(1);
     insert(&a, 0, "one", 0);
     insert(&a, 3, " two", 400);
-    delete (&a, 6, 1, 600);
+    delete(&a, 6, 1, 600);
     insert(&a, 6, "p", 700);
     insert(&a, 7, " three", 2000);
     insert(&a, 0, ">", 2100);
@@ -139,8 +139,8 @@ Test(undo, text_deleted_by_two_people_stays_deleted_when_one_undoes)
     pull(b.doc, a.doc);
     struct weft_id id;
     cr_assert_eq(weft_doc_id_at(&id, a.doc, WEFT_SCALARS, 6), WEFT_OK);
-    delete (&a, 5, 5, 1000);
-    delete (&b, 3, 6, 1000);
+    delete(&a, 5, 5, 1000);
+    delete(&b, 3, 6, 1000);
     pull(a.doc, b.doc);
     pull(b.doc, a.doc);
     check_text(a.doc, "somhere");
@@ -192,10 +192,10 @@ Test(undo, undo_keeps_remote_edits_and_still_works_after_a_reload)
     struct editor a = editor_make(1);
     struct editor b = editor_make(2);
     insert(&a, 0, "abcdef", 0);
-    delete (&a, 1, 3, 1000);
+    delete(&a, 1, 3, 1000);
     pull(b.doc, a.doc);
     insert(&b, 1, "B", 0);
-    delete (&b, 3, 1, 1000);
+    delete(&b, 3, 1, 1000);
     pull(a.doc, b.doc);
     check_text(a.doc, "aBe");
     struct weft_doc *again = NULL; // the connection is lost, and the document comes anew
@@ -245,7 +245,7 @@ Test(undo, undoing_and_redoing_all_steps_visits_every_intermediate_text)
             uint64_t index = (random >> 8) % (length + 1);
             uint64_t deleted = (random >> 20) % 5;
             if (deleted > 0 && index + deleted <= length)
-                delete (&a, index, deleted, step * 1000);
+                delete(&a, index, deleted, step * 1000);
             else
                 insert(&a, index, &"text"[(random >> 28) % 4], step * 1000);
             keep_text(texts[step + 1], a.doc);

@@ -121,7 +121,7 @@ Test(work, a_delete_that_is_older_than_its_last_target_is_invalid_however_it_is_
                             .text_size = 1};
     cr_assert_eq(apply(&late, 1).atoms_applied, 1);
     for (int i = 0; i < TIMES; i++) {
-        struct weft_run run = nth_delete(i % 2, ROWS + 1);
+        struct weft_run run = nth_delete((uint64_t)i % 2, ROWS + 1);
         run.seq = 0;
         cr_assert_eq(apply(&run, 1).runs_invalid, 1);
     }

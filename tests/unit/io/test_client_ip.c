@@ -11,10 +11,7 @@
 
 #define V2 "\r\n\r\n\0\r\nQUIT\n"
 #define THIRTY "123456789012345678901234567890"
-#define BYTES(text)                                                                                \
-    {                                                                                              \
-        (const uint8_t *)(text), sizeof(text) - 1                                                  \
-    }
+#define BYTES(text) {(const uint8_t *)(text), sizeof(text) - 1}
 
 /// One end of a socket of this process, whose PROXY headers are always believed.
 static int open_socket(void)

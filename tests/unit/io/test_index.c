@@ -14,6 +14,7 @@
 static char directory[] = "/tmp/weft-index-XXXXXX";
 static struct index *opened;
 static uint64_t steps;
+static bool is_truncated; // by the last query
 
 static int count_step(void *context)
 {
@@ -88,7 +89,7 @@ static const char *list(const char *pattern_words, const char *after)
                                  .with_others = true,
                                  .limit = 3};
     steps = 0;
-    cr_assert_eq(index_query(&hits, &next, opened, &query), SQLITE_OK);
+    cr_assert_eq(index_query(&hits, &next, &is_truncated, opened, &query), SQLITE_OK);
     for (size_t at = 0; at < hits.size;) {
         struct span item = span_next(&hits, &at);
         size += snprintf(text + size, 32, "%.*s ", (int)item.size, (const char *)item.data);
@@ -135,21 +136,26 @@ Test(index, many_documents_with_few_tags_are_listed_cheaply)
 
 // -------------------------------------------------------------------------------------- long texts
 
-static bool finds(const char *words)
+static bool finds_in(const char *pattern, const char *words)
 {
     struct weft_buffer patterns;
     struct weft_buffer hits;
     uint64_t next;
     weft_buffer_init(&patterns, NULL);
     weft_buffer_init(&hits, NULL);
-    cr_assert_eq(span_push(&patterns, span_of_text("*")), WEFT_OK);
+    cr_assert_eq(span_push(&patterns, span_of_text(pattern)), WEFT_OK);
     struct search_query query = {
         .words = span_of_text(words), .patterns = &patterns, .with_others = true, .limit = 1};
-    cr_assert_eq(index_query(&hits, &next, opened, &query), SQLITE_OK);
+    cr_assert_eq(index_query(&hits, &next, &is_truncated, opened, &query), SQLITE_OK);
     bool is_found = hits.size > 0;
     weft_buffer_finish(&patterns);
     weft_buffer_finish(&hits);
     return is_found;
+}
+
+static bool finds(const char *words)
+{
+    return finds_in("*", words);
 }
 
 /// Indexes a text between the words "first" and "last".
@@ -190,7 +196,7 @@ static int write_ideograph(char *out, uint32_t number)
 Test(index, a_text_is_indexed_until_it_has_too_many_different_words)
 {
     put_long(60000, write_repeated_word);
-    cr_expect(finds("first") && finds("last"));
+    cr_expect(finds("first") && finds("last") && !is_truncated);
     for (uint32_t i = 7270; i < 7290; i++) { // the tokenizer's first piece ends among these
         char word[16];
         write_new_word(word, i);
@@ -198,6 +204,7 @@ Test(index, a_text_is_indexed_until_it_has_too_many_different_words)
     }
     put_long(40000, write_new_word);
     cr_expect(finds("w029900x") && !finds("w030500x") && !finds("last"));
+    cr_expect(is_truncated);
 }
 
 static int write_word_with_comma(char *out, uint32_t number)
@@ -231,4 +238,14 @@ Test(index, ideographs_without_spaces_take_little_memory)
     put_long(1500000, write_ideograph);
     cr_expect(finds("first") && !finds("last"));
     cr_expect_lt(sqlite3_memory_highwater(0), 20 << 20);
+}
+
+Test(index, only_a_search_that_covers_a_truncated_text_is_incomplete)
+{
+    fill("a", 2, 1, false);
+    put_long(40000, write_new_word);
+    cr_expect(finds("a0") && is_truncated);
+    cr_expect(finds_in("a*", "a0") && !is_truncated);
+    put_long(10, write_new_word);
+    cr_expect(finds("a0") && !is_truncated);
 }

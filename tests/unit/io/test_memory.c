@@ -50,7 +50,7 @@ static uint64_t limit(const char *groups, const char *file_a, const char *limit_
         put(file_a, limit_a);
     if (file_b != NULL)
         put(file_b, limit_b);
-    memory_monitor_init(&monitor, folder, folder);
+    memory_monitor_init(&monitor, folder, folder, UINT64_MAX);
     uint64_t found = monitor.port.limit_bytes;
     memory_monitor_finish(&monitor);
     nftw(folder, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
@@ -79,6 +79,31 @@ Test(memory, a_container_limit_is_found_wherever_it_is_mounted)
     cr_expect_eq(
         limit(first, "fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n", NULL, NULL),
         machine, "no limit");
+    cr_expect_eq(
+        limit("0::/\n", "fs/cgroup/memory.max", "max\n", "fs/cgroup/memory.high", "67108864\n"),
+        64 << 20);
+    cr_expect_eq(
+        limit(first, "fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n",
+              "fs/cgroup/memory/memory.stat",
+              "rss 4096\nhierarchical_memory_limit 67108864\nhierarchical_memsw_limit 1\n"),
+        64 << 20, "a group above that is not mounted");
+}
+
+Test(memory, the_limit_follows_its_container_up_to_the_setting)
+{
+    cr_assert_not_null(mkdtemp(folder));
+    put("self/cgroup", "0::/\n");
+    put("fs/cgroup/memory.max", "33554432\n");
+    memory_monitor_init(&monitor, folder, folder, 64 << 20);
+    cr_expect_eq(monitor.port.limit_bytes, 32 << 20);
+    cr_expect_str_eq(monitor.source, "memory.max");
+    put("fs/cgroup/memory.max", "max\n");
+    monitor.limit_ms -= 1000;
+    memory_monitor_tick(&monitor);
+    cr_expect_eq(monitor.port.limit_bytes, 64 << 20);
+    cr_expect_str_eq(monitor.source, "max_memory_bytes");
+    memory_monitor_finish(&monitor);
+    nftw(folder, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
 }
 
 Test(memory, socket_buffers_count_in_a_control_group_of_version_2)
@@ -88,7 +113,7 @@ Test(memory, socket_buffers_count_in_a_control_group_of_version_2)
     put("self/statm", "9000 1500 500 100 0 2000 0\n");
     put("fs/cgroup/memory.stat", "anon 4096000\nfile 2048000\nkernel 901120\nkernel_stack 163840\n"
                                  "pagetables 81920\npercpu 960\nsock 7000000\nvmalloc 8192\n");
-    memory_monitor_init(&monitor, folder, folder);
+    memory_monitor_init(&monitor, folder, folder, UINT64_MAX);
     memory_monitor_tick(&monitor);
     cr_expect_eq(monitor.port.read(&monitor.port, UINT64_MAX),
                  1000 * (uint64_t)sysconf(_SC_PAGESIZE) + 7000000);
@@ -103,7 +128,7 @@ static char *volatile blocks[BLOCK_COUNT];
 static void fragment(void)
 {
     memory_retain();
-    memory_monitor_init(&monitor, "/proc", "/none");
+    memory_monitor_init(&monitor, "/proc", "/none", UINT64_MAX);
     for (size_t i = 0; i < BLOCK_COUNT; i++) {
         blocks[i] = malloc(BLOCK_BYTES);
         cr_assert_not_null(blocks[i]);

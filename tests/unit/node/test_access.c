@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/access/access_list.h"
 #include "node/state.h"
 #include "rig_access.h"
 #include "tests/support/guard.h"
@@ -439,9 +440,16 @@ Test(access, the_list_stays_within_the_memory_and_lockouts_are_the_last_to_be_re
     rig_restart(rig);
     cr_assert_eq(grant(rig, "eve", RIGHT_READ, "notes"), 200);
     cr_assert_eq(call_as(rig, MANAGER, &endpoint_put_text, "bob"), 201);
-    while (grant(rig, new_name(), RIGHT_READ, "notes") == 200)
+    while (grant(rig, new_name(), RIGHT_READ, "notes") == 200) {
         counts[0]++;
+        access_list_refresh(rig->node);
+        cr_assert_eq(strstr(rig->warnings, "access_list_large") != NULL,
+                     node_metrics(rig->node)->access_list_percent >= 50);
+    }
     cr_assert(is_refused_for_memory(rig));
+    cr_assert_geq(node_metrics(rig->node)->access_list_percent, 100);
+    cr_assert(strstr(rig->warnings, "access_list_large") &&
+              strstr(rig->warnings, "access_list_full"));
     for (; revoke_links(rig, "bob manage:bob", "bob"), !is_refused_for_memory(rig); counts[1]++)
         cr_assert_eq(revoke(rig, new_name()), 200);
     // Deleting or erasing a document revokes its links.
@@ -464,6 +472,41 @@ Test(access, the_list_stays_within_the_memory_and_lockouts_are_the_last_to_be_re
     rig->gauge.limit_bytes *= 2;
     rig_restart(rig);
     cr_assert_eq(revoke(rig, "eve"), 200);
+}
+
+Test(access, a_full_list_takes_a_revocation_that_replaces_many_lines)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    char name[200];
+    rig->gauge.limit_bytes = 4 << 20;
+    rig_restart(rig);
+    for (unsigned i = 0;; i++) {
+        snprintf(name, sizeof(name), "tickets/2026/%0150u", i);
+        cr_assert_eq(call_as(rig, MANAGER, &endpoint_put_text, name), 201);
+        if (call_as(rig, MANAGER, &endpoint_delete_document, name) != 200)
+            break;
+    }
+    cr_assert(is_refused_for_memory(rig));
+    revoke_links(rig, MANAGER, "tickets/2025/*"); // it replaces nothing
+    cr_assert(is_refused_for_memory(rig));
+
+    revoke_links(rig, MANAGER, "tickets/2026/*");
+    cr_assert_not(is_refused_for_memory(rig));
+    cr_assert_eq(grant(rig, "eve", RIGHT_READ, "notes"), 200);
+    cr_assert_lt(node_metrics(rig->node)->access_list_percent, 75); // half of the full list;
+}
+
+Test(access, a_deletion_has_the_name_in_the_credential_and_not_one_that_is_claimed)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    cr_assert_eq(call_as(rig, MANAGER, &endpoint_put_text, "bob"), 201);
+    submit_as(rig, "bob manage:bob",
+              (struct request_params){.endpoint = &endpoint_delete_document,
+                                      .document = rig_text("bob"),
+                                      .display_name = rig_text("Eve")});
+    cr_assert_eq(
+        submit_as(rig, MANAGER, (struct request_params){.endpoint = &endpoint_list_copies}), 200);
+    cr_assert(strstr(rig->response.body, "\"deleted_by\":\"bob\""), "%s", rig->response.body);
 }
 
 Test(access, a_full_disk_still_locks_people_out)

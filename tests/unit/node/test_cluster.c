@@ -138,7 +138,7 @@ Test(cluster, a_change_that_two_senders_retry_across_a_partition_is_there_once)
         rig_cut(rigs[0], rigs[1]);
         for (int i = 0; i < 4; i++) { // each node gets its own sender first
             edit.agent = i == 0 || i == 3 ? 7 : 8;
-            edit.body = rig_text(texts[round < 4 || edit.agent == 7U + round / 6]);
+            edit.body = rig_text(texts[round < 4 || edit.agent == 7U + (unsigned)round / 6]);
             rig_submit(rigs[i % 2], &edit);
             cr_assert_eq(rigs[i % 2]->response.status, 200);
             rig_mesh(round & 2 ? 10000 : 0);

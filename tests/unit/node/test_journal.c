@@ -196,6 +196,16 @@ Test(journal, a_failed_commit_is_rolled_back_and_subscribers_resync)
     author_finish(&author);
 }
 
+Test(journal, a_failed_commit_leaves_the_count_of_entries_as_it_was)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    rig_put(rig, document, "kept");
+    uint64_t count = rig->node->storage.journal_entries;
+    sim_store_fail_next(rig->store, WEFT_LIMIT);
+    cr_assert_eq(rig_request(rig, &endpoint_put_text, document, "refused"), 507);
+    cr_assert_leq(rig->node->storage.journal_entries, count);
+}
+
 Test(journal, a_failed_commit_that_merged_and_pruned_loses_nothing)
 {
     struct rig *rig = rig_start("a", &(struct node_limits){.journal_bytes_max = 1}, NULL);
@@ -393,7 +403,7 @@ static uint32_t edit_for_two_seconds(struct rig *rig, int gap_ms, bool after_ack
         if (ms % gap_ms == 0 && (!after_ack || rig->response.count == sent))
             begin_put(rig, (int)sent++, "x");
         rig_settle(rig);
-        cr_assert_leq(sent - rig->response.count, PACE_INTERVAL_MS / gap_ms);
+        cr_assert_leq(sent - rig->response.count, PACE_INTERVAL_MS / (unsigned)gap_ms);
         cr_assert_eq(node_turn_delay_ms(rig->node) > 0, rig->response.count < sent);
     }
     return sent;

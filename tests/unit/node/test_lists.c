@@ -384,7 +384,8 @@ Test(lists, a_list_may_begin_after_something_longer_than_a_name)
 
 /// Writes the catalog of many documents straight into the store, which is much faster than editing
 /// them. The last one changed at `first_ms`, and each one before it a millisecond later.
-static void catalog_many(struct rig *rig, const char *prefix, uint32_t count, uint64_t first_ms)
+static void catalog_with(struct rig *rig, const char *prefix, uint32_t count, uint64_t first_ms,
+                         uint64_t atoms)
 {
     static const uint8_t nil = 0xc0;
     struct store *store = sim_store_port(rig->store);
@@ -392,7 +393,7 @@ static void catalog_many(struct rig *rig, const char *prefix, uint32_t count, ui
     char name[32];
     weft_buffer_init(&value, &rig->node->allocator);
     for (uint32_t i = count; i-- > 0;) {
-        struct record_document record = {.atoms = 1, .wall_ms = first_ms + i, .listed = true};
+        struct record_document record = {.atoms = atoms, .wall_ms = first_ms + i, .listed = true};
         snprintf(name, sizeof(name), "%s%05u", prefix, count - 1 - i);
         struct record_key recent = record_key_recent(record.wall_ms, rig_text(name));
         value.size = 0;
@@ -403,6 +404,33 @@ static void catalog_many(struct rig *rig, const char *prefix, uint32_t count, ui
     }
     weft_buffer_finish(&value);
     rig_settle(rig);
+}
+
+static void catalog_many(struct rig *rig, const char *prefix, uint32_t count, uint64_t first_ms)
+{
+    catalog_with(rig, prefix, count, first_ms, 1);
+}
+
+Test(lists, deleted_documents_do_not_split_a_list_and_the_limit_still_does)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    catalog_with(rig, "deleted/", 2 * LIST_SCAN_MAX + 1, 1000, 0);
+    put_as(rig, "a", "x", "Ada");
+    put_as(rig, "y", "x", "Ada");
+    put_as(rig, "z", "x", "Ada");
+    for (uint32_t limit = 2; limit <= 3; limit++) {
+        uint32_t responses = rig->response.count;
+        rig_submit(rig,
+                   &(struct request_params){.endpoint = &endpoint_list_documents, .limit = limit});
+        rig_wait(rig, 1000);
+        const char *body = rig->response.body;
+        cr_assert_eq(rig->response.count, responses + 1);
+        cr_assert(strstr(body, "{\"documents\":[\n{\"name\":\"a\"") == body &&
+                      strstr(body, "},\n{\"name\":\"y\""),
+                  "%s", body);
+        cr_assert_eq(strstr(body, "},\n{\"name\":\"z\"") != NULL, limit == 3, "%s", body);
+        cr_assert(strstr(body, limit == 3 ? "\"next\":null" : "\"next\":\"y\""), "%s", body);
+    }
 }
 
 /// Expects the first page of somebody's latest documents.
@@ -447,4 +475,31 @@ Test(lists, a_page_that_fills_quickly_at_first_is_still_completed)
     catalog_many(rig, "other/", 16 * LIST_BUDGET_MIN, 100000);
     catalog_many(rig, "new/", 1, 200000);
     cr_expect_eq(expect_latest(rig, "17 read:new/* read:old/*", "new/00000", "old/00000"), 0);
+}
+
+Test(lists, a_viewer_neither_sees_nor_finds_a_first_line_that_was_deleted)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    struct request_params list = {.endpoint = &endpoint_list_documents};
+    struct request_params search = {.endpoint = list.endpoint, .search = rig_text("secret")};
+    struct request_params put = {
+        .endpoint = &endpoint_put_text, .document = rig_text("Plan"), .body = rig_text("secret")};
+    submit_as(rig, MANAGER, put);
+    rig_wait(rig, 5000);
+    submit_as(rig, "vera view:Plan", search);
+    cr_assert(strstr(rig->response.body, "\"first_line\":\"secret\""));
+    for (int i = 0; i < 2; i++) { // only the first edit after a pause is noted at once
+        put.body = rig_text(i == 0 ? "secret!" : "public");
+        submit_as(rig, MANAGER, put);
+    }
+    for (int life = 0; life < 2; life++) {
+        cr_expect_eq(submit_as(rig, "vera view:Plan", search), 200);
+        cr_expect_not(strstr(rig->response.body, "Plan"), "%s", rig->response.body);
+        cr_expect_eq(submit_as(rig, "vera view:Plan", list), 200);
+        cr_expect_not(strstr(rig->response.body, "secret"), "%s", rig->response.body);
+        rig_restart(rig);
+    }
+    rig_wait(rig, 1000);
+    submit_as(rig, "vera view:Plan", list);
+    cr_expect(strstr(rig->response.body, "\"first_line\":\"public\""));
 }

@@ -8,6 +8,7 @@
 #include <weft/rich.h>
 
 #include "node/limits.h"
+#include "node/state.h"
 #include "rig.h"
 
 #define MIB(count) ((uint64_t)(count) << 20)
@@ -170,6 +171,8 @@ Test(memory_budget, a_large_edit_must_fit_if_all_nodes_take_one_at_once)
 
     // Edits that the other node lacks count as one, so these wait. That takes two heartbeats.
     cr_assert(put(document, 'a', SIZE) == 503 && says("try again"), "%s", rig->response.body);
+    cr_assert(says("\"cause\":\"member_lags\"") && says("another node lacks") && !says("memory"),
+              "%s", rig->response.body);
     rig_mesh(3000);
     cr_assert_eq(put(document, 'a', SIZE), 200);
 }
@@ -185,9 +188,61 @@ Test(memory_budget, small_edits_wait_for_members_that_lag_but_not_for_one_that_i
     while (put(document, 'a', size += MIB(1) / 2) < 300) {
     }
     cr_assert(rig->response.status == 503 && size > MIB(7) && size < MIB(10), "%zu", size);
+    cr_assert(says("\"cause\":\"member_lags\"") && says("another node lacks") && !says("memory"),
+              "%s", rig->response.body);
     cr_assert_eq(put("other", 'a', 10), 201);
     rig_wait(rig, MEMORY_MEMBER_MS + 100);
     cr_assert_eq(put(document, 'a', size), 200);
+}
+
+Test(memory_budget, edits_wait_for_a_member_that_is_cut_off_but_not_for_one_that_has_shut_down)
+{
+    for (int shuts_down = 0; shuts_down < 2; shuts_down++) {
+        rig_finish_all();
+        rig = start("a", NULL, 2 * MEMORY);
+        struct rig *other = start("b", "a", 2 * MEMORY);
+        rig_mesh(2000);
+        if (shuts_down)
+            node_drain(other->node);
+        rig_mesh(1500);
+        rig->parted[other->index] = other->parted[rig->index] = true;
+        rig_cut(rig, other);
+        rig_mesh(100);
+        cr_assert_eq(put(document, 'a', MIB(7)), 201);
+        rig_mesh(500);
+        cr_assert_eq(put(document, 'a', MIB(10)), shuts_down ? 200 : 503, "%d: %s", shuts_down,
+                     rig->response.body);
+    }
+}
+
+Test(memory_budget, a_refused_large_edit_is_logged_and_an_accepted_one_is_not)
+{
+    cr_assert_eq(put("fits", 'a', SHARE / 2), 201);
+    cr_assert_eq(put("fits", 'a', SHARE / 2 + 1), 200); // only its worst case would not fit
+    cr_assert_not(strstr(rig->warnings, "edit_too_large"));
+    cr_assert_eq(put("large", 'a', SHARE + MIB(1)), 413);
+    cr_assert(strstr(rig->warnings, "edit_too_large"));
+}
+
+Test(memory_budget, only_a_refusal_of_the_budget_has_a_cause)
+{
+    cr_assert_eq(put(document, 'a', SHARE + MIB(1)), 413);
+    cr_assert(says("\"cause\":\"document_share\"") && says("more memory than"), "%s",
+              rig->response.body);
+    cr_assert_eq(call(&endpoint_get_text, document), 404);
+    cr_assert_not(says("cause"));
+}
+
+Test(memory_budget, the_budget_follows_a_limit_that_changes)
+{
+    cr_assert_eq(put("a", 'a', SHARE + MIB(1)), 413);
+    rig->gauge.limit_bytes = 4 * MEMORY;
+    rig_wait(rig, 100);
+    cr_assert_eq(rig->node->limits.documents_bytes_max, MEMORY);
+    cr_assert_eq(put("a", 'a', SHARE + MIB(1)), 201);
+    rig->gauge.limit_bytes = MEMORY;
+    rig_wait(rig, 100);
+    cr_assert_eq(put("b", 'a', SHARE + MIB(1)), 413);
 }
 
 Test(memory_budget, a_document_over_its_share_can_be_read_renewed_deleted_and_erased)
@@ -420,6 +475,7 @@ Test(memory_budget, a_shortage_refuses_large_work_and_lets_small_work_go_on)
     rig->used_bytes++; // no tick has seen it
     cr_assert(call(&endpoint_get_text, document) == 503 && says("too_many") && says("try again"));
     cr_assert_eq(put("new", 'a', MIB(1) + 1), 503);
+    cr_assert(says("\"cause\":\"memory_short\""), "%s", rig->response.body);
     rig_greet(rig, 1, 0);
     cr_assert_eq(join(1, document), WIRE_TOO_MANY);
     cr_assert(node_metrics(rig->node)->memory_short && strstr(rig->warnings, "memory_short"));

@@ -207,8 +207,8 @@ static enum weft_status check_undo(struct node *node, struct room *room, struct 
                    "more than the document has ever had; choose a later time";
         return WEFT_LIMIT;
     }
-    uint64_t bytes = memory_budget_estimate_runs(extent.runs, extent.bytes);
-    enum weft_status status = memory_budget_check_edit(problem, node, room, LARGE_EDIT_UNDO, bytes);
+    uint64_t bytes = memory_estimate_runs(extent.runs, extent.bytes);
+    enum weft_status status = request_check_edit(node, room, LARGE_EDIT_UNDO, bytes);
     if (status || !line_quota_limits_undeleting(node, room))
         return status;
     status = line_quota_try(node, room, undo_steps, undoing);

@@ -90,6 +90,13 @@ static bool has_token(const struct node *node, const struct request_params *para
            principal_right(node, params->principal, params->document) >= RIGHT_READ;
 }
 
+/// Returns whether the plain text in a response lacks what is only suggested. Otherwise it is the
+/// text in which positions count.
+static bool hides_suggestions(const struct node *node, const struct request_params *params)
+{
+    return params->hides_suggestions || request_only_views(node, params);
+}
+
 bool request_read_stored_text(struct node *node, struct request_id id,
                               const struct request_params *params)
 {
@@ -100,7 +107,8 @@ bool request_read_stored_text(struct node *node, struct request_id id,
         return false;
     if (doc_store_head(&stored, &node->storage.doc_store, params->document) ||
         stored.structure_size == 0 || document_last(document) > stored.through ||
-        ((stored.trashed || stored.rich) && request_only_views(node, params)))
+        (stored.trashed && request_only_views(node, params)) ||
+        (stored.rich && hides_suggestions(node, params)))
         return false;
 
     struct response_headers headers = response_headers_of(&stored.epoch, &stored.digest);
@@ -144,8 +152,10 @@ static void respond_format(struct node *node, struct request_id id,
                            struct response_headers headers, const char *durability)
 {
     const struct format_names *names = &format_names[params->format];
-    struct export_options options = {.format = params->format,
-                                     .hides_suggestions = request_only_views(node, params)};
+    struct export_options options = {
+        .format = params->format,
+        .is_for_viewer = request_only_views(node, params),
+        .hides_folder = !principal_sees_folder(node, params->principal, params->document)};
     bool unchanged = span_equal(params->has, span_of_text(headers.etag));
     snprintf(headers.etag + ETAG_BYTES - 1, ETAG_SUFFIX_BYTES, "-%s", names->name);
     if (unchanged)
@@ -184,7 +194,7 @@ void handle_get_text(struct node *node, struct request_id id, const struct reque
         return;
     uint64_t length = weft_doc_length(room->doc, WEFT_SCALARS);
     bool is_cut = params->limit > 0 && params->limit < length;
-    if (is_cut || (request_only_views(node, params) && format_has_suggested_text(room->doc))) {
+    if (is_cut || (hides_suggestions(node, params) && format_has_suggested_text(room->doc))) {
         if (!respond_unchanged(node, id, params, TEXT_TYPE, &headers, durability))
             respond_accepted(node, id, room->doc, is_cut ? params->limit : length, &headers,
                              durability);

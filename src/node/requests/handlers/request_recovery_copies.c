@@ -3,9 +3,11 @@
 //
 // Restoring a copy is an edit: all its operations are applied to the current document, with the
 // same ids as before. So if several people restore the same copy, at any node, the result is the
-// same (docs/decisions/0017). Importing operations from another replica works in a similar way.
+// same (docs/decisions/recovery.md#restoring). Importing operations from another replica works in a
+// similar way.
 #include <string.h>
 
+#include <weft/rich.h>
 #include <weft/version.h>
 
 #include "base/endian.h"
@@ -23,6 +25,7 @@
 #include "node/basics/json.h"
 #include "node/clients/client_delta_check.h"
 #include "node/limits.h"
+#include "node/members/members.h"
 #include "node/requests/request.h"
 #include "node/rooms/edit_pipeline.h"
 #include "node/rooms/heal_equivocation.h"
@@ -30,6 +33,7 @@
 #include "node/rooms/recovery_copy_quota.h"
 #include "node/rooms/stage_edits.h"
 #include "node/storage/doc_store.h"
+#include "node/sync/fetch_document.h"
 
 // ----------------------------------------------------------------------------------------- reading
 
@@ -59,6 +63,8 @@ static bool recovery_visit(void *context, const struct doc_store_recovery *copy)
         json_add_u64(json, "parts", copy->parts);
         json_add_u64(json, "bytes", copy->bytes);
         json_add_u64(json, "wall_ms", copy->wall_ms);
+        json_add_u64(json, "first_ms", copy->first_ms);
+        json_add_optional(json, "deleted_by", copy->deleted_by);
         json_raw(json, "}");
     }
     epoch_hex((char *)listing->last, &copy->epoch); // the name overwrites the NUL
@@ -106,8 +112,9 @@ void handle_list_copies(struct node *node, struct request_id id,
 static uint64_t copy_bytes_max(struct node *node)
 {
     // Restoring it needs further copies.
-    uint64_t bytes = memory_budget_space(node, 3 * RECOVERY_READ_BYTES) / 3;
-    return memory_budget_is_short(node) && bytes > MEMORY_SMALL_BYTES ? MEMORY_SMALL_BYTES : bytes;
+    uint64_t bytes = memory_pressure_space(node, 3 * RECOVERY_READ_BYTES) / 3;
+    return memory_pressure_is_short(node) && bytes > MEMORY_SMALL_BYTES ? MEMORY_SMALL_BYTES
+                                                                        : bytes;
 }
 
 void handle_get_copy(struct node *node, struct request_id id, const struct request_params *params)
@@ -140,6 +147,46 @@ void handle_get_copy(struct node *node, struct request_id id, const struct reque
 }
 
 // --------------------------------------------------------------------------------------- restoring
+
+static bool manages(const struct node *node, const struct request_params *params)
+{
+    return principal_right(node, params->principal, params->document) >= RIGHT_MANAGE;
+}
+
+struct grant request_restore_needs(struct node *node, const struct request_params *params)
+{
+    (void)node;
+    bool may_have_body = params->check != CHECK_AND_RUN || params->body.size > 0;
+    return (struct grant){params->document, may_have_body ? RIGHT_WRITE : RIGHT_MANAGE};
+}
+
+bool request_await_copy(struct node *node, struct request *request)
+{
+    const struct request_params *params = &request->params;
+    struct weft_epoch epoch;
+    if (!epoch_from_hex(&epoch, params->epoch) || !manages(node, params) ||
+        (request->fetch_ms == 0 && !members_any(node)))
+        return false;
+    if (request->fetch_ms == 0) {
+        request->fetch_ms = node->now_ms + COPY_WAIT_MS;
+        if (!fetch_copy(node, params->document, &epoch)) {
+            request_fail(node, request, WIRE_TOO_MANY, NULL);
+            return true;
+        }
+    }
+
+    // What has arrived can be read only once it is on disk. No batch is being written now.
+    if (request->fetch_commits == 0 && !fetch_awaits_copy(node, params->document, &epoch))
+        request->fetch_commits = node->metrics.commits + (node->store->staged(node->store) > 0);
+    if (request->fetch_commits > 0 && node->metrics.commits >= request->fetch_commits)
+        return false;
+    if (node->now_ms >= request->fetch_ms)
+        request_fail(node, request, WIRE_BEHIND,
+                     "this node is still fetching the copy from the others; try again");
+    else if (request->text || request_save_body(node, request, params->body))
+        request_enqueue(node, request, false);
+    return true;
+}
 
 /// A copy, with its operations moved to the document's epoch.
 struct copy {
@@ -185,6 +232,22 @@ static enum weft_status gather(struct weft_doc **doc_out, struct times *times, s
     return add_from_requester(&result, node, *doc_out, delta);
 }
 
+/// Like gather(), for a writer, who gets nothing of this node's copy but its times.
+static enum weft_status gather_own(struct weft_doc **doc_out, struct times *times,
+                                   struct node *node, const struct weft_doc_options *options,
+                                   struct span delta)
+{
+    struct span name = {options->name, options->name_size};
+    struct weft_apply_result result;
+    if (delta.size == 0)
+        return WEFT_NOT_FOUND;
+    enum weft_status status =
+        doc_store_recovery_times(times, &node->storage.doc_store, name, &options->epoch);
+    if (status == WEFT_OK)
+        status = weft_doc_create(doc_out, options);
+    return status ? status : add_from_requester(&result, node, *doc_out, delta);
+}
+
 /// Returns whether two documents together may have a branch twice: under its old id, and under
 /// that of its heir. Branches that one of them has twice already do not count if `a` is not `b`.
 static bool is_doubled(const struct weft_buffer *cuts, const struct weft_doc *a,
@@ -228,7 +291,8 @@ static enum weft_status heal_copy(struct weft_doc **doc, struct node *node, stru
 /// Reads a copy.
 /// @param copy_out The caller must call copy_finish(), even after an error.
 static enum weft_status read_copy(struct copy *copy_out, struct node *node, struct room *room,
-                                  const struct weft_epoch *epoch, struct span delta)
+                                  const struct weft_epoch *epoch,
+                                  const struct request_params *params)
 {
     struct span name = document_name(room->document);
     struct weft_doc_options options = doc_store_options(&node->storage.doc_store, name, epoch);
@@ -240,8 +304,9 @@ static enum weft_status read_copy(struct copy *copy_out, struct node *node, stru
     times_init(&times, &node->allocator);
     // A requester may still have a copy that was erased. It must not bring that back.
     bool erased = epoch->counter < epoch_id_erased_before(&room->head.epoch);
-    enum weft_status status =
-        erased ? WEFT_NOT_FOUND : gather(&kept, &times, node, &options, delta);
+    enum weft_status status = erased ? WEFT_NOT_FOUND
+                                     : (manages(node, params) ? gather : gather_own)(
+                                           &kept, &times, node, &options, params->body);
     if (status == WEFT_OK)
         status = heal_copy(&kept, node, room);
     options.epoch = room->head.epoch;
@@ -390,7 +455,7 @@ static bool check_span(void *context, const struct weft_span *span)
 
 /// Checks that the document cannot have a copy's text under other ids, which a renewal has given
 /// it. Once a name was renewed, only newly typed text is sure to be different
-/// (docs/decisions/0266).
+/// (docs/decisions/recovery.md#no-guessing).
 static enum weft_status check_old_text(struct node *node, struct room *room,
                                        const struct copy *copy)
 {
@@ -416,23 +481,166 @@ static enum weft_status check_size(struct node *node, struct room *room, const s
     struct weft_delta_extent extent;
     uint64_t length = weft_doc_length(doc, WEFT_UTF8); // part of it may be here already
     size_t bytes = missing.size < length ? missing.size : (size_t)length;
-    uint32_t code;
+    struct edit_refusal why;
     enum weft_status status = weft_delta_measure(&extent, missing.data, missing.size);
     if (status)
         return status;
     if (extent.kinds & ~format_level_kinds(node->cluster.level))
         return WEFT_UNSUPPORTED;
-    bool fits = edit_fits(node, room, bytes, &code) && edit_extent_fits(node, room->doc, &extent);
+    bool fits = edit_fits(node, room, bytes, &why) && edit_extent_fits(node, room->doc, &extent);
     return fits ? WEFT_OK : WEFT_LIMIT;
 }
 
+static enum weft_status refuse_import(struct node *node, uint32_t code, const char *problem)
+{
+    node->requests.outcome.code = code;
+    node->requests.outcome.problem = problem;
+    return WEFT_INVALID;
+}
+
+/// Applies the rules for the edits of a client. Whoever creates a document can harm nobody's
+/// comments, and counts as its manager.
+static enum weft_status check_import(struct node *node, const struct request_params *params,
+                                     struct room *room, struct span delta)
+{
+    struct weft_id at;
+    bool may_manage = !node->guard || weft_doc_stats(room->doc).atoms == 0;
+    struct queue_item item = {
+        .room = room,
+        .level = node->cluster.level,
+        .sender = sender_of(node, params->principal),
+        .right =
+            may_manage ? RIGHT_MANAGE : principal_right(node, params->principal, params->document)};
+    struct refusal refusal = client_delta_admit(node, &item, NULL, delta);
+    if (refusal.code == WIRE_FORBIDDEN)
+        refusal.detail = "these edits remove somebody's comment, which only a manager may do";
+    if (refusal.code)
+        return refuse_import(node, refusal.code, refusal.detail);
+    enum weft_status status = weft_doc_check_delta(&at, room->doc, room->cuts.data, room->cuts.size,
+                                                   delta.data, delta.size);
+    return status == WEFT_CONFLICT ? refuse_import(node, WIRE_AGENT_CONFLICT, DOC_STORE_FORKED)
+                                   : status;
+}
+
+static bool lacks_agent(void *context, uint64_t agent, uint64_t next)
+{
+    const struct weft_doc **doc = context;
+    (void)next;
+    if (weft_doc_next_seq(*doc, agent) > 0)
+        *doc = NULL;
+    return *doc != NULL;
+}
+
+/// Returns whether a document has a text that has no operation in common with a copy.
+static bool has_other_text(struct node *node, const struct weft_doc *doc,
+                           const struct weft_doc *copy)
+{
+    node->version.size = 0;
+    return weft_doc_length(doc, WEFT_SCALARS) > 0 &&
+           weft_doc_version(&node->version, copy) == WEFT_OK &&
+           weft_version_visit(node->version.data, node->version.size, lacks_agent, &doc) ==
+               WEFT_OK &&
+           doc;
+}
+
+static bool is_line_end(uint8_t byte)
+{
+    return byte == '\n' || byte == '\r';
+}
+
+/// Reads a text without the line breaks at its ends, and puts one "\n" there instead.
+static enum weft_status read_lines(struct weft_buffer *out, const struct weft_doc *doc)
+{
+    if (weft_doc_text(out, doc) || weft_buffer_reserve(out, 2))
+        return WEFT_NO_MEMORY;
+    struct span text = span_of_buffer(out);
+    while (text.size > 0 && is_line_end(text.data[0]))
+        text = (struct span){text.data + 1, text.size - 1};
+    while (text.size > 0 && is_line_end(text.data[text.size - 1]))
+        text.size--;
+    memmove(out->data + 1, text.data, text.size);
+    out->size = text.size + 2;
+    out->data[0] = out->data[out->size - 1] = '\n';
+    return WEFT_OK;
+}
+
+/// Checks that nobody has written a copy's whole text into the document again.
+static enum weft_status check_retyped(struct node *node, const struct weft_doc *doc,
+                                      const struct weft_doc *copy)
+{
+    struct weft_buffer here;
+    struct weft_buffer kept;
+    weft_buffer_init(&here, &node->allocator);
+    weft_buffer_init(&kept, &node->allocator);
+    enum weft_status status = read_lines(&here, doc);
+    if (status == WEFT_OK)
+        status = read_lines(&kept, copy);
+    if (status == WEFT_OK && kept.size > 2 && memmem(here.data, here.size, kept.data, kept.size)) {
+        node->requests.outcome.problem = "the document already has this text, so restoring would "
+                                         "double it; to get its history back, delete it first";
+        status = WEFT_INVALID;
+    }
+    weft_buffer_finish(&here);
+    weft_buffer_finish(&kept);
+    return status;
+}
+
+/// The search for places where a restored text and another one meet within a line.
+struct seams {
+    const struct weft_doc *copy;
+    struct weft_buffer indexes; // uint64_t each, in scalars
+    uint64_t index;
+    bool was_restored; // the last visible span
+    bool is_in_line;   // it did not end with a line break
+    bool has_crlf;
+    enum weft_status status;
+};
+
+static bool find_seam(void *context, const struct weft_span *span)
+{
+    struct seams *seams = context;
+    if (!span->visible || span->text_size == 0)
+        return true;
+    bool is_restored = weft_doc_next_seq(seams->copy, span->id.agent) > 0;
+    if (seams->is_in_line && is_restored != seams->was_restored && !is_line_end(span->text[0]))
+        seams->status = weft_buffer_append(&seams->indexes, &seams->index, sizeof(seams->index));
+    seams->index += span->length;
+    seams->has_crlf |= memmem(span->text, span->text_size, "\r\n", 2) != NULL;
+    seams->was_restored = is_restored;
+    seams->is_in_line = !is_line_end(span->text[span->text_size - 1]);
+    return seams->status == WEFT_OK;
+}
+
+/// Puts a restored text on other lines than the one that was there, so that no words run together.
+/// A plain document gets an empty line, which also separates paragraphs of Markdown.
+static enum weft_status set_apart(struct node *node, struct weft_doc *doc,
+                                  const struct weft_doc *copy, uint64_t agent)
+{
+    struct seams seams = {.copy = copy};
+    weft_buffer_init(&seams.indexes, &node->allocator);
+    weft_doc_visit_spans(doc, find_seam, &seams);
+    const uint64_t *indexes = (const void *)seams.indexes.data;
+    bool is_rich = false;
+    enum weft_status status = seams.status ? seams.status : weft_rich_is_rich(&is_rich, doc);
+    if (status == WEFT_OK)
+        status = weft_doc_set_agent(doc, agent);
+    struct span gap = span_of_text(is_rich ? "\n" : seams.has_crlf ? "\r\n\r\n" : "\n\n");
+    for (size_t i = seams.indexes.size / sizeof(*indexes); i-- > 0 && status == WEFT_OK;)
+        status = weft_doc_insert(doc, WEFT_SCALARS, indexes[i], gap.data, gap.size);
+    weft_buffer_finish(&seams.indexes);
+    return status;
+}
+
 /// Applies the operations of a copy that the document lacks.
+/// @param agent Writes the line breaks between two texts.
 static enum weft_status apply_copy(struct node *node, struct room *room,
-                                   const struct request_params *params, const struct copy *copy)
+                                   const struct request_params *params, const struct copy *copy,
+                                   uint64_t agent)
 {
     struct span name = document_name(room->document);
     struct weft_apply_result result = {0};
     struct weft_buffer delta;
+    bool meets_other = has_other_text(node, room->doc, copy->doc);
     weft_buffer_init(&delta, &node->allocator);
     enum weft_status status = find_missing(&delta, node, room, copy->doc);
     if (status || delta.size == 0)
@@ -441,17 +649,22 @@ static enum weft_status apply_copy(struct node *node, struct room *room,
     if (status)
         goto out;
     status = check_old_text(node, room, copy);
+    if (status == WEFT_OK && meets_other && !params->force)
+        status = check_retyped(node, room->doc, copy->doc);
+    if (status == WEFT_OK && !manages(node, params))
+        status = check_import(node, params, room, span_of_buffer(&delta));
     if (status)
         goto out;
     status = check_size(node, room, copy->doc, span_of_buffer(&delta));
     if (status)
         goto out;
-    status =
-        request_check_share(node, params, LARGE_EDIT_RECOVERY,
-                            memory_budget_estimate_delta(node, room, span_of_buffer(&delta), 0));
+    status = request_check_share(node, params, LARGE_EDIT_RECOVERY,
+                                 memory_estimate_delta(node, room, span_of_buffer(&delta), 0));
     if (status)
         goto out;
     status = weft_doc_apply(&result, room->doc, WEFT_APPLY_STRICT, delta.data, delta.size);
+    if (status == WEFT_OK && meets_other)
+        status = set_apart(node, room->doc, copy->doc, agent);
 out:
     weft_buffer_finish(&delta);
     if (status || result.atoms_applied == 0)
@@ -479,7 +692,6 @@ static bool was_renewed(struct node *node, const struct room *room, struct weft_
 enum weft_status handle_restore_copy(struct node *node, const struct request_params *params,
                                      struct room *room, uint64_t agent)
 {
-    (void)agent; // the operations keep their own
     struct weft_epoch epoch;
     struct copy copy;
     if (!epoch_from_hex(&epoch, params->epoch))
@@ -487,12 +699,12 @@ enum weft_status handle_restore_copy(struct node *node, const struct request_par
     if (was_renewed(node, room, epoch))
         return WEFT_INVALID;
     enum weft_status status = request_check_share(
-        node, params, LARGE_EDIT_IMPORT, memory_budget_estimate_delta(node, room, params->body, 0));
+        node, params, LARGE_EDIT_IMPORT, memory_estimate_delta(node, room, params->body, 0));
     if (status)
         return status;
-    status = read_copy(&copy, node, room, &epoch, params->body);
+    status = read_copy(&copy, node, room, &epoch, params);
     if (status == WEFT_OK)
-        status = apply_copy(node, room, params, &copy);
+        status = apply_copy(node, room, params, &copy, agent);
     else if (status == WEFT_NOT_FOUND)
         status = WEFT_RANGE;
     copy_finish(&copy);
@@ -501,14 +713,21 @@ enum weft_status handle_restore_copy(struct node *node, const struct request_par
 
 void request_refuse_recovery(struct node *node, struct request_id id, enum weft_status status)
 {
+    const struct request_outcome *outcome = &node->requests.outcome;
+    if (outcome->code) {
+        request_refuse(node, id, outcome->code, outcome->problem);
+        return;
+    }
     switch (status) {
     case WEFT_RANGE:
         request_refuse(node, id, WIRE_NO_DOCUMENT, "no such recovery copy");
         break;
     case WEFT_INVALID:
-        request_refuse_condition(node, id, "exists",
-                                 "the document was renewed, and restoring could double its text; "
-                                 "read the copy, or delete the document first");
+        request_refuse_condition(
+            node, id, "exists",
+            outcome->problem ? outcome->problem
+                             : "the document was renewed, and restoring could double its text; "
+                               "read the copy, or delete the document first");
         break;
     case WEFT_CONFLICT:
         request_refuse(node, id, WIRE_AGENT_CONFLICT,
@@ -536,13 +755,6 @@ void request_refuse_recovery(struct node *node, struct request_id id, enum weft_
 
 // --------------------------------------------------------------------------------------- importing
 
-static enum weft_status refuse_import(struct node *node, uint32_t code, const char *problem)
-{
-    node->requests.outcome.code = code;
-    node->requests.outcome.problem = problem;
-    return WEFT_INVALID;
-}
-
 /// Checks that the document is as the requester expects: in the given epoch, or never used. Only
 /// somebody who names the epoch of a deletion can create it again.
 static enum weft_status check_target(struct node *node, const struct room *room,
@@ -561,30 +773,6 @@ static enum weft_status check_target(struct node *node, const struct room *room,
         return refuse_import(node, WIRE_EPOCH_MISMATCH,
                              "the document has just been created, renewed or deleted; try again");
     return WEFT_OK;
-}
-
-/// Applies the rules for the edits of a client. Whoever creates a document can harm nobody's
-/// comments, and counts as its manager.
-static enum weft_status check_import(struct node *node, const struct request_params *params,
-                                     struct room *room, struct span delta)
-{
-    struct weft_id at;
-    bool manages = !node->guard || weft_doc_stats(room->doc).atoms == 0;
-    struct queue_item item = {
-        .room = room,
-        .level = node->cluster.level,
-        .sender = sender_of(node, params->principal),
-        .right =
-            manages ? RIGHT_MANAGE : principal_right(node, params->principal, params->document)};
-    struct refusal refusal = client_delta_admit(node, &item, NULL, delta);
-    if (refusal.code == WIRE_FORBIDDEN)
-        refusal.detail = "these edits remove somebody's comment, which only a manager may do";
-    if (refusal.code)
-        return refuse_import(node, refusal.code, refusal.detail);
-    enum weft_status status = weft_doc_check_delta(&at, room->doc, room->cuts.data, room->cuts.size,
-                                                   delta.data, delta.size);
-    return status == WEFT_CONFLICT ? refuse_import(node, WIRE_AGENT_CONFLICT, DOC_STORE_FORKED)
-                                   : status;
 }
 
 /// Applies a delta. As with a client, what is valid stays even if the rest is refused.
@@ -630,12 +818,12 @@ enum weft_status handle_import_history(struct node *node, const struct request_p
     if (status)
         return status;
     if (archive_read_history(&delta, NULL, params->body) == WEFT_OK) {
-        uint64_t bytes =
-            memory_budget_estimate_delta(node, room, delta, params->body.size - delta.size);
+        uint64_t bytes = memory_estimate_delta(node, room, delta, params->body.size - delta.size);
         status = request_check_share(node, params, LARGE_EDIT_IMPORT, bytes);
         if (status)
             return status;
-        if (!memory_budget_admits(node, bytes) || !memory_budget_has_space(node, 2 * bytes))
+        if (memory_budget_admit(node,
+                                &(struct memory_work){.size = bytes, .allocated_bytes = 2 * bytes}))
             return WEFT_NO_MEMORY;
     }
     times_init(&times, &node->allocator);

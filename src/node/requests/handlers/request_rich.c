@@ -20,14 +20,18 @@
 #include "node/storage/doc_store.h"
 #include "node/storage/documents_in_memory.h"
 #include "rich/formats/format.h"
+#include "rich/formats/viewer.h"
 #include "rich/rich_comments.h"
 #include "rich/rich_tree.h"
+#include "rich/rich_work.h"
 
 #define QUOTE_LENGTH_MAX 1000U // characters; many comments may cover the same long text
 #define COMMENT_TEXTS_BYTES_MAX (16U << 20) // beyond this, a list has no bodies and quotes
 
 // Finding the beginning of a rich text takes time for all of it, and the page works without.
 #define BEGINNING_TEXT_BYTES_MAX (1U << 20)
+// The parser runs in the event loop, and anybody who may view a document can start it.
+#define READING_TEXT_BYTES_MAX (512U << 10)
 #define TOO_COMPLEX "the content is too complex, or its tables have too many missing cells"
 
 /// Records why a handler refuses its request.
@@ -75,7 +79,7 @@ static enum weft_status read_body(struct format_content *content_out, struct nod
     *content_out = (struct format_content){0};
     if (params->format == DOC_FORMAT_HTML)
         return refuse(node, WEFT_UNSUPPORTED, "HTML cannot be written; send Markdown or JSON");
-    if (!memory_budget_admits_conversion(node))
+    if (memory_budget_admit(node, &(struct memory_work){.converts = true}))
         return WEFT_NO_MEMORY;
     if (!export_fits(doc, DOC_FORMAT_RICH_JSON)) // a plain document becomes rich
         return refuse(node, WEFT_LIMIT, EXPORT_TOO_LARGE);
@@ -179,6 +183,47 @@ void handle_convert_markdown(struct node *node, struct request_id id,
     weft_buffer_finish(&body);
 }
 
+static enum weft_status write_reading(struct weft_buffer *out, struct node *node,
+                                      const struct weft_doc *doc)
+{
+    struct weft_buffer text;
+    if (weft_doc_length(doc, WEFT_UTF8) > READING_TEXT_BYTES_MAX)
+        return WEFT_LIMIT;
+    if (memory_budget_admit(node, &(struct memory_work){.converts = true}))
+        return WEFT_NO_MEMORY;
+
+    weft_buffer_init(&text, &node->allocator);
+    enum weft_status status = weft_doc_text(&text, doc);
+    if (status == WEFT_OK)
+        status = format_write_reading(out, span_of_buffer(&text));
+    weft_buffer_finish(&text);
+    return status;
+}
+
+void handle_get_reading(struct node *node, struct request_id id,
+                        const struct request_params *params, struct room *room)
+{
+    if (request_is_hidden(node, params, room->doc)) {
+        request_refuse_deleted(node, id, &room->head.epoch, "this document is in the trash");
+        return;
+    }
+    if (is_rich(room->doc)) { // its text has suggestions, which viewers must not see
+        request_refuse(node, id, WIRE_BAD_REQUEST, "the document is rich; get its JSON instead");
+        return;
+    }
+
+    struct weft_buffer body;
+    weft_buffer_init(&body, &node->allocator);
+    enum weft_status status = write_reading(&body, node, room->doc);
+    if (status == WEFT_OK)
+        request_respond_large(node, id, "application/json", &body, NULL, NULL);
+    else if (status == WEFT_NO_MEMORY)
+        request_refuse_memory(node, id);
+    else
+        request_refuse(node, id, WIRE_TOO_LARGE, "the text has over 512 KiB, or is too complex");
+    weft_buffer_finish(&body);
+}
+
 // ------------------------------------------------------------------------------------- JSON bodies
 
 static bool is_object(struct span body)
@@ -236,7 +281,6 @@ static void respond(struct node *node, struct request_id id, struct json *json, 
 void handle_get_data(struct node *node, struct request_id id, const struct request_params *params,
                      struct room *room)
 {
-    (void)params;
     struct weft_buffer body;
     struct weft_buffer values;
     weft_buffer_init(&body, &node->allocator);
@@ -255,6 +299,10 @@ void handle_get_data(struct node *node, struct request_id id, const struct reque
     }
     json_raw(&json, "}");
     weft_buffer_finish(&values);
+    if (!json.failed && request_only_views(node, params))
+        json.failed = viewer_filter_data(&body, span_of_buffer(&body), room->doc,
+                                         !principal_sees_folder(node, params->principal,
+                                                                params->document)) != WEFT_OK;
     respond(node, id, &json, room);
 }
 
@@ -318,6 +366,7 @@ struct comment_list {
     struct json json;
     const struct room *room;
     struct weft_buffer scratch;
+    uint64_t work;   // that is left for finding suggestions in quotes
     bool in_thread;  // the replies of a thread have not been closed
     bool incomplete; // something was left out
 };
@@ -351,8 +400,14 @@ static void put_quote(struct comment_list *list, const struct weft_rich_comment 
 {
     uint64_t quoted = comment->length < QUOTE_LENGTH_MAX ? comment->length : QUOTE_LENGTH_MAX;
     list->scratch.size = 0;
-    if (weft_doc_read(list->room->doc, WEFT_SCALARS, comment->index, quoted, add_to_quote, list))
-        list->json.failed = true;
+    enum weft_status status = format_write_accepted_range(&list->scratch, list->room->doc,
+                                                          comment->index, quoted, &list->work);
+    if (status == WEFT_LIMIT)
+        list->work = 0;
+    if (list->scratch.size == 0) // all of it is suggested, or it has too many marks to tell
+        status = weft_doc_read(list->room->doc, WEFT_SCALARS, comment->index, quoted, add_to_quote,
+                               list);
+    list->json.failed |= status != WEFT_OK;
     json_add_string(&list->json, "quote", span_of_buffer(&list->scratch));
 }
 
@@ -393,7 +448,7 @@ void handle_list_comments(struct node *node, struct request_id id,
 {
     (void)params;
     struct weft_buffer body;
-    struct comment_list list = {.json = {&body, false}, .room = room};
+    struct comment_list list = {.json = {&body, false}, .room = room, .work = RICH_WORK_EDIT_MAX};
     weft_buffer_init(&body, &node->allocator);
     weft_buffer_init(&list.scratch, &node->allocator);
     json_raw(&list.json, "{\"comments\":[");

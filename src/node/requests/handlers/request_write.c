@@ -7,6 +7,7 @@
 #include "doc/diff/diff_words.h"
 #include "node/access/access_list.h"
 #include "node/access/principal.h"
+#include "node/access/sender_attribution.h"
 #include "node/requests/request.h"
 #include "node/rooms/edit_pipeline.h"
 #include "node/rooms/epoch.h"
@@ -42,10 +43,9 @@ static enum weft_status check_share(struct node *node, const struct request_para
     uint64_t old_size = weft_doc_length(doc, WEFT_UTF8);
     struct edits_extent worst = {(old_size < text.size ? old_size : text.size) / 2, old_size,
                                  text.size};
-    if (!request_check_share(node, params, LARGE_EDIT_TEXT,
-                             memory_budget_estimate_edits(doc, worst)))
+    if (!request_check_share(node, params, LARGE_EDIT_TEXT, memory_estimate_edits(doc, worst)))
         return WEFT_OK;
-    node->requests.outcome.problem = NULL;
+    node->requests.outcome.cause = MEMORY_ADMITTED;
 
     struct weft_buffer old;
     struct weft_buffer edits;
@@ -62,16 +62,13 @@ static enum weft_status check_share(struct node *node, const struct request_para
     }
     weft_buffer_finish(&edits);
     weft_buffer_finish(&old);
-    uint64_t bytes = memory_budget_estimate_edits(doc, extent);
+    uint64_t bytes = memory_estimate_edits(doc, extent);
     return status ? status : request_check_share(node, params, LARGE_EDIT_TEXT, bytes);
 }
 
-enum weft_status request_change_text(struct node *node, const struct request_params *params,
-                                     struct weft_doc *doc, uint64_t agent)
+static enum weft_status change_plain_text(struct node *node, const struct request_params *params,
+                                          struct weft_doc *doc, uint64_t agent)
 {
-    if (request_has_rich_body(params, doc))
-        return request_put_rich(node, params, doc, agent);
-
     enum weft_status status = weft_doc_set_agent(doc, agent);
     bool rich = false;
     if (status || (status = weft_rich_is_rich(&rich, doc)))
@@ -105,6 +102,25 @@ enum weft_status request_change_text(struct node *node, const struct request_par
         return status;
 
     return weft_doc_stats(doc).atoms > 0 ? WEFT_OK : begin_empty(doc, agent);
+}
+
+enum weft_status request_change_text(struct node *node, const struct request_params *params,
+                                     struct weft_doc *doc, uint64_t agent)
+{
+    if (request_has_rich_body(params, doc))
+        return request_put_rich(node, params, doc, agent);
+
+    struct request_params whole = *params;
+    struct weft_buffer text;
+    weft_buffer_init(&text, &node->allocator);
+    enum weft_status status =
+        params->json ? WEFT_OK : format_keep_suggested(&text, doc, params->body);
+    if (text.size > 0)
+        whole.body = span_of_buffer(&text);
+    if (status == WEFT_OK)
+        status = change_plain_text(node, &whole, doc, agent);
+    weft_buffer_finish(&text);
+    return status;
 }
 
 enum weft_status handle_put_text(struct node *node, const struct request_params *params,
@@ -221,7 +237,13 @@ static enum weft_status end_document(struct node *node, const struct request_par
     enum weft_status status = revoke_links(node, document_name(room->document), growth);
     if (status)
         return status;
-    return epoch_begin(node, room, &next, true, (struct span){0});
+    // With access control, only the credential says who somebody is.
+    struct sender sender = sender_of(node, params->principal);
+    struct epoch_origin origin = {.own = true, .wall_ms = node->clock->wall_ms(node->clock)};
+    if (!erases)
+        origin.deleted_by =
+            sender.recorded ? (struct span){sender.name, sender.name_size} : params->display_name;
+    return epoch_begin_at(node, room, &next, origin);
 }
 
 /// Starts the next epoch. The content moves to a recovery copy.
@@ -231,7 +253,8 @@ enum weft_status handle_delete_document(struct node *node, const struct request_
     (void)agent;
     if (!room_has_content(room))
         return WEFT_NOT_FOUND;
-    if (!memory_budget_has_space(node, memory_budget_history_bytes(room)))
+    struct memory_work work = {.allocated_bytes = memory_estimate_history(room)};
+    if (memory_budget_admit(node, &work))
         return WEFT_NO_MEMORY;
     return end_document(node, params, room, false);
 }
@@ -273,8 +296,8 @@ enum weft_status handle_renew_document(struct node *node, const struct request_p
         return WEFT_UNSUPPORTED;
     }
     // The text is in memory once more, and in the batch and the store.
-    if (!memory_budget_has_space(node, memory_budget_history_bytes(room) +
-                                           3 * weft_doc_length(room->doc, WEFT_UTF8)))
+    uint64_t bytes = memory_estimate_history(room) + 3 * weft_doc_length(room->doc, WEFT_UTF8);
+    if (memory_budget_admit(node, &(struct memory_work){.allocated_bytes = bytes}))
         return WEFT_NO_MEMORY;
     enum weft_status status = epoch_renew(&node->requests.outcome.left_out, node, room, room->doc);
     if (status || weft_doc_stats(room->doc).atoms > 0)

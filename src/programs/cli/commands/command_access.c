@@ -124,6 +124,15 @@ static int change_access(const struct arguments *arguments, const char *path, js
         printf("in force on %lld of %lld nodes\n", reached, all);
         if (json_object_get(response, "expires"))
             print_notice("This grant ends when your own token or link does.");
+        if (json_is_true(json_object_get(response, "links_ended")))
+            print_notice("Their links to these documents no longer work if they give more than "
+                         "the right that is left.");
+        const json_t *kept = json_object_get(response, "keeps");
+        const char *right, *pattern;
+        for (size_t i = 0; json_unpack(json_array_get(kept, i), "{ss ss}", "right", &right,
+                                       "pattern", &pattern) == 0;
+             i++)
+            print_notice("They can still %s %s, by another grant.", right, pattern);
         code = reached < all ? EXIT_DIFFERENT : EXIT_OK;
     }
     const json_t *shards = json_object_get(response, "unconfirmed_shards");

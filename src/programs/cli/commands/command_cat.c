@@ -4,6 +4,7 @@
 
 #include <weft/history.h>
 
+#include "base/utf8.h"
 #include "node/basics/epoch_hex.h"
 #include "programs/cli/arguments.h"
 #include "programs/cli/commands/doc_at_version.h"
@@ -54,30 +55,32 @@ static int cat_format(const struct arguments *arguments, enum doc_format format)
 
 static json_t *text_json(const struct doc_at_version *view, const struct weft_buffer *text)
 {
-    uint64_t length = 0;
+    struct utf8_counts counts = {0};
     struct weft_epoch epoch = weft_doc_epoch(view->doc);
     char epoch_text[HEX_EPOCH_BYTES];
     epoch_hex(epoch_text, &epoch);
     json_t *version = version_json(span_of_buffer(&view->version));
-    if (!version || weft_doc_length_at(&length, view->doc, WEFT_SCALARS, view->version.data,
-                                       view->version.size) != WEFT_OK) {
-        json_decref(version);
-        return NULL;
-    }
+    if (text->size > 0)
+        (void)utf8_count(&counts, span_of_buffer(text)); // a document's text is valid
     return json_pack("{s:s, s:s, s:o, s:I, s:o}", "document", view->name, "epoch", epoch_text,
-                     "version", version, "length", (json_int_t)length, "text",
+                     "version", version, "length", (json_int_t)counts.scalars, "text",
                      output_text(span_of_buffer(text)));
 }
 
-static int show_format(const struct doc_at_version *view, enum doc_format format)
+/// Replaces the whole text of a version with what a format makes of it.
+static int convert(struct weft_buffer *text, const struct doc_at_version *view,
+                   enum doc_format format)
 {
     struct weft_doc *past = NULL;
-    int code = print_status_error(
-        weft_doc_checkout(&past, view->doc, view->version.data, view->version.size));
-    if (code == EXIT_OK)
-        code = source_print(past, format);
+    if (format == DOC_FORMAT_TEXT && !weft_rich_may_have_key(view->doc, "insertion"))
+        return EXIT_OK;
+    text->size = 0;
+    enum weft_status status =
+        weft_doc_checkout(&past, view->doc, view->version.data, view->version.size);
+    if (status == WEFT_OK)
+        status = format_write(text, past, format, SIZE_MAX);
     weft_doc_destroy(past);
-    return code;
+    return print_status_error(status);
 }
 
 static int run_cat(const struct arguments *arguments)
@@ -93,9 +96,9 @@ static int run_cat(const struct arguments *arguments)
     struct weft_buffer text;
     weft_buffer_init(&text, NULL);
     int code = doc_at_version_read(&view, &text, arguments);
-    if (code == EXIT_OK && format != DOC_FORMAT_TEXT)
-        code = show_format(&view, format);
-    else if (code == EXIT_OK && arguments->format == FORMAT_TABLE)
+    if (code == EXIT_OK)
+        code = convert(&text, &view, format);
+    if (code == EXIT_OK && arguments->format == FORMAT_TABLE)
         print_text(&text);
     else if (code == EXIT_OK)
         code = output_object(arguments, text_json(&view, &text));
@@ -115,7 +118,8 @@ const struct command cat_command = {
     .alias = "show",
     .arguments = "URL|DIR|FILE DOC [--at VERSION]",
     .summary = "Print a document as it is or as it was, with or without formatting.",
-    .details = VERSION_HELP "\nNEXT is the number of operations that the version has of an AGENT.",
+    .details = "Except in JSON format, open suggestions count as rejected.\n" VERSION_HELP
+               "\nNEXT is the number of operations that the version has of an AGENT.",
     .options = cat_options,
     .examples = {"weft cat http://127.0.0.1:9338 notes --at 2026-11-25T10:00Z",
                  "weft cat ./data notes --format markdown > notes.md"},

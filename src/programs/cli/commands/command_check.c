@@ -54,7 +54,7 @@ add_finding(struct checking *checking, enum finding kind, const char *name, cons
     vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
     struct span hash = span_of_text(name);
-    struct span document = span_split(&hash, RECORD_FILE_SEPARATOR[0]);
+    struct span document = span_split(&hash, (uint8_t)RECORD_FILE_SEPARATOR[0]);
     json_array_append_new(checking->findings,
                           json_pack("{s:s, s:o*, s:o*, s:o}", "kind", kinds[kind], "document",
                                     document.size > 0 ? output_text(document) : NULL, "file",

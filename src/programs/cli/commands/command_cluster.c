@@ -76,10 +76,14 @@ static int run_leave(const struct arguments *arguments)
     struct remote_request request = {
         .method = "POST", .path = {"/v1/cluster/leave"}, .subject = "leaving"};
     int code = arguments_confirm(arguments, "Take %s out of its cluster and shut it down?", source);
+    json_t *response = NULL;
     if (code == EXIT_OK)
-        code = remote_once(source, &request, NULL);
+        code = remote_once(source, &request, &response);
     if (code == EXIT_OK)
         print_notice("%s is leaving the cluster and shutting down", source);
+    if (json_is_true(json_object_get(response, "last")))
+        print_notice("there is no other node, so keep its data directory");
+    json_decref(response);
     return code;
 }
 
@@ -89,6 +93,7 @@ const struct command leave_command = {
     .name = "cluster leave",
     .arguments = "URL|DIR",
     .summary = "Take a node out of its cluster and shut it down.",
+    .details = "The node refuses to leave until another one has all of its edits.",
     .options = leave_options,
     .examples = {"weft cluster leave ./data", "weft cluster leave http://127.0.0.1:9338"},
     .positional_min = 1,

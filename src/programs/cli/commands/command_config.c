@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "io/system/memory_limit.h"
 #include "programs/cli/arguments.h"
 #include "programs/cli/commands/configure.h"
 #include "programs/cli/output.h"
@@ -49,6 +50,8 @@ int configure(struct config **config_out, const struct arguments *arguments)
         config_destroy(config);
         return print_error((enum exit_code)code, "%s", error);
     }
+    if (config_warning(config))
+        print_notice("warning: %s", config_warning(config));
     *config_out = config;
     return EXIT_OK;
 }
@@ -106,7 +109,11 @@ static int run_config_check(const struct arguments *arguments)
     config_destroy(config);
     if (code != SERVE_DONE)
         return print_error((enum exit_code)code, "%s", error);
-    print_notice("the configuration is valid");
+    struct memory_monitor memory;
+    memory_monitor_init(&memory, "/proc", "/sys", serve.memory_bytes_max);
+    print_notice("the configuration is valid; the memory limit here is %llu MiB, from %s",
+                 (unsigned long long)(memory.port.limit_bytes >> 20), memory.source);
+    memory_monitor_finish(&memory);
     return EXIT_OK;
 }
 

@@ -7,7 +7,9 @@
 
 #include "base/json_scan.h"
 #include "base/spans.h"
+#include "base/utf8.h"
 #include "programs/cli/arguments.h"
+#include "programs/cli/encoding.h"
 #include "programs/cli/source/remote_http.h"
 #include "programs/cli/source/source.h"
 
@@ -31,6 +33,23 @@ static int read_file(struct weft_buffer *text, const char *path)
     if (!standard)
         fclose(file);
     return code;
+}
+
+/// Converts UTF-16 to UTF-8, and refuses any other encoding.
+static int decode(struct weft_buffer *text, const char *path)
+{
+    struct span file = span_of_buffer(text);
+    bool is_text = utf8_is_valid(file) && !encoding_is_unmarked(file);
+    if (encoding_of(file) != ENCODING_UTF8) {
+        struct weft_buffer decoded;
+        weft_buffer_init(&decoded, nullptr);
+        is_text = encoding_decode(&decoded, file);
+        weft_buffer_finish(text);
+        *text = decoded;
+    }
+    return is_text ? EXIT_OK
+                   : print_error(EXIT_REFUSED, "%.200s is not UTF-8 text; " ENCODING_HELP,
+                                 path && strcmp(path, "-") != 0 ? path : "the input");
 }
 
 /// Returns how many bytes two texts have in common at their start and their end.
@@ -84,6 +103,8 @@ static int guess_format(enum doc_format *format_out, struct remote *remote, cons
 
 static bool is_blank(struct span text)
 {
+    if (span_begins(text, span_of_text("\xef\xbb\xbf"))) // a byte order mark
+        text = (struct span){text.data + 3, text.size - 3};
     return json_scan_trim(text).size == 0;
 }
 
@@ -153,6 +174,8 @@ static int run_put(const struct arguments *arguments)
     code = remote_init(&remote, arguments_word(arguments, 0));
     if (code == EXIT_OK)
         code = read_file(&text, arguments_word(arguments, 2));
+    if (code == EXIT_OK)
+        code = decode(&text, arguments_word(arguments, 2));
     if (code == EXIT_OK && is_blank(span_of_buffer(&text)) &&
         !arguments_has(arguments, "allow-empty") && !arguments_has(arguments, "create"))
         code = check_emptying(&remote, arguments_word(arguments, 1));

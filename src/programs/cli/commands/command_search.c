@@ -50,31 +50,41 @@ static int match_text(struct output *output, struct words *words, const struct w
     return result;
 }
 
+/// Reads what a node would put into its index.
+static int read_searched(struct weft_buffer *out, struct source *source, const char *name)
+{
+    struct weft_doc *doc = NULL;
+    int code = source_doc(source, name, &doc);
+    if (code == EXIT_OK)
+        code = print_status_error(
+            format_write_searched(out, doc, weft_doc_length(doc, WEFT_SCALARS), UINT64_MAX));
+    weft_doc_destroy(doc);
+    return code;
+}
+
 /// Searches without a node and its index, by reading every text.
 static int search_texts(struct output *output, const char *place, const char *query)
 {
     struct source source;
-    struct words words = {0};
+    struct words words;
     struct weft_buffer wanted;
     struct weft_buffer text;
-    sqlite3 *db = NULL;
     json_t *documents = json_array();
     weft_buffer_init(&wanted, NULL);
     weft_buffer_init(&text, NULL);
     int code = source_open(&source, place);
     code = code ? code : source_list(&source, "", add_name, documents);
-    int result = sqlite3_open(":memory:", &db);
-    result = result ? result : words_open(&words, db);
-    result = result ? result : words_split(&wanted, &words, span_of_text(query));
+    words_init(&words);
+    int result = words_split(&wanted, &words, span_of_text(query));
     for (size_t i = 0; !result && wanted.size > 0 && i < json_array_size(documents); i++) {
         const json_t *document = json_array_get(documents, i);
         text.size = 0;
-        int text_code = source_text(&source, json_string_value(json_array_get(document, 0)), &text);
+        int text_code =
+            read_searched(&text, &source, json_string_value(json_array_get(document, 0)));
         code = text_code ? text_code : code;
         result = match_text(output, &words, &wanted, document, span_of_buffer(&text));
     }
-    words_close(&words);
-    sqlite3_close(db);
+    words_finish(&words);
     json_decref(documents);
     weft_buffer_finish(&wanted);
     weft_buffer_finish(&text);
@@ -116,7 +126,9 @@ static int run_search(const struct arguments *arguments)
     if (code != EXIT_OK || gap[0] == '\0')
         return code;
     return print_error(EXIT_DIFFERENT, "there may be more, because %s",
-                       strcmp(gap, "off") == 0      ? "this node runs with --search off"
+                       strcmp(gap, "off") == 0 ? "this node runs with --search off"
+                       : strcmp(gap, "truncated") == 0
+                           ? "a document is too long to be searched to its end"
                        : strcmp(gap, "failed") == 0 ? "the search index failed; see the node's log"
                                                     : "the node is still indexing; try again soon");
 }

@@ -6,7 +6,7 @@
 //   copy_conflicts.c prints where both sides have changed the same words
 //   copy_unchanged.c finds the documents that --prefix can skip
 //
-// Functions return an exit code, and have printed the reason (docs/decisions/0220).
+// Functions return an exit code, and have printed the reason (docs/decisions/recovery.md#copying).
 #ifndef WEFT_PROGRAMS_CLI_COPY_H
 #define WEFT_PROGRAMS_CLI_COPY_H
 

@@ -183,13 +183,6 @@ int copy_state_fetch(struct copy_state *state, struct remote *remote)
     return code;
 }
 
-/// Returns whether a refusal is about memory, which the size of the operations says little about.
-static bool names_memory_limit(struct span answer)
-{
-    static const char name[] = "more memory than";
-    return answer.size > 0 && memmem(answer.data, answer.size, name, strlen(name));
-}
-
 /// Sends operations. In a dry run, the node only checks whether it would accept them.
 static int import(struct copy_target *target, const struct copy_state *state, struct span delta,
                   const struct times *times)
@@ -207,8 +200,9 @@ static int import(struct copy_target *target, const struct copy_state *state, st
                                                         .fields = {OCTETS},
                                                         .body = span_of_buffer(&body),
                                                         .slow = true});
+    // The size of the operations says little about the memory that they need.
     if (code != EXIT_OK && target->source.remote.status == 413 &&
-        !names_memory_limit(span_of_buffer(&target->source.remote.body)))
+        !remote_has_cause(&target->source.remote, MEMORY_REFUSED_SHARE))
         print_notice("%s: the operations to copy have %zu bytes, including deleted text; raise the "
                      "target's limit",
                      state->name, body.size);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Finds the documents that weft copy --prefix can skip (docs/decisions/0247).
+// Finds the documents that weft copy --prefix can skip (docs/decisions/recovery.md#fingerprints).
 #include <string.h>
 
 #include "node/storage/fingerprint.h"
@@ -23,7 +23,7 @@ int copy_side_list(struct copy_side *side, const char *prefix)
     struct remote *remote = &side->source->remote;
     if (side->source->kind != &source_url)
         return EXIT_OK;
-    // An older node refuses the parameter. Other refusals are reported with the documents.
+    // A refusal is reported later, with the documents.
     int code = remote_call(
         remote,
         &(struct remote_request){.path = {"/v1/docs?fingerprints=1&limit=1&prefix=", prefix}});

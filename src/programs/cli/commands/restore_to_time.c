@@ -3,7 +3,9 @@
 //
 //   was edited or emptied since   its version of that time is restored
 //   was deleted since             its recovery copy is restored first
+//   was deleted then              it is deleted again if this command has restored it since
 //   did not exist then            it stays unchanged
+#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -33,7 +35,7 @@ static void note_copy(void *context, const struct source_recovery *recovery)
 {
     struct restoring *all = context;
     const struct copy copy = {.recovery = *recovery};
-    if (recovery->wall_ms > all->at_ms &&
+    if (recovery->first_ms > all->at_ms &&
         weft_buffer_append(&all->copies, &copy, sizeof(copy)) != WEFT_OK)
         all->code = print_error(EXIT_REFUSED, "out of memory");
 }
@@ -55,14 +57,35 @@ static struct copy *find_copy(struct restoring *all, const char *name)
     return found ? &copies[from] : NULL;
 }
 
-static int restore_copy(struct restoring *all, const struct source_recovery *copy)
+/// Restores a copy, and labels the version before, so that this can be undone.
+/// @param before That version; empty: the document did not exist.
+static int restore_copy(struct restoring *all, const struct source_recovery *copy,
+                        struct span before)
 {
     struct remote_request request = {
         .method = "POST",
         .path = {"/v1/recovery/", copy->document, "?epoch=", copy->epoch},
         .subject = copy->document,
         .author = arguments_value(all->arguments, "author")};
-    return remote_expect(&all->remote, &request);
+    int code = remote_call(&all->remote, &request);
+    if (code == EXIT_OK && all->remote.status == 412) {
+        request.path[4] = "&force=1"; // a text that was written again will be removed
+        code = remote_call(&all->remote, &request);
+    }
+    if (code != EXIT_OK || remote_node_status(&all->remote) / 100 != 2)
+        return code != EXIT_OK ? code : remote_refusal(&all->remote, &request);
+
+    char empty_version[3 + HEX_EPOCH_BYTES];
+    snprintf(empty_version, sizeof(empty_version), "00@%.48s", all->remote.epoch);
+    char label[sizeof(VERSION_UNDELETED_LABEL) + TIME_BYTES] = VERSION_UNDELETED_LABEL;
+    time_format(label + strlen(label), copy->first_ms);
+    struct remote_request labelling = {
+        .method = "POST",
+        .path = {"/v1/docs/", copy->document, "/versions?label=", label},
+        .author = request.author,
+        .fields = {"Content-Type: text/plain"},
+        .body = before.size > 0 ? before : span_of_text(empty_version)};
+    return remote_expect(&all->remote, &labelling);
 }
 
 /// Takes back restore_copy() for a document that was deleted.
@@ -108,11 +131,14 @@ static void restore_named(struct restoring *all, const char *name, const struct 
         version_option_finish(&version_option);
         return; // nothing has changed since then
     }
-    if (code == EXIT_OK && !version_option.begun && copy) {
+    if (code == EXIT_OK && version_option.was_deleted) {
+        result = "deleted";
+        code = delete_again(all, name, &version_option);
+    } else if (code == EXIT_OK && !version_option.begun && copy) {
         struct version_option before = version_option;
         bool existed = exists;
         result = "undeleted";
-        code = restore_copy(all, &copy->recovery);
+        code = restore_copy(all, &copy->recovery, span_of_buffer(&before.present));
         exists = code == EXIT_OK;
         code = exists ? restore_document(&all->remote, &version_option, &arguments) : code;
         if (code == EXIT_OK && !version_option.begun) {
@@ -131,7 +157,7 @@ static void restore_named(struct restoring *all, const char *name, const struct 
         result = "failed";
         all->failed++;
         all->code = all->code != EXIT_OK ? all->code : code;
-    } else if (version_option.begun) {
+    } else if (version_option.begun || strcmp(result, "deleted") == 0) {
         all->changed++;
     }
     output_row(&all->output, json_pack("{s:s, s:s}", "document", name, "result", result));
@@ -183,6 +209,7 @@ int restore_all(const struct arguments *arguments)
     char before[TIME_BYTES];
     if (!time_parse(&all.at_ms, at, TIME_LAST))
         return print_error(EXIT_USAGE, "--all needs a time, such as --at 2026-11-25T10:00Z");
+    all.at_ms += 999 - all.at_ms % 1000; // histories have whole seconds
     weft_buffer_init(&all.copies, NULL);
     int code = source_open(&all.source, source);
     int other = remote_init(&all.remote, source);

@@ -358,14 +358,26 @@ static int report_failure(const struct remote *remote, CURLcode code, const char
     return print_error(EXIT_UNREACHABLE, "%s: %s", remote->where, why);
 }
 
-/// Returns whether the node has done nothing, because it is short of memory for now.
-static bool is_short_of_memory(const struct remote *remote)
+bool remote_has_cause(const struct remote *remote, enum memory_refusal refusal)
 {
-    char detail[REMOTE_DETAIL_BYTES];
-    if (!remote_is(remote, 503, "too_many"))
+    char text[REMOTE_DETAIL_BYTES];
+    if (remote->status != 413 && remote->status != 503)
         return false;
-    remote_problem(detail, remote, "detail");
-    return strcmp(detail, NODE_MEMORY_SHORT) == 0;
+    remote_problem(text, remote, "cause");
+    if (text[0] != '\0')
+        return strcmp(text, memory_refusal_name(refusal)) == 0;
+
+    // During an upgrade, the node may still be of 1.5.0, which names no cause.
+    remote_problem(text, remote, "detail");
+    return (refusal == MEMORY_REFUSED_SHORT && strcmp(text, MEMORY_SHORT_TEXT) == 0) ||
+           (refusal == MEMORY_REFUSED_SHARE && strstr(text, MEMORY_SHARE_WORDS));
+}
+
+/// Returns whether the node has done nothing, for one of the reasons that soon pass.
+static bool must_wait(const struct remote *remote)
+{
+    return remote_has_cause(remote, MEMORY_REFUSED_SHORT) ||
+           remote_has_cause(remote, MEMORY_REFUSED_LAG);
 }
 
 /// @return false if a signal has ended the pause.
@@ -389,9 +401,11 @@ static CURLcode outlast_shortage(struct remote *remote, const struct remote_requ
     uint64_t deadline_ms = end_ms;
     if (deadline_ms == 0) {
         end_ms = deadline_ms = clock_monotonic_ms() + SHORTAGE_WAIT_MS;
-        print_error(EXIT_OK, "%s is short of memory; waiting for up to a minute", remote->where);
+        print_error(EXIT_OK, "%s %s; waiting for up to a minute", remote->where,
+                    remote_has_cause(remote, MEMORY_REFUSED_LAG) ? "is ahead of another node"
+                                                                 : "is short of memory");
     }
-    while (code == CURLE_OK && is_short_of_memory(remote)) {
+    while (code == CURLE_OK && must_wait(remote)) {
         if (clock_monotonic_ms() >= deadline_ms || !pause_unlocked(remote))
             return code;
         code = perform(remote, request, error_out);
@@ -404,8 +418,7 @@ int remote_call(struct remote *remote, const struct remote_request *request)
 {
     char error[CURL_ERROR_SIZE];
     CURLcode code = perform(remote, request, error);
-    if (code == CURLE_OK && !request->optional && !remote->is_impatient &&
-        is_short_of_memory(remote))
+    if (code == CURLE_OK && !request->optional && !remote->is_impatient && must_wait(remote))
         code = outlast_shortage(remote, request, error);
     if (code != CURLE_OK && request->optional)
         return EXIT_UNREACHABLE;
@@ -518,10 +531,10 @@ int remote_refusal(const struct remote *remote, const struct remote_request *req
             EXIT_REFUSED,
             "%s: ask the shard at %s; use one of its data directories, WEFT_TOKEN or --token",
             subject, where);
-    int code = strcmp(reason, "quarantined") == 0    ? EXIT_DAMAGED
-               : strcmp(reason, "newer_format") == 0 ? EXIT_REFUSED
-               : status >= 502 && status <= 504      ? EXIT_UNREACHABLE
-                                                     : EXIT_REFUSED;
+    enum exit_code code = strcmp(reason, "quarantined") == 0    ? EXIT_DAMAGED
+                          : strcmp(reason, "newer_format") == 0 ? EXIT_REFUSED
+                          : status >= 502 && status <= 504      ? EXIT_UNREACHABLE
+                                                                : EXIT_REFUSED;
     bool needs_token =
         status == 401 || (status == 403 && credential().size == 0 && remote->socket[0] == '\0');
     return print_error(code, "%s: %s: %ld %s%s%s%s", where, subject, status, reason,

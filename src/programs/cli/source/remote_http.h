@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // HTTP to a node, through libcurl. A request follows a node's redirect to another shard, with its
 // body and the credential.
-// May include: programs/cli/command.h, io/unix_socket.h, libcurl, jansson, POSIX.
+// May include: programs/cli/command.h, io/unix_socket.h, node/memory_refusal.h, libcurl, jansson,
+// POSIX.
 #ifndef WEFT_PROGRAMS_CLI_REMOTE_HTTP_H
 #define WEFT_PROGRAMS_CLI_REMOTE_HTTP_H
 
@@ -17,6 +18,7 @@
 #include "base/bytes.h"
 #include "base/hash_slots.h"
 #include "io/unix_socket.h"
+#include "node/memory_refusal.h"
 #include "programs/cli/command.h"
 
 #define REMOTE_BODY_BYTES_MAX (4ULL << 30) // of an answer; it may be a whole history
@@ -118,6 +120,8 @@ void remote_problem(char text_out[REMOTE_DETAIL_BYTES], const struct remote *rem
                     const char *key);
 /// Returns whether the last response is a node's problem with this status and reason.
 bool remote_is(const struct remote *remote, long status, const char *reason);
+/// Returns whether the last response is this refusal of a node's memory budget.
+bool remote_has_cause(const struct remote *remote, enum memory_refusal refusal);
 /// Returns the status of the last response if a node has written it, and otherwise 0. A proxy's own
 /// answer says nothing about documents or rights. A success must be a document or a JSON object.
 long remote_node_status(const struct remote *remote);

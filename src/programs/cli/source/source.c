@@ -156,6 +156,7 @@ enum weft_status source_describe(struct source_document *row, struct weft_doc *d
     epoch_hex(row->epoch, &epoch);
     hex_format(row->digest, digest.bytes, sizeof(digest.bytes));
     row->length = weft_doc_length(doc, WEFT_SCALARS);
+    row->atoms = weft_doc_stats(doc).atoms;
     summary_read_heading(&heading, doc);
     memcpy(row->title, heading.title, heading.title_size);
     row->trashed = heading.trashed;
@@ -217,7 +218,7 @@ int source_text(struct source *source, const char *name, struct weft_buffer *tex
         return source->kind->text(source, name, text_out);
     code = source->kind->doc(source, name, &doc, NULL);
     if (code == EXIT_OK)
-        code = print_status_error(weft_doc_text(text_out, doc));
+        code = print_status_error(format_write(text_out, doc, DOC_FORMAT_TEXT, SIZE_MAX));
     weft_doc_destroy(doc);
     return code;
 }

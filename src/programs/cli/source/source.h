@@ -51,9 +51,11 @@ struct source {
 struct source_document {
     char name[512];
     char title[4 * SUMMARY_TITLE_CHARACTERS + 1]; // empty: it has none
+    char path[512]; // of its renamed file; only a running node can check one
     char epoch[HEX_EPOCH_BYTES];
     char digest[HEX_DIGEST_BYTES]; // empty if damaged
     uint64_t length;
+    uint64_t atoms;      // of its history; 0: unknown, as in a node's list
     uint64_t changed_ms; // 0: unknown
     bool damaged;        // it cannot be read
     bool is_newer;       // only because a later version of weft has written to it
@@ -68,7 +70,9 @@ struct source_recovery {
     char epoch[HEX_EPOCH_BYTES];
     uint64_t parts;
     uint64_t bytes;
-    uint64_t wall_ms;
+    uint64_t wall_ms;       // when it last grew
+    uint64_t first_ms;      // when it was made
+    struct span deleted_by; // borrowed for the visit; empty: unknown
 };
 
 typedef void source_visitor(void *context, const struct source_document *document);

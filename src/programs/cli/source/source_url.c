@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/spans.h"
 #include "node/basics/epoch_hex.h"
 #include "programs/cli/source/shards.h"
 #include "programs/cli/source/source.h"
@@ -59,6 +60,7 @@ static int visit_document(void *context, json_t *row)
     copy_text(document.epoch, sizeof(document.epoch), json_object_get(row, "epoch"));
     copy_text(document.digest, sizeof(document.digest), json_object_get(row, "digest"));
     copy_text(document.title, sizeof(document.title), json_object_get(row, "title"));
+    copy_text(document.path, sizeof(document.path), json_object_get(row, "path"));
     bool is_complete = document.digest[0] != '\0' || document.damaged;
     int code = is_complete ? EXIT_OK : complete(visitor->source, &document);
     if (code == EXIT_OK)
@@ -176,7 +178,9 @@ static int url_file(struct source *source, const char *name, const char *hash,
 
 static int url_text(struct source *source, const char *name, struct weft_buffer *text_out)
 {
-    struct remote_request request = {.path = {"/v1/docs/", name}, .accept = "text/plain"};
+    struct remote_request request = {.path = {"/v1/docs/", name},
+                                     .accept = "text/plain",
+                                     .fields = {"Prefer: suggestions=hide"}};
     int code = remote_expect(&source->remote, &request);
     return code == EXIT_OK ? append(text_out, &source->remote.body) : code;
 }
@@ -286,7 +290,11 @@ static int visit_recovery(void *context, json_t *row)
     struct visitor *visitor = context;
     struct source_recovery recovery = {.parts = number_of(row, "parts"),
                                        .bytes = number_of(row, "bytes"),
-                                       .wall_ms = number_of(row, "wall_ms")};
+                                       .wall_ms = number_of(row, "wall_ms"),
+                                       .first_ms = number_of(row, "first_ms")};
+    const char *deleted_by = json_string_value(json_object_get(row, "deleted_by"));
+    if (deleted_by)
+        recovery.deleted_by = span_of_text(deleted_by);
     copy_text(recovery.document, sizeof(recovery.document), json_object_get(row, "document"));
     copy_text(recovery.epoch, sizeof(recovery.epoch), json_object_get(row, "epoch"));
     if (!visitor->only || strcmp(visitor->only, recovery.document) == 0)

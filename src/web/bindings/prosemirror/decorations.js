@@ -25,6 +25,7 @@ const STYLES = {
 };
 
 export class Overlay {
+  /** @type {Binding} */
   #binding;
   #carets = new Map(); // by the person's id
   /** @type {{ id: string, from: number, to: number }[]} */

@@ -149,7 +149,9 @@ export class DocTree {
   root; // set by the first update()
   /** @type {Set<string>} */
   gone = new Set(); // the ids of the lines that are gone
+  /** @type {Notes} */
   #notes;
+  /** @type {boolean} */
   #flat;
   /** @type {Pick<Line, "path" | "next">} */
   #head = { path: [], next: null }; // comes before the first line

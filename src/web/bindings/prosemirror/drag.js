@@ -3,7 +3,7 @@
 // deletes what is selected at the drop. That would delete whatever others have typed in it meanwhile.
 import { NodeSelection, TextSelection } from "prosemirror-state";
 import { Transform } from "prosemirror-transform";
-import { ensureDragEnd } from "../drag_end.js";
+import { deletesDragged, ensureDragEnd } from "../drag_end.js";
 import { patch } from "./diff_to_steps.js";
 
 /** @import { Node, Slice } from "prosemirror-model" */
@@ -83,16 +83,21 @@ function prepareDrop(view, drag, event) {
 
 /** Follows the drags out of one view. */
 export class DragTracker {
+  /** @type {EditorView} */
   #view;
+  /** @type {Document} */
   #page;
   /** @type {Drag | null} */
   #drag = null;
+  /** @type {Slice | null} what was selected when the last drag began */
+  #selected = null;
 
   /** @param {EditorView} view */
   constructor(view) {
     this.#view = view;
     this.#page = view.dom?.ownerDocument; // a view in a program has no page
     this.#page?.addEventListener("dragstart", this.#start); // after the view or a drag handle has set the data
+    view.dom?.addEventListener("beforeinput", this.#beforeInput);
   }
 
   /**
@@ -115,6 +120,7 @@ export class DragTracker {
 
   close() {
     this.#page?.removeEventListener("dragstart", this.#start);
+    this.#view.dom?.removeEventListener("beforeinput", this.#beforeInput);
     this.#forget();
   }
 
@@ -126,7 +132,12 @@ export class DragTracker {
 
   #start = (event) => {
     const view = this.#view;
+    this.#selected = view.state.selection.content();
     if (view.dragging) ensureDragEnd(event, view.dom, () => (view.dragging = null)); // the view would wait 50 ms
+  };
+
+  #beforeInput = (event) => {
+    if (deletesDragged(event) && !this.#selected?.eq(this.#view.state.selection.content())) event.preventDefault();
   };
 
   #end = (event) => {

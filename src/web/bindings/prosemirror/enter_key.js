@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Enter behind a colleague who is typing. A caret stays with the character before it, so one that was put at the end of
 // her line is in the middle of a word a moment later. Enter then acts at the end of the line; all other keys act at the
-// caret. See docs/decisions/0275-enter-behind-a-typist.md.
+// caret. See docs/decisions/rich-text.md#enter.
 import { TextSelection } from "prosemirror-state";
 import { TYPING_MS } from "../remote_caret.js";
 import { fromDocument, key } from "./plugin_keys.js";

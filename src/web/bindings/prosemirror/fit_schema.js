@@ -130,10 +130,11 @@ function inlineContent(lineType, line) {
       const type = embed && schema.nodes[embed.$type];
       const attrs = type?.isInline && !type.isText && match?.matchType(type) && attrsOf(type, embed);
       const end = ends?.get(i);
+      /** @type {Node | null} */
       let node = null;
       if (attrs && end === undefined) {
         node = atomOf(type, attrs, embed, set);
-        if (node?.nodeSize > 1) atoms.push({ at, size: node.nodeSize });
+        if (node && node.nodeSize > 1) atoms.push({ at, size: node.nodeSize });
       } else if (attrs && !type.isLeaf && !refused.has(i)) {
         const inner = [];
         const content = build(type, i + 1, end, at + 1, inner);
@@ -142,8 +143,8 @@ function inlineContent(lineType, line) {
         if (node) atoms.push(...inner);
       }
       line.isAdapted ||= (embed && !node) || set.length < Object.keys(marks).length;
-      nodes.push((node ??= schema.text(text, set)));
-      match = match?.matchType(node.type);
+      nodes.push(node ?? schema.text(text, set));
+      match = match?.matchType(nodes[nodes.length - 1].type);
     }
     return Fragment.fromArray(nodes);
   };
@@ -234,9 +235,13 @@ const idKeyOf = ({ id, after }) => id ?? (after ? `after-${after}` : "start");
 export class Fitter {
   hidden = false; // whether the last result lacks something for which the schema has no room
   hasAdapted = false; // whether anything was ever shown in another way than it is stored
+  /** @type {Schema} */
   #schema;
+  /** @type {NodeType[]} */
   #textblocks;
+  /** @type {Map<string, NodeType[]>} */
   #gridTypes; // by shape: the types that have this role in a table
+  /** @type {string | null} */
   #idAttribute;
   #salt = Math.random().toString(36).slice(2); // for ids of fillers: each editor that types in one stores its own copy
 

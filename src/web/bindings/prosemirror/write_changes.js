@@ -155,9 +155,11 @@ function edgeOf({ source, children }, direction, tables = false) {
 }
 
 class Writer {
+  /** @type {Notes} */
   notes;
   used = new Set(); // the boxes that have been given to a node
   inserted = 0; // the number of new characters
+  /** @type {Shadow} */
   #shadow;
   #added = []; // whole new lines that wait to be inserted at once: { item, values }
   #lines = []; // the items of the lines that were written

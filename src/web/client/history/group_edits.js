@@ -126,13 +126,17 @@ function split(phrases, part, ends, arrivalOf) {
 }
 
 export class Moments {
+  /** @type {Map<bigint, bigint>} */
   now;
   /**
    * Oldest first, ending with the present. Each has its time, whether it was sent late, and who wrote how much.
    * @type {{ second: number, late: boolean, formatting: boolean, news: Map<bigint, bigint> }[]}
    */
   all;
-  /** How many words were added and removed. */
+  /**
+   * How many words were added and removed.
+   * @type {WordLives}
+   */
   words;
   /** @type {{ index: number, agent: bigint, from: bigint }[]} where each agent continues in each moment */
   #steps = [];

@@ -14,7 +14,9 @@ import { Unwrapped } from "../emitter.js";
 /** @typedef {Record<string, [next: number, second: number][]>} Times */
 
 export class History extends Unwrapped {
+  /** @type {WeftDocument} */
   #document;
+  /** @type {() => Promise<Core>} */
   #loadCore;
   /** @type {Promise<HistoryImpl> | null} */
   #past = null;

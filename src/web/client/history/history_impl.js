@@ -54,7 +54,9 @@ function versionAt(second, log, times) {
 }
 
 export class HistoryImpl {
+  /** @type {WeftDocument} */
   #document;
+  /** @type {() => Promise<Core>} */
   #loadCore;
   /** @type {Core} */
   #core; // set by open()

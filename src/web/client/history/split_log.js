@@ -128,9 +128,12 @@ function endBetween(last, next) {
 
 // One agent, and the state of the phrase that is being built for it.
 class Author {
+  /** @type {bigint} */
   id;
+  /** @type {[next: number, second: number][]} */
   marks; // [next, second] for each arrival, as a node reports them
   mark = 0;
+  /** @type {number[]} */
   cuts;
   cut = 0;
   /** @type {Phrase[]} */

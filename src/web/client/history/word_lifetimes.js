@@ -18,6 +18,7 @@ function firstFrom(list, value, get = (each) => each) {
 }
 
 class Author {
+  /** @type {number[]} */
   words; // the seqs at which they start
   /** @type {number[]} */
   nexts = []; // the author's next seq after each moment in which they edited,
@@ -25,8 +26,11 @@ class Author {
   moments = []; // and the index of that moment
   /** @type {{ seq: number, atoms: number, author: Author, from: number, to: number, backward: boolean }[]} */
   deletes = [];
+  /** @type {Int32Array} */
   born; // for each word, the moment in which it was written,
+  /** @type {Int32Array} */
   gone; // the one in which it was deleted,
+  /** @type {Uint16Array} */
   deaths; // and by how many people
 
   /** @param {number[]} words */

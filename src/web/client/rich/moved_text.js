@@ -15,6 +15,9 @@ const CUTS_MAX = 8; // people tidy up between cutting and pasting
 const UNDOABLE_MAX = 64;
 const CUT_LENGTH_MIN = 3; // shorter text counts as moved only within one edit
 
+/** The character of an image, or of any other inline node. */
+export const EMBED = "\ufffc";
+
 /**
  * The id of a later element of the same agent.
  * @param {string} id
@@ -97,8 +100,9 @@ export class Clipboard {
    * @param {Cut[]} cuts
    * @param {Insertion[]} insertions
    * @param {(id: string) => boolean} isVisible whether an element is; undo may have taken back a cut or a paste
+   * @param {(cut: string, copy: string) => boolean} areAlike whether two embeds are the same image, for example
    */
-  findMoves(cuts, insertions, isVisible) {
+  findMoves(cuts, insertions, isVisible, areAlike) {
     const copies = new Map();
     for (const { text, id } of insertions) {
       for (const { body, hasNewline, start } of linesOf(text)) {
@@ -117,8 +121,11 @@ export class Clipboard {
       cut.copy = found.at(-1)?.copy;
     };
     for (const cut of cuts) findCopy(cut, cut.endsLine ? 0 : 1);
-    for (const cut of this.#cuts) findCopy(cut, CUT_LENGTH_MIN);
-    const left = cuts.filter(({ copy, text }) => !copy && text.length >= CUT_LENGTH_MIN);
+    for (const cut of this.#cuts) {
+      const embed = cut.text === EMBED && copies.get(EMBED)?.[0];
+      findCopy(cut, embed && areAlike(cut.runs[0].first, embed.id) ? 1 : CUT_LENGTH_MIN);
+    }
+    const left = cuts.filter(({ copy, text }) => !copy && (text.length >= CUT_LENGTH_MIN || text === EMBED));
     this.#cuts = [...left, ...this.#cuts].slice(0, CUTS_MAX);
     const all = moves.flat();
     if (all.length > 0) this.#undoable = [...this.#undoable.slice(1 - UNDOABLE_MAX), all];

@@ -34,9 +34,12 @@ const isAlike = (one, other) => withoutAuthors(one) === withoutAuthors(other);
 export class LateNotes {
   // Whether reapply() edits the text too. Unlike plain edits, that records which blocks are moved or removed.
   replaces = false;
+  /** @type {RichDocument} */
   #old;
+  /** @type {RichDocument} */
   #begun;
   #isLate;
+  /** @type {boolean} */
   #formatted; // whether any late notes are not comments
   #comparisons = 0;
   /** @type {{ json: string | null, data: Values, comments: ReturnType<RichDocument["comments"]> }} */

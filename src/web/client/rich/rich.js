@@ -5,6 +5,7 @@ import { canonicalJson } from "../../core/canonical_json.js";
 import { RichDocument, ROOT } from "../../core/rich.js";
 import { Unwrapped } from "../emitter.js";
 import { Notes } from "./binding_api.js";
+import * as copyText from "./copy_text.js";
 import { LateNotes } from "./rebase_formatting.js";
 
 /** @import { Core } from "../../core/core.js" */
@@ -31,9 +32,12 @@ export class Rich extends Unwrapped {
   /**
    * For bindings.
    * @internal
+   * @type {Notes}
    */
   notes;
+  /** @type {WeftDocument} */
   #document;
+  /** @type {RichHost} */
   #host;
 
   /**
@@ -114,6 +118,7 @@ export class Rich extends Unwrapped {
 
 /** A flat map of small values, such as a title. If two people set the same key at once, one of them wins. */
 export class Data extends Unwrapped {
+  /** @type {Notes} */
   #notes;
 
   /**
@@ -153,8 +158,11 @@ export class Data extends Unwrapped {
 }
 
 export class Comments extends Unwrapped {
+  /** @type {WeftDocument} */
   #document;
+  /** @type {RichHost} */
   #host;
+  /** @type {Notes} */
   #notes;
 
   /**
@@ -285,5 +293,6 @@ export function createRich(document, host) {
     data: new Data(notes),
     comments: new Comments(document, host, notes),
     LateNotes,
+    copyText,
   };
 }

@@ -16,8 +16,11 @@ const seqOf = (id) => Number(id.slice(id.indexOf(".") + 1));
 const isRun = (run) => /^[0-9a-f]{1,16}\.\d{1,9}$/.test(run?.first) && Number.isInteger(run.length) && run.length > 0;
 
 export class Decisions {
+  /** @type {WeftDocument} */
   #document;
+  /** @type {RichHost} */
   #host;
+  /** @type {Notes} */
   #notes;
   /** @type {Set<string>} */
   #subjects = new Set(); // deleted elements whose values have changed

@@ -34,6 +34,7 @@ export const wholeMeta = (meta, rows) =>
 
 /** The part of the version that the saved rows have. */
 export class Confirmed {
+  /** @type {Vector} */
   #inRows;
   /** @type {{ version: Uint8Array, rest: Vector | null } | null} */
   #last = null; // rest is null if the rows have more, because the node is behind an earlier one

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Reads saved rows that may be damaged, or from a later version of weft. Neither keeps a document from opening
-// (docs/decisions/0233-damaged-rows-are-fetched-again.md).
+// (docs/decisions/editor.md#damaged-rows).
 import { FIRST_EPOCH } from "../epochs.js";
 import { readVersion } from "../version_vectors.js";
 

@@ -14,6 +14,7 @@ const APART_MAX = 256; // entries that are tracked separately; further edits sha
 const NOWHERE = -1;
 
 export class Ledger {
+  /** @type {number} */
   level;
   /** @type {(Edits & { id: number, level: number })[]} */
   entries = []; // oldest first; the id is that of an entry's first edit

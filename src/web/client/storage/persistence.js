@@ -63,8 +63,11 @@ export function inTime(response, ms = RESPONSE_MS) {
 }
 
 export class Persistence {
+  /** @type {Storage} */
   #store;
+  /** @type {string} */
   #name;
+  /** @type {Replication} */
   #document;
   /** @type {Row[]} */
   #rows = []; // waiting to be saved

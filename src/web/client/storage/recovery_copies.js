@@ -13,7 +13,7 @@ export const REFUSED = "refused"; // the reason of a copy with edits that the us
 /**
  * Returns a recovery copy of a replica that ends, or null if it has nothing to keep. After a refusal, the copy has only
  * the refused edits, because the user may no longer be allowed to read the rest. The second argument says why the
- * replica ends. rich: its RichDocument, if that is loaded.
+ * replica ends. rich: rich/copy_text.js, if that is loaded.
  */
 export function copyOfReplica(replica, { reason, version }, rich) {
   const { doc, ledger } = replica;
@@ -23,13 +23,29 @@ export function copyOfReplica(replica, { reason, version }, rich) {
   if (reason === REFUSED) {
     const delta = doc.deltaSince(writeVersion(version));
     const agents = replica.waiting([], version).map(({ agent }) => agent);
-    const comments = rich?.commentsSince(agents, version) ?? [];
-    const text = [textOf(doc, agents, version), ...comments].filter(Boolean).join("\n");
+    const comments = rich?.commentsSince(doc, agents, version).map(({ body }) => body) ?? [];
+    const text = [textOf(doc, agents, version, rich), ...comments].filter(Boolean).join("\n");
     const hasEdits = agents.some((agent) => doc.nextSeq(agent) > (version.get(agent) ?? 0n)); // deletions have no text
     return hasEdits ? { epoch, text, delta, at, reason } : null;
   }
-  const text = doc.text();
-  return text === "" && ledger.waiting().length === 0 ? null : { epoch, text, delta: doc.deltaSince(), at, reason };
+  if (doc.length === 0 && ledger.waiting().length === 0) return null;
+  const known = version ?? new Map();
+  const agents = replica.waiting([], known).map(({ agent }) => agent);
+  return { epoch, ...contentOf(doc, rich), ...notesOf(doc, agents, known, rich), at, reason };
+}
+
+/** Returns the fields of a copy for what some agents wrote after a version, and its text does not show. */
+export function notesOf(doc, agents, version, rich) {
+  if (!rich || agents.length === 0) return {};
+  const comments = rich.commentsSince(doc, agents, version);
+  const suggestions = rich.suggestionsSince(doc, agents, version);
+  return { ...(comments.length > 0 && { comments }), ...(suggestions.length > 0 && { suggestions }) };
+}
+
+function contentOf(doc, rich) {
+  const whole = doc.text();
+  const text = rich?.acceptedText(doc) ?? whole;
+  return { text, ...(text !== whole && { withSuggestions: whole }), delta: doc.deltaSince() };
 }
 
 /**
@@ -61,7 +77,13 @@ export function unsentOf(replica, { version, left }) {
  * Returns a recovery copy of one epoch's saved rows, plus what a replica held of that epoch. If they refer to missing
  * text, another tab has moved that text to an earlier copy. doc: an empty one.
  */
-export function copyOfRows(doc, rows, { epoch, delta = null, at = Date.now(), reason, unsent }, copies) {
+export function copyOfRows(
+  doc,
+  rows,
+  { epoch, delta = null, at = Date.now(), reason, unsent, comments, suggestions },
+  copies,
+  rich,
+) {
   const isMissing = (each) => {
     let parked = 0;
     faultOf(() => ({ parked } = doc.apply(each.delta, { patches: false })));
@@ -71,11 +93,12 @@ export function copyOfRows(doc, rows, { epoch, delta = null, at = Date.now(), re
     copies.filter((each) => sameEpoch(each.epoch, epoch)).forEach(isMissing);
   return {
     epoch: epoch ?? FIRST_EPOCH,
-    text: doc.text(),
-    delta: doc.deltaSince(),
+    ...contentOf(doc, rich),
     at,
     reason,
     ...(unsent !== undefined && { unsent }),
+    ...(comments && { comments }),
+    ...(suggestions && { suggestions }),
   };
 }
 
@@ -84,8 +107,9 @@ export function copyOfRows(doc, rows, { epoch, delta = null, at = Date.now(), re
  * determined. Modifies the document, which must not be used afterwards.
  * @returns {string}
  */
-export function textOf(doc, agents, version) {
+export function textOf(doc, agents, version, rich) {
   const whole = doc.text();
+  const seams = rich?.seamsOf(doc) ?? [];
   const wrote = new Merged(0);
   try {
     const undos = [...new Set(agents)].map((agent) => {
@@ -95,12 +119,11 @@ export function textOf(doc, agents, version) {
     for (const undo of undos) undo.undo();
     for (const undo of undos.reverse()) wrote.note(undo.redo()?.patches ?? [], true);
     for (const undo of undos) undo.destroy();
-    return (
-      wrote
-        .summary()
-        ?.ranges.map(({ index, length }) => whole.slice(index, index + length))
-        .join("\n") ?? ""
-    );
+    const pieces = (wrote.summary()?.ranges ?? []).flatMap(({ index, length }) => {
+      const starts = [index, ...seams.filter((seam) => index < seam && seam < index + length)];
+      return starts.map((start, at) => whole.slice(start, starts[at + 1] ?? index + length));
+    });
+    return pieces.map((piece, at) => (at === 0 || piece.startsWith("\n") ? piece : `\n${piece}`)).join("");
   } catch {
     return whole;
   }

@@ -12,9 +12,11 @@
 // cluster its document belongs.
 
 export class Tabs {
+  /** @type {string} */
   #self;
   #of;
   #alone = true;
+  /** @type {BroadcastChannel} */
   #channel;
 
   /**

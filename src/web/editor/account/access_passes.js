@@ -11,6 +11,7 @@ import {
   isInDoubt,
   isRefused,
   lastLogin,
+  noteExpired,
   noteGuest,
   resumeLogin,
   settleLogin,
@@ -79,8 +80,21 @@ export function holdsOnlyWayIn() {
 const isNotHolder = (/** @type {Pass} */ { person }) => person !== (lastHolder()?.person ?? person);
 const isOtherPerson = (/** @type {Pass} */ pass) => Boolean(pass.name) && isNotHolder(pass);
 
-// Once a person's link has ended, nobody is signed in to whom a link without a name could add rights.
-const isAbandoned = () => !holder() && Boolean(lastHolder()?.name);
+async function isRevoked(/** @type {Pass} */ { pass }) {
+  const options = { headers: { Authorization: `Bearer ${pass}` }, signal: AbortSignal.timeout?.(REQUEST_MS) };
+  const response = await fetch("v1/docs?limit=1", options).catch(() => null); // v1/pass accepts revoked passes
+  return response !== null && isNodeError(response) && [401, 403].includes(response.status);
+}
+
+// Once a person's links have expired or were revoked, a link without a name has nobody to add its rights to.
+async function isAbandoned() {
+  if (lastLogin() || !lastHolder()?.name) return false;
+  for (const pass of known().filter(isPersonal)) if (!(await isRevoked(pass))) return false;
+  return true;
+}
+
+/** @type {Promise<boolean> | null} one answer serves all links that this page checks */
+let abandoned = null;
 
 /** Returns who wants to take over this browser, once; otherwise null. */
 export function takeNewcomer() {
@@ -123,10 +137,7 @@ export async function renewCookie() {
 async function shouldLead(pass) {
   const first = known().find(({ name }) => name);
   if (!first || first.person !== pass.person) return false;
-  if (covers(pass, first)) return true;
-  const options = { headers: { Authorization: `Bearer ${first.pass}` }, signal: AbortSignal.timeout?.(REQUEST_MS) };
-  const response = await fetch("v1/docs?limit=1", options).catch(() => null); // v1/pass accepts revoked passes
-  return response !== null && isNodeError(response) && [401, 403].includes(response.status);
+  return covers(pass, first) || isRevoked(first);
 }
 
 // Resolves to whether the response has replaced the holder's cookie with somebody else's.
@@ -139,7 +150,9 @@ async function exchange(entry) {
 
   const pass = { ...(await response.json()), at: Date.now() };
   const isFirst = isKey(entry) && (await shouldLead(pass));
-  const isOther = isOtherPerson(pass) || (isKey(entry) && Boolean(pass.pass) && isAbandoned() && isNotHolder(pass));
+  const isOther =
+    isOtherPerson(pass) ||
+    (isKey(entry) && Boolean(pass.pass) && isNotHolder(pass) && (await (abandoned ??= isAbandoned())));
   const name = pass.name ?? (managesAll(pass) ? "the manager" : "a guest");
   if (isKey(entry) && !isOther) await noteGuest();
   if (isOther) newcomer = { person: pass.person, name, saved: { passes: [pass] } };
@@ -229,7 +242,8 @@ export function credentialsFor(name) {
     database: storageName(),
     user,
     sendClosed: false, // background_sync.js does that, with the right link for each document
-    token: async () => {
+    token: async (/** @type {{ expired: string[] } | undefined} */ refusal) => {
+      noteExpired(refusal?.expired ?? []);
       const tokens = await tokensFor(name);
       // The edits wait for their author. A node would refuse them from a guest, or record them for somebody else.
       if (user !== currentUser()) throw new Error("the sign-in has ended");

@@ -68,7 +68,7 @@ export async function countUnsent(databases) {
  * @param {string[]} databases
  */
 export const countCopies = async (databases) =>
-  (await collect(databases, (store) => store.copies())).filter((copy) => copy?.unsent !== "").length;
+  (await collect(databases, (store) => store.copies())).filter((copy) => copy?.unsent !== "" || copy.comments).length;
 
 /** @param {string[]} databases */
 export const deleteDatabases = (databases) => collect(databases, (store) => store.delete().then(() => []));

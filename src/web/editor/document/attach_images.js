@@ -68,6 +68,18 @@ export async function addImage(doc, file) {
 export const imagesIn = (json) => (json.type === "image" ? [json] : (json.content ?? []).flatMap(imagesIn));
 
 /**
+ * An image node for each file that Markdown source shows, as a footnote may.
+ * @param {RichNode} json
+ * @returns {RichNode[]}
+ */
+export const sourceImagesIn = ({ attrs, content = [] }) =>
+  attrs?.verbatim
+    ? content
+        .flatMap(({ text = "" }) => [...text.matchAll(/\](?:\(|:\s*)[\w%.-]+\/(files\/[0-9a-f]{64})/g)])
+        .map(([, src]) => ({ type: "image", attrs: { src } }))
+    : content.flatMap(sourceImagesIn);
+
+/**
  * The address of an image node; "" if it has none.
  * @param {RichNode} image
  */
@@ -164,8 +176,11 @@ export function removeRefused(doc, hash) {
  * The hashes of the files that a document shows.
  * @param {WeftDocument} doc
  */
-export const filesIn = ({ rich }) =>
-  new Set(rich.isRich ? imagesIn(rich.toJSON()).flatMap((image) => NODE_FILE.exec(sourceOf(image))?.[2] ?? []) : []);
+export function filesIn({ rich }) {
+  const json = rich.isRich ? rich.toJSON() : null;
+  const images = json ? [...imagesIn(json), ...sourceImagesIn(json)] : [];
+  return new Set(images.flatMap((image) => NODE_FILE.exec(sourceOf(image))?.[2] ?? []));
+}
 
 /**
  * Adds the files that a document shows to its copy. Resolves to the number of those that could not be read.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Shows the text of an old document while its history arrives (docs/decisions/0305-read-while-the-history-arrives.md).
+// Shows the text of an old document while its history arrives (docs/decisions/editor.md#preview).
 import { findRow, rememberedRows } from "../list/fetch_documents.js";
 import { isNodeError } from "../shell/page_url.js";
 import { findEarly, removeEarly } from "../shell/server_rendered_text.js";

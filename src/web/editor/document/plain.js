@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: MIT
 // The editor for plain documents: CodeMirror with line wrapping, right-to-left lines, search, and marked ranges that
 // move with the text. It is loaded only for those. rich/editor.js has the same two classes for rich documents.
-import { defaultKeymap, indentLess, insertTab } from "@codemirror/commands";
-import { indentUnit } from "@codemirror/language";
 import {
   getSearchQuery,
   openSearchPanel,
   search,
   searchKeymap,
   searchPanelOpen,
+  SearchQuery,
   setSearchQuery,
 } from "@codemirror/search";
 import { Compartment, EditorState, Prec, StateEffect, StateField } from "@codemirror/state";
@@ -18,6 +17,7 @@ import { difference, LineEnds, shown } from "../../bindings/kit.js";
 import { returnFocusWith } from "../shell/dialogs.js";
 import { $, element, LEAVING } from "../shell/dom.js";
 import { relocate } from "./map_selection.js";
+import { plainKeys } from "./plain_keys.js";
 
 /** @import { Extension, StateEffectType } from "@codemirror/state" */
 /** @import { DecorationSet } from "@codemirror/view" */
@@ -70,6 +70,12 @@ const noResults = ViewPlugin.define((view) => {
   };
 });
 
+// The panel ignores the option `literal`, and would read D:\notes\temp as a line end and a tab.
+const literalQueries = EditorState.transactionExtender.of(({ effects }) => {
+  const query = effects.findLast((effect) => effect.is(setSearchQuery))?.value;
+  return query ? { effects: setSearchQuery.of(new SearchQuery({ ...query, literal: true })) } : null;
+});
+
 const phrases = EditorState.phrases.of({
   next: "Next",
   previous: "Previous",
@@ -84,7 +90,8 @@ const common = [
   marks,
   EditorView.lineWrapping,
   EditorView.perLineTextDirection.of(true),
-  search({ top: true }),
+  search({ top: true, literal: true }),
+  literalQueries,
   noResults,
   keymap.of(searchKeymap),
   EditorState.lineSeparator.of("\n"),
@@ -162,6 +169,10 @@ class Text {
     openSearchPanel(this.view);
   }
 
+  focus() {
+    this.view.focus();
+  }
+
   destroy() {
     this.view.destroy();
   }
@@ -169,7 +180,10 @@ class Text {
 
 /** Edits the document of a DocumentView. */
 export class Editor extends Text {
+  /** @type {Compartment} */
   #lock;
+  /** @type {DocumentView["reading"]} */
+  #reading;
 
   /** @param {DocumentView} sheet */
   constructor(sheet) {
@@ -180,8 +194,7 @@ export class Editor extends Text {
       Prec.highest(lock.of([])),
       dropCursor(),
       placeholder("Start writing."),
-      indentUnit.of("\t"),
-      keymap.of([{ key: "Tab", run: insertTab, shift: indentLess }, ...defaultKeymap]),
+      plainKeys,
       EditorView.contentAttributes.of({
         spellcheck: "true",
         autocorrect: "on",
@@ -190,6 +203,7 @@ export class Editor extends Text {
       }),
     ]);
     this.#lock = lock;
+    this.#reading = sheet.reading;
   }
 
   /** @param {boolean} locked */
@@ -207,10 +221,6 @@ export class Editor extends Text {
   get selectedText() {
     const { state } = this.view;
     return state.sliceDoc(state.selection.main.from, state.selection.main.to);
-  }
-
-  focus() {
-    this.view.focus();
   }
 
   /**
@@ -253,6 +263,7 @@ export class Editor extends Text {
   }
 
   #select(anchor) {
+    this.#reading.showSource();
     this.view.dispatch({ selection: { anchor }, scrollIntoView: true });
     this.view.focus();
   }

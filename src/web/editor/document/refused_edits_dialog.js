@@ -14,12 +14,11 @@ const WARNING =
 
 const withoutImages = (text) => text.replaceAll("\ufffc", "");
 
-// Rich text has empty lines where its blocks nest, so those are left out. The others stay as they are: one may be code.
+// Each block of a rich text begins with a line end. Other lines stay as they are, even empty ones: they may be code.
 function draftOf(doc, copies) {
-  const text = copies.map((copy) => withoutImages(copy.text).replace(/^[\r\n]+/, "")).join("\n\n");
-  if (kindOf(doc) !== "rich") return text;
-  const lines = text.split(/\r?\n/);
-  return lines.filter((line) => line.trim() !== "").join("\n");
+  const texts = copies.map((copy) => withoutImages(copy.text).replace(/^[\r\n]+/, ""));
+  if (kindOf(doc) !== "rich") return texts.join("\n\n");
+  return texts.map((text) => text.replaceAll("\r\n", "\n").replace(/\n+$/, "")).join("\n");
 }
 
 /**

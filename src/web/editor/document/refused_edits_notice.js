@@ -17,8 +17,11 @@ const REFUSED_EARLIER =
   "What you wrote is saved on this device.";
 
 export class RefusedEditsNotice {
+  /** @type {WeftDocument} */
   #doc;
+  /** @type {() => void} */
   #restored;
+  /** @type {(() => void)[]} */
   #listening;
   /** @type {(Copy & { key?: number })[]} one without a key has not been read from the storage */
   #copies = [];

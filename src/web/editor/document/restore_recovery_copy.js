@@ -3,6 +3,7 @@
 // only once however many people ask. Without a node, the text is inserted as a new edit. Rich text is never added
 // without its marks here: a suggestion would become accepted text, so the user has to see it first.
 import { kindOf } from "./editor_loader.js";
+import { wholeTextOf } from "./restore_comments.js";
 
 /** @import { Copy, WeftDocument } from "../../client/index.js" */
 
@@ -99,8 +100,13 @@ function appendMissing(doc, copy) {
   const lines = copy.unsent.replaceAll("\ufffc", "").split("\n");
   const count = (text, piece) => text.split(piece).length - 1;
   // An unsent word may also occur in the older text.
-  const isMissing = (piece) => !present.includes(piece) || (piece && count(present, piece) < count(copy.text, piece));
-  const missing = lines.filter((line) => isMissing(line.trim()));
+  const isMissing = (line) => {
+    const piece = line.trim();
+    return piece !== "" && count(present, piece) < Math.max(count(wholeTextOf(copy), piece), 1);
+  };
+  const missing = lines
+    .slice(lines.findIndex(isMissing), lines.findLastIndex(isMissing) + 1)
+    .filter((line) => line.trim() === "" || isMissing(line));
   if (missing.length === 0 || present.endsWith(`\n${missing.join("\n")}`)) return 0;
   if (doc.rich.isRichCopy(copy)) return missing.join("\n");
   appendLines(doc, missing);
@@ -116,7 +122,7 @@ function appendMissing(doc, copy) {
  * @returns {Promise<number | string | null>}
  */
 export async function restoreCopy(doc, copy) {
-  const place = () => doc.text.toString().indexOf(copy.text);
+  const place = () => doc.text.toString().indexOf(wholeTextOf(copy));
   if (place() >= 0) return place();
   if (doc.continues(copy)) return appendMissing(doc, copy);
   const isThere = () => doc.destroyed || place() >= 0;
@@ -127,7 +133,7 @@ export async function restoreCopy(doc, copy) {
   if (done !== false) await arrival(doc, isThere);
   if (doc.destroyed) return 0;
   if (place() < 0 && !done) {
-    if (!append(doc, copy)) return copy.text;
+    if (!append(doc, copy)) return [copy.text, ...(copy.suggestions ?? [])].join("\n");
   } else if (place() >= 0 && !doc.rich.isRich) setApart(doc.text, place(), copy.text.length);
   return Math.max(place(), 0); // others may have changed it already
 }

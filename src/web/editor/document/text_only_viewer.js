@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // For people who may view a document but not read its history: shows the latest text from the node's HTTP API. A
 // replica would contain everything that was ever deleted.
+import { findRow } from "../list/fetch_documents.js";
 import { isNodeError } from "../shell/page_url.js";
 import { $ } from "../shell/dom.js";
 import { removeEarly } from "../shell/server_rendered_text.js";
@@ -27,8 +28,10 @@ export class Viewer {
   /**
    * @param {WeftDocument} doc
    * @param {(may: boolean) => void} seen reports whether the user may view it, once known and on each change
+   * @param {() => void} [changed] called whenever the reader has a newer text
    */
-  constructor(doc, seen) {
+  constructor(doc, seen, changed = () => {}) {
+    this.changed = changed;
     this.doc = doc;
     this.seen = seen;
   }
@@ -53,9 +56,13 @@ export class Viewer {
     }
   }
 
-  // A rich text begins with a line end. A plain one that does so, too, is shown as paragraphs.
+  // A rich text begins with a line end. A plain one that does so, too, is shown as paragraphs, unless it is a file.
   async #update(text, tag) {
-    const rich = text.startsWith("\n") ? await this.doc.http("", { headers: { Accept: RICH_JSON } }) : null;
+    const isPlainFile = async () => this.doc.name.includes(".") && (await findRow(this.doc.name))?.kind === "plain";
+    const rich =
+      text.startsWith("\n") && !(await isPlainFile())
+        ? await this.doc.http("", { headers: { Accept: RICH_JSON } })
+        : null;
     if (rich && !rich.ok && !isNodeError(rich)) return;
     await this.show({ text, json: rich?.ok ? await rich.json() : null });
     this.tag = tag;
@@ -76,6 +83,7 @@ export class Viewer {
     this.text = text;
     this.reader.show({ text, json });
     if (place !== null) this.reader.scrollTo(place);
+    this.changed();
     if (isFirst) this.seen(true);
   }
 

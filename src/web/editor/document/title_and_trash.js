@@ -4,8 +4,8 @@
 import { mayWrite } from "../account/permissions_view.js";
 import { isRefused } from "../account/login.js";
 import { hide } from "../shell/dialogs.js";
-import { rememberHeading } from "../list/fetch_documents.js";
-import { $, query, speak } from "../shell/dom.js";
+import { findRow, rememberedRows, rememberHeading } from "../list/fetch_documents.js";
+import { $, element, query, speak } from "../shell/dom.js";
 import { takeStarted } from "../list/new_document.js";
 import { notice, removeNotice } from "../shell/notices.js";
 import { isRandomName, titleOf, UNTITLED } from "../shell/titles.js";
@@ -17,6 +17,7 @@ import { findEarly } from "../shell/server_rendered_text.js";
 /** @import { Row } from "../list/fetch_documents.js" */
 
 const POLL_MS = 2000; // for viewers, who have no replica
+const PATH_KEY = "weft/path";
 
 const fields = () => [$("title_field"), $("headline_field")];
 
@@ -27,12 +28,15 @@ function warnIfFull({ value, maxLength }) {
 }
 
 export class TitleAndTrash {
+  isLocked = false; // whatever the user's right is
   /** @type {Record<string, unknown>} */
   #data = {};
   /** @type {string | null} a title that was typed before the document was ready for it */
   #typed = null;
   /** @type {Row | null} has the title during a preview */
   #row = null;
+  /** @type {string} of the document's file; its name, unless that was renamed */
+  path;
   #before = ""; // the title when the field got the focus
   #timer = 0; // while polling
   #closed = new AbortController();
@@ -41,12 +45,15 @@ export class TitleAndTrash {
    * @param {WeftDocument} doc
    * @param {object} events
    * @param {() => void} events.changed the document was moved to the trash, or restored
+   * @param {() => void} events.moved its path has changed
    * @param {() => void} events.done the user wants to go on in the text
    */
-  constructor(doc, { changed, done }) {
+  constructor(doc, { changed, moved, done }) {
     this.doc = doc;
     this.changed = changed;
+    this.moved = moved;
     this.done = done;
+    this.path = rememberedRows([doc.name])[0].path ?? doc.name;
     const { signal } = this.#closed;
     const listen = (target, event, listener) => target.addEventListener(event, listener, { signal });
     signal.addEventListener(
@@ -68,11 +75,12 @@ export class TitleAndTrash {
     if (started) $("headline_field").focus();
     if (started?.folder) this.#fileLater(started.folder);
     this.#load();
+    if (doc.name.includes(".")) this.#findPath(); // other names are rarely those of files
   }
 
   /** What people call the document. */
   get title() {
-    return titleOf(this.doc.name, this.#typed ?? this.#data.title ?? this.#row?.title);
+    return titleOf(this.doc.name, this.#typed ?? this.#data.title ?? this.#row?.title, this.path);
   }
 
   get trashed() {
@@ -147,8 +155,19 @@ export class TitleAndTrash {
     this.#timer = 0;
   }
 
+  // A move changes PATH_KEY in the data. But any writer can set that, so only the node's answer counts.
+  async #findPath() {
+    const row = await findRow(this.doc.name);
+    const path = row?.path ?? this.doc.name;
+    if (row === null || path === this.path || this.#closed.signal.aborted) return;
+    this.path = path;
+    this.#show();
+    this.moved();
+  }
+
   #setData(data) {
     const { trashed } = this;
+    if (data[PATH_KEY] !== this.#data[PATH_KEY]) this.#findPath();
     this.#data = data;
     this.#show();
     if (trashed === this.trashed) return;
@@ -161,16 +180,17 @@ export class TitleAndTrash {
     // The first frame has a title, which stays until the document is loaded.
     if (findEarly() !== null && !("title" in this.#data) && query($("headline"), "p").textContent) return;
     const { doc, title, trashed } = this;
-    const writes = mayWrite(doc.access) && this.#timer === 0 && this.#row === null;
+    const writes = mayWrite(doc.access) && !this.isLocked && this.#timer === 0 && this.#row === null;
     const isUntitled = title === UNTITLED && isRandomName(doc.name) && !(this.#typed ?? this.#data.title);
     for (const field of fields()) {
       if (field !== document.activeElement || !writes) field.value = isUntitled ? "" : title;
       field.hidden = !writes || trashed;
     }
-    Object.assign($("title_field"), { title, placeholder: titleOf(doc.name) });
+    Object.assign($("title_field"), { title, placeholder: titleOf(doc.name, undefined, this.path) });
     query($("headline"), "p").textContent = $("headline_field").value;
     query($("headline"), "p").setAttribute("aria-hidden", String(writes && !trashed)); // the field has it, too
-    $("name").textContent = title;
+    const isPath = title === this.path && title.includes("/");
+    $("name").replaceChildren(isPath ? element("bdi", { className: "path" }, title) : title);
     document.title = `${title} · weft`;
     $("trashed").hidden = !trashed;
     $("untrash").hidden = !writes;
@@ -182,7 +202,7 @@ export class TitleAndTrash {
     const { doc } = this;
     this.#typed = doc.richLoaded ? null : title;
     if (doc.richLoaded && mayWrite(doc.access))
-      doc.undo.ignore(() => doc.data.set("title", title.trim() === doc.name ? undefined : title.trim() || undefined));
+      doc.undo.ignore(() => doc.data.set("title", title.trim() === this.path ? undefined : title.trim() || undefined));
     this.#show();
   }
 

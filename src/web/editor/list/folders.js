@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The folders above the list. A folder is only a value in the data of its documents, so it exists while one is in it.
+// The folders above the list. A folder is only a value in the data of its documents, or the directory of their files.
+// So it exists while one is in it.
 import folderIcon from "lucide-static/icons/folder.svg";
 import { $, element, icon } from "../shell/dom.js";
 import { addressOfView, isWithin } from "./list_filter.js";

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Adds the documents of further links to a list. A request has one credential, so each link takes a request of its own.
-// See docs/decisions/0341-each-link-has-its-own-list.md.
+// See docs/decisions/search.md#links.
 import { compareNames, Lister } from "../../client/list.js";
 import { entered, furtherPasses, isHolderSignedIn, isOwn, reaches, sharedLinksTo } from "../account/access_passes.js";
 import { signedIn } from "../account/login.js";

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Decides when the list is refreshed: every 5 s while somebody uses it, otherwise after 5, 10, 20 and then every 30 s,
-// and at once when they return. See docs/decisions/0301-an-idle-list-backs-off.md.
+// and at once when they return. See docs/decisions/search.md#polling.
 
 /** @typedef {{ folders?: boolean, news?: boolean }} Extras what to load besides the rows; news: the dot on "For me" */
 
@@ -11,7 +11,9 @@ const EXTRAS_MS = 30000; // between two polls with extras
 const INPUTS = ["mousemove", "wheel", "touchend", "click", "keydown", "input", "focus"];
 
 export class Poller {
+  /** @type {(extras: Extras) => void} */
   #poll;
+  /** @type {() => boolean} */
   #isUrgent;
   #timer = 0; // 0: stopped
   #pauseMs = TICK_MS;

@@ -36,6 +36,7 @@ function relocate(doc, draft) {
 }
 
 export class Drafts {
+  /** @type {string} */
   #name;
   /** @type {Map<string, Draft>} by id */
   #all;

@@ -7,7 +7,7 @@ import { hide, showOnce } from "../shell/dialogs.js";
 import { isRightToLeft } from "../document/text_direction.js";
 import { element, queryAll } from "../shell/dom.js";
 import { extensionOf, fileNameOf, saveFile } from "../shell/download.js";
-import { imagesIn, Refusal, sourceOf } from "../document/attach_images.js";
+import { imagesIn, sourceImagesIn, Refusal, sourceOf } from "../document/attach_images.js";
 import { notice } from "../shell/notices.js";
 import { plural } from "../shell/messages.js";
 import { findTarget, targetsIn } from "./heading_anchors.js";
@@ -39,7 +39,7 @@ th, td { padding: .5rem .75rem; border: 1px solid #e4e1da; text-align: start; ve
 async function relocateImages(doc, json, addressOf) {
   const addresses = new Map();
   let missing = 0;
-  for (const image of imagesIn(json)) {
+  for (const image of [...imagesIn(json), ...sourceImagesIn(json)]) {
     const src = sourceOf(image);
     if (!hashOf(src)) continue;
     if (!addresses.has(src)) addresses.set(src, await doc.files.get(hashOf(src)).then(addressOf, () => null));
@@ -78,10 +78,10 @@ async function saveMarkdown({ doc, title, json, version }) {
     return path;
   });
   text = text
-    .replace(/\]\([\w%-]+\/(files\/[0-9a-f]{64})/g, (all, src) =>
-      addresses.get(src) ? `](${addresses.get(src)}` : all,
+    .replace(/(\]\(|\]: *)[\w%-]+\/(files\/[0-9a-f]{64})/g, (all, start, src) =>
+      addresses.get(src) ? start + addresses.get(src) : all,
     )
-    .replaceAll("](?doc=", `](${location.origin}${homePath()}?doc=`);
+    .replace(/(\]\(|\]: *)\?doc=/g, (_, start) => `${start}${location.origin}${homePath()}?doc=`);
   if (title !== doc.data.get("fileTitle")) text = withTitle(text, title);
   const tables = countComplexTables(json);
   if (tables > 0)

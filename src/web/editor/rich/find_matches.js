@@ -29,6 +29,13 @@ function isBetweenAlternatives(block, at) {
   return kept.length === 1 && isSuggested(kept[0], "insertion");
 }
 
+// Whether a range has both struck and suggested text, like 100250. No version of the document has that.
+function mixesAlternatives(block, from, to) {
+  const nodes = block.content.cut(from, to).content;
+  const isStruck = (node) => isSuggested(node, "deletion");
+  return nodes.some(isStruck) && nodes.some((node) => isSuggested(node, "insertion") && !isStruck(node));
+}
+
 /**
  * Returns a function that lists the matches in a document, in order. It searches only the blocks that have changed.
  * @param {string} wanted
@@ -44,9 +51,15 @@ export function matcherFor(wanted, { matchCase = false, wholeWord = false } = {}
   const search = (block) => {
     const text = block.textBetween(0, block.content.size, "", "\ufffc");
     const isEdge = (at) => !splitsWord(text, at) || isBetweenAlternatives(block, at);
-    return [...text.matchAll(pattern)]
-      .map(({ index, 0: found }) => ({ from: index, to: index + found.length }))
-      .filter(({ from, to }) => !wholeWord || (isEdge(from) && isEdge(to)));
+    const hasStruck = block.children.some((node) => isSuggested(node, "deletion"));
+    const matches = [];
+    for (let found; (found = pattern.exec(text)) !== null;) {
+      const [from, to] = [found.index, pattern.lastIndex];
+      const [first] = found[0];
+      if (hasStruck && mixesAlternatives(block, from, to)) pattern.lastIndex = from + first.length;
+      else if (!wholeWord || (isEdge(from) && isEdge(to))) matches.push({ from, to });
+    }
+    return matches;
   };
   return (doc) => {
     const all = [];

@@ -49,6 +49,7 @@ export function targetsIn(doc) {
     const label = labelOf(node);
     if (node.type.name === "heading") targets.push({ id: idOf(label), pos, label });
     for (const [, id] of node.textContent.matchAll(ANCHOR)) targets.push({ id, pos });
+    for (const id of node.attrs.anchors ?? []) targets.push({ id, pos }); // in the reading view
     return false;
   });
   return targets;

@@ -15,7 +15,7 @@ const LEFT_OUT = {
   video: "videos",
   audio: "sound",
   "iframe, object, embed": "embedded pages",
-  "svg, canvas": "drawings",
+  "svg:not(svg *), canvas": "drawings",
   "math:not([alttext], :has([encoding$=tex]))": "layout of equations",
   "input:not([type=checkbox], [type=hidden]), select, textarea": "form fields",
 };
@@ -44,10 +44,12 @@ function mapIds(body) {
 export function convertHtml(html) {
   const parse = (text) => new DOMParser().parseFromString(text, "text/html");
   const { title, body: original } = parse(html);
-  const { body } = parse(repairHtml(html));
+  const repaired = repairHtml(html);
+  const { body } = parse(repaired.html);
   const dropped = Object.entries(LEFT_OUT).flatMap(([selector, name]) =>
     original.querySelector(`:is(${selector}):not([aria-hidden=true])`) ? name : [],
   );
+  if (repaired.hadHiddenText) dropped.push("hidden text");
   if (queryAll(body, "a[href]:not([href=''])").some((link) => urlOf(link.getAttribute("href") ?? "") === null))
     dropped.push("links that are not to the web or to email");
   for (const part of queryAll(body, Object.keys(LEFT_OUT).join())) part.remove();

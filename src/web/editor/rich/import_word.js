@@ -46,6 +46,7 @@ const LEFT_OUT = [
   [/comments/, /<w:comment /, "comments"],
   [/header|footer/, /<w:t[ >]|<w:drawing/, "headers and footers"],
   [/document/, /<w:(ins|del|moveFrom) /, "tracked changes (they were accepted)"],
+  [/document/, /<w:vanish ?\/>(?:(?!<\/?w:[rp]>).)*<w:t[ >]/s, "hidden text"],
   [/document/, /<m:oMath/, "equations"],
   [/document/, /<(c:chart|dgm:relIds|wps:wsp|w:object)\b/, "charts and drawings"],
   [/document/, /<w:altChunk /, "embedded documents"],
@@ -58,8 +59,7 @@ const byAttribute = (parent, selector, name) =>
   new Map(queryAll(parent, selector).map((each) => [each.getAttribute(name), each]));
 
 // Returns a function that takes each paragraph in turn, and returns the number that Word shows before it, if any.
-function createCounter(numbering, styleSheet) {
-  const styles = byAttribute(styleSheet, "style", "w:styleId");
+function createCounter(numbering, styles) {
   const lists = byAttribute(numbering, "num", "w:numId");
   const formats = byAttribute(numbering, "abstractNum", "w:abstractNumId");
   const counts = new Map(); // for each level; lists with the same format share them
@@ -90,10 +90,25 @@ const simplifyField = (code) =>
     .replace(/ \\[ot] "[^"]*"/g, "")
     .replace(/" +\\l "/, "#");
 
+// mammoth ignores what a character style stands for, and shows hidden text.
+function applyStyles(part, styles) {
+  for (const format of queryAll(part, "r > rPr")) {
+    let style = styles.get(valueIn(format, "rStyle"));
+    for (const seen = new Set(); style && !seen.has(style); style = styles.get(valueIn(style, "basedOn"))) {
+      seen.add(style);
+      for (const each of queryAll(style, ":scope > rPr > :is(b, i, strike, vertAlign, vanish)"))
+        if (!format.querySelector(`:scope > ${each.localName}`)) format.append(each.cloneNode());
+    }
+    if (format.querySelector(":scope > vanish") && !/^(0|false|off)$/.test(valueIn(format, "vanish")))
+      for (const text of queryAll(format.parentElement ?? format, ":scope > t")) text.remove();
+  }
+}
+
 // Returns a part of the file as mammoth should read it.
-function prepare(xml, numberOf) {
+function prepare(xml, numberOf, styles) {
   const part = parse(REWRITES.reduce((text, [sign, replacement]) => text.replace(sign, replacement), xml));
   if (part.querySelector("parsererror")) return xml;
+  applyStyles(part, styles);
   for (const code of queryAll(part, "instrText")) code.textContent = simplifyField(code.textContent);
   for (const paragraph of queryAll(part, "p:not(Choice *)")) {
     const number = numberOf(paragraph);
@@ -113,9 +128,10 @@ export async function convertWord(blob) {
   const files = Object.fromEntries(await unzip(blob));
   const names = Object.keys(files).filter((name) => /^word\/\w+\.xml$/.test(name));
   const parts = new Map(names.map((name) => [name, new TextDecoder().decode(files[name])]));
-  const numberOf = createCounter(parse(parts.get("word/numbering.xml")), parse(parts.get("word/styles.xml")));
+  const styles = byAttribute(parse(parts.get("word/styles.xml")), "style", "w:styleId");
+  const numberOf = createCounter(parse(parts.get("word/numbering.xml")), styles);
   for (const [name, xml] of parts)
-    if (TEXT_PART.test(name)) files[name] = new TextEncoder().encode(prepare(xml, numberOf));
+    if (TEXT_PART.test(name)) files[name] = new TextEncoder().encode(prepare(xml, numberOf, styles));
   const { buffer: arrayBuffer } = zipSync(files, { level: 0 });
   const { value } = await mammoth.convertToHtml({ arrayBuffer }, { styleMap: STYLES });
   const html = value

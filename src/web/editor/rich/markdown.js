@@ -27,7 +27,7 @@ async function request(doc, what, options) {
  * @param {RichNode} json
  * @returns {RichNode[]}
  */
-function withLinks(json) {
+export function withLinks(json) {
   const { type, text, marks = [], content } = json;
   if (type === "codeBlock" || marks.some((mark) => ["link", "code", "verbatim"].includes(mark.type))) return [json];
   if (text === undefined) return [content ? { ...json, content: content.flatMap(withLinks) } : json];

@@ -164,12 +164,22 @@ export const isSuggested = ({ marks }, kind) => marks.some(({ type }) => type.na
  * @param {Node} parent
  * @param {string} [leaf] stands for an image, or anything else that is not text
  */
-export function unstruckText(parent, from = 0, to = parent.content.size, leaf = " ") {
+export const unstruckText = (parent, from = 0, to = parent.content.size, leaf = " ") =>
+  textWithout("deletion", parent, from, to, leaf);
+
+/**
+ * The same without one kind of suggested text.
+ * @param {"insertion" | "deletion"} kind
+ * @param {Node} parent
+ * @param {number} from
+ * @param {number} to
+ * @param {string} leaf
+ */
+export function textWithout(kind, parent, from, to, leaf) {
   let text = "";
   parent.nodesBetween(from, to, (node, pos) => {
     if (node.isTextblock && text !== "") text += " ";
-    if (node.isLeaf && !isSuggested(node, "deletion"))
-      text += node.text?.slice(Math.max(from - pos, 0), to - pos) ?? leaf;
+    if (node.isLeaf && !isSuggested(node, kind)) text += node.text?.slice(Math.max(from - pos, 0), to - pos) ?? leaf;
   });
   return text;
 }

@@ -2,7 +2,7 @@
 // The tools for tables, and the handles at the caret's row and column that offer them.
 import { Extension } from "@tiptap/core";
 import { Plugin } from "@tiptap/pm/state";
-import { cellAround, isInTable, selectedRect, selectionCell } from "@tiptap/pm/tables";
+import { cellAround, columnResizingPluginKey, isInTable, selectedRect, selectionCell } from "@tiptap/pm/tables";
 import { Decoration, DecorationSet } from "@tiptap/pm/view";
 import arrowDownToLine from "lucide-static/icons/arrow-down-to-line.svg";
 import arrowLeftToLine from "lucide-static/icons/arrow-left-to-line.svg";
@@ -119,9 +119,21 @@ function outlineCell({ doc, selection }) {
   );
 }
 
+// If somebody deletes the cell whose border is being dragged, prosemirror-tables never ends that drag.
+function endOrphanedResize(transactions, before, state) {
+  const { activeHandle, dragging } = columnResizingPluginKey.getState(state) ?? {};
+  return dragging && activeHandle === -1 ? state.tr.setMeta(columnResizingPluginKey, { setDragging: null }) : null;
+}
+
 export const TableHandles = Extension.create({
   name: "tableHandles",
   addProseMirrorPlugins() {
-    return [new Plugin({ view: () => handlesOf(this.editor), props: { decorations: outlineCell } })];
+    return [
+      new Plugin({
+        view: () => handlesOf(this.editor),
+        props: { decorations: outlineCell },
+        appendTransaction: endOrphanedResize,
+      }),
+    ];
   },
 });

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Syncs documents that no tab has open: it sends the edits that the storage has, and keeps starred documents on this
-// device. Every tab does this, so one open tab is enough (docs/decisions/0232-the-storage-knows-what-is-unsent.md).
+// device. Every tab does this, so one open tab is enough (docs/decisions/editor.md#unsent).
 import { signedIn } from "../account/login.js";
 import { currentUser, hasPasses, prunePasses, removedPasses, renewOldPasses } from "../account/access_passes.js";
 import { collect, listDatabases } from "../account/user_databases.js";

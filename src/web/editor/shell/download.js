@@ -26,8 +26,23 @@ export function saveFile(title, extension, blob) {
 }
 
 /**
- * Saves a plain text.
+ * Saves a plain text. A title such as notes.txt keeps its ending.
  * @param {string} title
  * @param {string} text
+ * @param {string} [suffix] goes before the ending
  */
-export const download = (title, text) => saveFile(title, "md", new Blob([text], { type: "text/plain" }));
+export function download(title, text, suffix = "") {
+  const [, stem = title, extension = "md"] = /^(.*)\.([a-z][a-z0-9]*)$/i.exec(title) ?? [];
+  saveFile(stem + suffix, extension, new Blob([text], { type: "text/plain" }));
+}
+
+/**
+ * Saves a recovery copy. What only this device has, and the text does not show, follows at the end.
+ * @param {string} title
+ * @param {import("../../client/index.js").Copy} copy
+ */
+export function downloadCopy(title, { text, suggestions = [], comments = [] }) {
+  const section = (heading, lines) => (lines.length > 0 ? `\n\n${heading}\n\n${lines.join("\n")}\n` : "");
+  const bodies = comments.map(({ body }) => body);
+  download(title, text + section("Your unsent suggestions:", suggestions) + section("Your unsent comments:", bodies));
+}

@@ -7,8 +7,9 @@ import { recordConflicts } from "../document/conflicts.js";
 import { markHandled } from "../document/local_state.js";
 import { go, nameOf } from "./page_url.js";
 import { hasSignedOut, remember, remembered } from "./dom.js";
-import { download } from "./download.js";
+import { downloadCopy } from "./download.js";
 import { notice } from "./notices.js";
+import { absentOwner, moveLateDocuments } from "../account/late_documents.js";
 import { credentialsFor, currentUser, databaseOf, entered, hasPasses, onlyViews } from "../account/access_passes.js";
 
 /** @import { Options, WeftDocument } from "../../client/index.js" */
@@ -60,6 +61,11 @@ export const savedNames = async () => (await readNames(currentUser(), "names")).
  */
 export async function readUnsent() {
   await entered;
+  const owner = absentOwner();
+  if (owner !== null) {
+    const isClosed = (key) => !key.endsWith("\x01") && !openNames().includes(key);
+    await orNothing(moveLateDocuments(owner, (await readNames("", "unsentNames")).filter(isClosed)));
+  }
   const found = [...new Set([currentUser(), ""])].map(async (user) => {
     const names = (await readNames(user, "unsentNames")).map((key) => key.split("\x01")[0]);
     return [...new Set(names)].map((name) => ({ name, user }));
@@ -163,7 +169,7 @@ function reportFailures(/** @type {WeftDocument} */ doc) {
   doc.on("epoch", ({ recovery }) => {
     if (pending.count === 0 || !recovery) return;
     const Download = () => {
-      download(name, recovery.text);
+      downloadCopy(name, recovery);
       markHandled(name, recovery);
     };
     if (recovery.text === "") report("couldn't be sent.");

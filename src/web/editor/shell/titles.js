@@ -27,6 +27,7 @@ export const prefixOf = (/** @type {string} */ name) => name.replace(isRandomNam
  * What people call a document. `title` is the value in its data, which any program may have set to anything.
  * @param {string} name
  * @param {unknown} [title]
+ * @param {string} [path] of its file, if that was renamed
  */
-export const titleOf = (name, title) =>
-  (typeof title === "string" && title.trim()) || (isRandomName(name) ? UNTITLED : name);
+export const titleOf = (name, title, path = name) =>
+  (typeof title === "string" && title.trim()) || (isRandomName(path) ? UNTITLED : path);
