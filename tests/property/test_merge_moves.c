@@ -98,6 +98,9 @@ static void check_merges(const struct property *p, const struct markdown texts[4
 #define TODO "\nPay the rent.\n\nRead the meter.\n\n- [ ] Tell the team\n"
 #define DONE "\nPay the rent.\n\nRead the meter.\n\n- [x] Tell the team\n"
 #define HEAD "| Day | Job |\n| --- | --- |\n"
+#define MON "| Mon | bins |\n"
+#define TUE "| Tue | door |\n"
+#define WED "| Wed | mail |\n"
 
 Test(merge_moves, examples_merge_as_people_expect)
 {
@@ -140,6 +143,16 @@ Test(merge_moves, examples_merge_as_people_expect)
          {"## May\n" TODO "\n## June\n" DONE},
          {"## June\n" TODO "\n## July\n" TODO},
          {"## June\n" DONE "\n## July\n" TODO}},
+        // One puts a list and the next paragraph into two quotes, and the other sorts the list.
+        {{"- Pack\n" LIST "\n" END},
+         {"> - Pack\n> - Book the ferry\n> - Buy gas\n> - Call the farm\n\n> " END},
+         {LIST "- Pack\n\n" END},
+         {"> - Book the ferry\n> - Buy gas\n> - Call the farm\n> - Pack\n\n> " END}},
+        // Both add the same row, but to different tables.
+        {{HEAD MON "\n" END "\n" HEAD TUE},
+         {HEAD MON WED "\n" END "\n" HEAD TUE},
+         {HEAD MON "\n" END "\n" HEAD TUE WED},
+         {HEAD MON WED "\n" END "\n" HEAD TUE WED}},
         // Both make the same move.
         {{"- Pack\n" LIST}, {LIST "- Pack\n"}, {LIST "- Pack\n- Go\n"}, {LIST "- Pack\n- Go\n"}},
         {{HEAD "| Mon | bins |\n| Tue | door |\n| Wed | mail |\n"},
@@ -164,6 +177,8 @@ Test(merge_moves, what_nobody_can_know_is_kept_and_reported)
          {"- Book the ferry\n- Buy gas\n- Pack\n- Call the farm\n"},
          {LIST "- Pack\n"},
          {LIST "- Pack\n"}},
+        // Both add the same row, at different places of one table.
+        {{HEAD MON TUE}, {HEAD WED MON TUE}, {HEAD MON TUE WED}, {HEAD WED MON TUE WED}},
         // One removes a section, and the other takes a paragraph out of it.
         {{KEYS YARD END},
          {YARD END},

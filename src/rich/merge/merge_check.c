@@ -36,7 +36,7 @@ struct line {
 struct tally {
     int32_t counts[MERGE_TEXTS];
     uint32_t lines[MERGE_BASE]; // the index of a line that has this word or pair, in each text
-    uint32_t run; // the last run of new lines in the result that has this line, from 1
+    uint32_t run; // the last run of new lines in the result that has this line, or its last table
     // The last missing line in whose counterpart in the result...
     const struct line *stays_in;        // this word or pair occurs
     const struct line *begins_old_in;   // this word begins an old pair that is back
@@ -730,6 +730,7 @@ static void check_rows(struct checker *checker, size_t text)
 {
     struct span rest = checker->texts[text];
     bool is_table = false;
+    uint32_t table = 0;       // the number of its first line
     bool is_in_place = false; // the previous row is reported, and this one would belong to it
     for (uint32_t number = 1; rest.size > 0; number++) {
         struct span row = trim(span_split(&rest, '\n'), '>');
@@ -740,11 +741,18 @@ static void check_rows(struct checker *checker, size_t text)
         struct span body = rest;
         bool is_header = !is_table && is_delimiter_row(span_split(&body, '\n'));
         is_table |= is_header;
+        table = is_header ? number : table;
 
         struct tally *tally = find_row(checker, row);
         if (!spend(checker, row.size / LINE_BYTES_PER_WORK))
             return;
         tally->counts[text]++;
+        if (text == MERGE_RESULT && is_table) {
+            if (tally->run == table && is_doubled(tally) && !is_surplus(tally) && has_letter(row) &&
+                listed_kind(checker->report, number) == MERGE_ADDED)
+                add_place(checker, MERGE_DOUBLED, MERGE_LOCAL, row.data);
+            tally->run = table;
+        }
         if (text != MERGE_RESULT || !is_table || !is_surplus(tally)) {
             is_in_place = false;
         } else if (!is_in_place) {

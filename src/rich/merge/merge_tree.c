@@ -143,6 +143,21 @@ static enum merge_side choose(const struct source *source, bool is_local_unchang
     return !source->of[MERGE_LOCAL] || (source->of[MERGE_REMOTE] && is_local_unchanged);
 }
 
+/// Returns whether each side has a line and the last one, but in no common box.
+static bool are_apart(const struct builder *builder, const struct source *source)
+{
+    for (enum merge_side side = 0; side < MERGE_SIDES; side++) {
+        struct path a;
+        struct path b;
+        const struct weft_rich_tree *tree = builder->versions->of[side].tree;
+        find_path(&a, tree, node_of(builder, side, builder->line.of[side]));
+        find_path(&b, tree, node_of(builder, side, source->of[side]));
+        if (a.depth == 0 || b.depth == 0 || a.nodes[a.depth - 1] == b.nodes[b.depth - 1])
+            return false;
+    }
+    return true;
+}
+
 /// Returns how many nodes of its path a line has in common with the last one.
 static uint32_t count_shared(const struct builder *builder, struct source source,
                              const struct path *path)
@@ -160,6 +175,8 @@ static uint32_t count_shared(const struct builder *builder, struct source source
             next.of[side] = NULL;
     }
     bool are_neighbours = next.of[MERGE_LOCAL] || next.of[MERGE_REMOTE];
+    if (are_neighbours && are_apart(builder, &source))
+        return 0; // `opened` may be from a side that lacks the boxes of `path`
     next = are_neighbours ? next : source;
     const struct merge_segment *local = next.of[MERGE_LOCAL];
     int shared = (int)path->depth -
