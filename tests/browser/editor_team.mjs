@@ -544,10 +544,11 @@ async function aWriterRestoresTheHistoryAndAManagerDoublesNothing() {
   await create("Gone", "Our plan\n");
   const ada = await ready(await colleague("Ada", "manage", "Gone")), ben = await open("Ben", "Gone");
   await request("Gone", "", { method: "DELETE" });
-  await ada.waitForSelector("#gone >> text=its history back");
-  await ben.waitForSelector("#gone >> text=can count as yours");
+  for (const page of [ada, ben]) await page.waitForSelector("#gone >> text=its history back");
   await ben.click("#gone_back");
   await ada.waitForSelector(`${TEXT} >> text=Our plan`);
+  const authors = weft("blame", "Gone");
+  expect(authors.includes(", passed on by Ben"), `the text has lost its author: ${authors}`);
   weft("recovery restore", "Gone", "0".repeat(48));
   expect(weft("cat", "Gone").match(/Our plan/g).length === 1, "the text is there twice");
   await leave(ada, ben);
