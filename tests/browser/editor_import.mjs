@@ -103,7 +103,7 @@ async function pastedMarkdownStaysTextOffline() {
 
 async function linksLeadToHeadings() {
   await put("long", `[down](#über-uns-1)\n\n## Über uns!\n\n${"text\n\n".repeat(80)}## Über *uns*\n\n` +
-    "[up](#Über%20Uns!)");
+    "[up](#Über%20Uns!) [terms](#Terms)\n\n<a name=\"terms\"></a>Pay in a week.");
   const page = await colleague("Anna", "write", "long");
   const isAtHeading = () => page.waitForFunction((text) => {
     const top = document.querySelectorAll(`${text} h2`)[1]?.getBoundingClientRect().top;
@@ -116,6 +116,7 @@ async function linksLeadToHeadings() {
   const html = await download(page, "Web page");
   assert(html.includes('<h2 id="über-uns-1">') && html.includes(`href="#${encodeURI("über-uns-1")}"`), html);
   assert(html.includes(`href="#${encodeURI("über-uns")}"`), "a link that names a heading by its text");
+  assert(html.includes('href="#terms"') && /<p><span id="terms"><\/span>.*Pay in a week/.test(html), html);
   assert((await get("long", "text/html")).includes('<h2 id="user-content-über-uns-1">'));
   await leave(page);
 }

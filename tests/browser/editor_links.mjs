@@ -387,6 +387,27 @@ async function removingStrandsNoEdits() {
   await leave(page);
 }
 
+async function aBusyTabKeepsItsLink() {
+  await create("fig", "Fig");
+  const page = await enter(null), other = await page.context().newPage();
+  await open(other, "fig", await linkTo("fig"));
+  await search(page, "fig", { isOffline: true });
+  const debug = await page.context().newCDPSession(other);
+  await debug.send("Debugger.enable");
+  await Promise.all([new Promise((done) => debug.once("Debugger.paused", done)),
+    debug.send("Runtime.evaluate", { expression: "setTimeout(() => { debugger; })" })]);
+  await choose(page, "fig", REMOVE);
+  await until("the link is forgotten", async () => !(await hasLinkTo(page, "fig")));
+  await debug.send("Debugger.disable");
+  await other.click(TEXT);
+  await other.keyboard.insertText("later");
+  await page.click("#list_online");
+  await until("the later edit has arrived", async () => (await read("fig", "")).includes("later"));
+  await other.close();
+  await syncUntil(page, "the link is forgotten again", async () => !(await hasLinkTo(page, "fig")));
+  await leave(page);
+}
+
 async function trashingAsksOnlyForASharedDocument() {
   for (const name of ["plum", "all/plum"]) await create(name, "Plum");
   const member = await enter(null), guest = await enter(await linkTo("plum"));
@@ -416,7 +437,7 @@ try {
     furtherLinksTakeNothingAwayFromTheFirst,
     theListSaysWhenOlderLinksAreLeftOut, aSharedDocumentIsMarkedAndComesAfterYourOwn, linksTakeNeitherEnterNorThePage,
     anExpiredLinksDocumentStaysMarkedOffline, removingForgetsAllLinksToADocument, removingStrandsNoEdits,
-    trashingAsksOnlyForASharedDocument], { skip: there() ? null : "no chromium" });
+    aBusyTabKeepsItsLink, trashingAsksOnlyForASharedDocument], { skip: there() ? null : "no chromium" });
 } finally {
   await browser?.close();
   await cluster?.stop();

@@ -3,7 +3,7 @@
 // first pass identifies the user. A link without a name only adds rights. Another person's link or account is set
 // aside, and sign_out.js asks the user about it.
 import { homePath, isNodeError, storageName, withoutShard } from "../shell/page_url.js";
-import { countSignOuts, hasSignedOut, remember, remembered } from "../shell/dom.js";
+import { countSignOuts, hasSignedOut, remember, remembered, storageKey } from "../shell/dom.js";
 import {
   finishSignIn,
   hasExpired,
@@ -309,6 +309,21 @@ export function prunePasses(/** @type {string[]} */ inUse) {
   const latest = known().findLast((pass) => !isKey(pass)); // a guest's cookie may be that of a removed link
   if (!holder() && latest && needed.length < removedPasses().length) requestPass("POST", latest.pass).catch(() => {});
   remember("removed_passes", needed);
+}
+
+/**
+ * Takes back the links that another tab has just forgotten, if documents in use need them. A tab that is frozen or busy
+ * cannot say in time what it has open.
+ * @param {StorageEvent} change
+ * @param {string[]} inUse
+ */
+export function reclaimPasses({ key, oldValue }, inUse) {
+  if (key !== storageKey("removed_passes")) return;
+  const left = removedPasses();
+  const isLost = (/** @type {Pass} */ old) =>
+    inUse.some((name) => reaches(old, name)) && left.every(({ pass }) => pass !== old.pass);
+  const lost = known(JSON.parse(oldValue ?? "[]")).filter(isLost);
+  if (lost.length > 0) remember("removed_passes", [...left, ...lost]);
 }
 
 /** Whether the user is a guest who has only links for viewing. */

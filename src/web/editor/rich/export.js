@@ -10,7 +10,7 @@ import { extensionOf, fileNameOf, saveFile } from "../shell/download.js";
 import { imagesIn, sourceImagesIn, Refusal, sourceOf } from "../document/attach_images.js";
 import { notice } from "../shell/notices.js";
 import { plural } from "../shell/messages.js";
-import { findTarget, targetsIn } from "./heading_anchors.js";
+import { anchorsIn, findTarget, targetsIn } from "./heading_anchors.js";
 import { hashOf } from "./image_view.js";
 import { fetchMarkdown } from "./markdown.js";
 import { decide } from "./suggestion_model.js";
@@ -106,13 +106,15 @@ async function saveWebPage({ doc, title, json, schema }) {
   await relocateImages(doc, json, dataUrlOf);
   const text = schema.nodeFromJSON(json);
   const targets = targetsIn(text);
-  const headings = new Map(targets.flatMap(({ id, pos, label }) => (label === undefined ? [] : [[pos, id]])));
-  const ids = [...headings.values()];
+  const ids = targets.filter(({ label }) => label !== undefined).map(({ id }) => id);
   body.innerHTML = getHTMLFromFragment(text.content, schema);
   queryAll(body, "h1, h2, h3, h4, h5, h6").forEach((heading, index) => ids[index] && (heading.id = ids[index]));
+  for (const block of queryAll(body, "p, pre"))
+    block.prepend(...anchorsIn(block.textContent).map((id) => element("span", { id })));
   for (const link of body.querySelectorAll("a")) {
     if (!link.href.startsWith(`${location.href.split("#")[0]}#`)) continue;
-    const id = headings.get(findTarget(targets, link.hash) ?? -1);
+    const found = findTarget(targets, link.hash);
+    const id = targets.find(({ pos }) => pos === found)?.id;
     link.replaceWith(element("a", { href: id ? `#${encodeURI(id)}` : link.hash }, ...link.childNodes));
   }
   body.prepend(element("h1", {}, title));

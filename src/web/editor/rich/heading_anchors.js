@@ -25,6 +25,9 @@ export function createIds() {
   };
 }
 
+/** The ids that the verbatim HTML in a text gives to places. */
+export const anchorsIn = (/** @type {string} */ text) => [...text.matchAll(ANCHOR)].map(([, id]) => id);
+
 const isTag = ({ marks, text }) => text?.startsWith("<") && marks.some(({ type }) => type.name === "verbatim");
 
 /**
@@ -48,7 +51,7 @@ export function targetsIn(doc) {
     if (!node.isTextblock) return true;
     const label = labelOf(node);
     if (node.type.name === "heading") targets.push({ id: idOf(label), pos, label });
-    for (const [, id] of node.textContent.matchAll(ANCHOR)) targets.push({ id, pos });
+    for (const id of anchorsIn(node.textContent)) targets.push({ id, pos });
     for (const id of node.attrs.anchors ?? []) targets.push({ id, pos }); // in the reading view
     return false;
   });

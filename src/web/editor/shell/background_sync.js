@@ -2,7 +2,14 @@
 // Syncs documents that no tab has open: it sends the edits that the storage has, and keeps starred documents on this
 // device. Every tab does this, so one open tab is enough (docs/decisions/editor.md#unsent).
 import { signedIn } from "../account/login.js";
-import { currentUser, hasPasses, prunePasses, removedPasses, renewOldPasses } from "../account/access_passes.js";
+import {
+  currentUser,
+  hasPasses,
+  prunePasses,
+  reclaimPasses,
+  removedPasses,
+  renewOldPasses,
+} from "../account/access_passes.js";
 import { collect, listDatabases } from "../account/user_databases.js";
 import { allMemories, memoryOf, updateMemory } from "../document/local_state.js";
 import { rememberedRows, rememberedTitle, rememberHeading } from "../list/fetch_documents.js";
@@ -163,6 +170,7 @@ export function initBackground() {
   setTimeout(syncInBackground, FIRST_MS);
   setInterval(syncInBackground, ROUND_MS);
   setInterval(renewOldPasses, PASSES_MS);
+  addEventListener("storage", (change) => reclaimPasses(change, openNames()));
   addEventListener("online", () => {
     paused.clear();
     syncInBackground();
