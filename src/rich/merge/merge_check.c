@@ -748,7 +748,8 @@ static void check_rows(struct checker *checker, size_t text)
             return;
         tally->counts[text]++;
         if (text == MERGE_RESULT && is_table) {
-            if (tally->run == table && is_doubled(tally) && !is_surplus(tally) && has_letter(row) &&
+            if (tally->run == table && tally->counts[MERGE_BASE] == 0 && is_doubled(tally) &&
+                !is_surplus(tally) && has_letter(row) &&
                 listed_kind(checker->report, number) == MERGE_ADDED)
                 add_place(checker, MERGE_DOUBLED, MERGE_LOCAL, row.data);
             tally->run = table;

@@ -17,8 +17,8 @@
 //   4. both have added it, and it is   eggs         eggs         eggs         eggs
 //      there more often than either    bread        tea          tea          tea, tea
 //      has it, with no old line                     rolls        bread        rolls
-//      between the copies, or in
-//      one table.
+//      between the copies. So is a
+//      new row, within one table.
 //   A row of a table is an overlap if
 //   5. neither side has it, or it is   |Tax|open|   |Tax|done|   |Tax|done|   |Tax|done|
 //      there more often than they                                |Rent|open|  |Rent|done|
