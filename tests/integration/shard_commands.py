@@ -275,6 +275,46 @@ def following():
             same(seen, True)
 
 
+def late_feed():
+    """hook reports a document that was last named by a shard that is gone"""
+    with shards(1, 1) as cluster:
+        a, b = cluster
+        state, events = pathlib.Path(cluster.folder, "state"), []
+        cluster.move("512-1023", "b")
+        old_map = a.request("GET", "/v1/shards").body
+        gone, named = threading.Event(), threading.Event()
+
+        def front(request, body):
+            """A slow way to shard b: its last event arrives after all that shard a has to say."""
+            if request.path == "/v1/shards" and not named.is_set():
+                return 200, {}, old_map
+            if request.path.startswith("/shard/b/v1/changes") and gone.wait(60 * slow()) and not named.is_set():
+                return 200, {}, f"id: last\ndata: {json.dumps({'documents': HIGH[:1]})}\n\n".encode()
+            if request.path.startswith("/shard/b/"):
+                return 503, {}, b""
+            return 307, {"Location": a.url + request.path}, json.dumps({"reason": "moved"}).encode()
+
+        def receive(_, body):
+            if not named.is_set():
+                return 503, {}, b""
+            events.append(json.loads(body)["data"]["document"])
+            return 204, {}, b""
+
+        def saved(key):
+            return json.loads(state.read_text()).get(key, {}) if state.exists() else {}
+
+        with server(a.address, front) as url, server(a.address, receive) as target, \
+                running("hook", url, "--all", "--to", target, "--state", state) as hook:
+            wait_until(lambda: set(saved("pending")) >= set(LOW), 30, hook.printed)
+            cluster.move("512-1023", "a")
+            b.kill()
+            wait_until(lambda: set(saved("pending")) >= set(NAMES), 30, hook.printed)
+            gone.set()
+            wait_until(lambda: "b" in saved("shards"), 30, hook.printed)
+            named.set()
+            wait_until(lambda: HIGH[0] in events, 60, hook.printed)
+
+
 def credentials():
     """the credential follows a redirect to another shard, and no other redirect"""
     with Cluster(0) as cluster:
@@ -385,5 +425,5 @@ def old_backups_on_other_machines():
         wait_until(lambda: nodes_in_map(a) == {node.gossip for node in cluster.running()}, 30, "the new addresses")
 
 
-run(growing_and_shrinking, documents_and_lists, long_lists_and_folders, following, credentials, forgotten_nodes,
-    old_backups_on_other_machines, answers_of_proxies)
+run(growing_and_shrinking, documents_and_lists, long_lists_and_folders, following, late_feed, credentials,
+    forgotten_nodes, old_backups_on_other_machines, answers_of_proxies)

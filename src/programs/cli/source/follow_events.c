@@ -242,6 +242,8 @@ static void take_turns(struct reader *reader, int (*step)(struct reader *, struc
     }
     if (code != EXIT_OK)
         all->code = code;
+    if (all->follow->leave)
+        all->follow->leave(all->follow, reader->shard);
     while (count > 0)
         remote_finish(&remotes[--count]);
     weft_buffer_finish(&reader->event);

@@ -25,6 +25,8 @@ struct follow {
     /// Called at least once a second while a node is sending the stream. May be NULL.
     /// @param is_new Whether this is the first call for the connection.
     void (*poll)(struct follow *follow, bool is_new);
+    /// Called when the stream of `shard` is no longer followed. May be NULL.
+    void (*leave)(struct follow *follow, const char *shard);
     void *context;
     bool done;
     unsigned restarts;           // increment it to make the other shards' streams reconnect
