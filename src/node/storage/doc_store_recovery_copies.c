@@ -436,6 +436,23 @@ static void add_unplaced(void *context, struct weft_id id, const uint8_t *text, 
         reading->status = status;
 }
 
+enum weft_status doc_store_apply_part(struct weft_apply_result *result_out, struct weft_doc *doc,
+                                      enum weft_apply_mode mode, struct span delta)
+{
+    struct weft_id at;
+    if (weft_doc_check_delta(&at, doc, NULL, 0, delta.data, delta.size) != WEFT_CONFLICT)
+        return weft_doc_apply(result_out, doc, mode, delta.data, delta.size);
+    struct weft_buffer cuts;
+    weft_buffer_init(&cuts, NULL);
+    enum weft_status status =
+        weft_cuts_add(&(bool){false}, &cuts, &(struct weft_cut){at.agent, at.seq, WEFT_HEIR_NONE});
+    if (status == WEFT_OK)
+        status =
+            weft_doc_apply_within(result_out, &(uint32_t){0}, doc, &cuts, delta.data, delta.size);
+    weft_buffer_finish(&cuts);
+    return status;
+}
+
 static void read_part(struct reading *reading, const struct record_recovery *record)
 {
     struct weft_apply_result result;
@@ -453,10 +470,10 @@ static void read_part(struct reading *reading, const struct record_recovery *rec
         reading->status = WEFT_LIMIT;
         return;
     }
-    status = reading->placed ? weft_doc_visit_unlike(reading->doc, record->delta.data,
-                                                     record->delta.size, add_unplaced, reading)
-                             : weft_doc_apply(&result, reading->doc, WEFT_APPLY_PARK,
-                                              record->delta.data, record->delta.size);
+    status = reading->placed
+                 ? weft_doc_visit_unlike(reading->doc, record->delta.data, record->delta.size,
+                                         add_unplaced, reading)
+                 : doc_store_apply_part(&result, reading->doc, WEFT_APPLY_PARK, record->delta);
     if (status == WEFT_NO_MEMORY)
         reading->status = status;
 }

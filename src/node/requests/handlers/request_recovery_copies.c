@@ -205,7 +205,7 @@ static enum weft_status add_from_requester(struct weft_apply_result *result_out,
         return status;
     if (!edit_extent_fits(node, doc, &extent))
         return WEFT_LIMIT;
-    return weft_doc_apply(result_out, doc, WEFT_APPLY_STRICT, delta.data, delta.size);
+    return doc_store_apply_part(result_out, doc, WEFT_APPLY_STRICT, delta);
 }
 
 /// Collects everything of the copy, from this node and from the requester, in its own epoch. The
