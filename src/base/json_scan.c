@@ -289,6 +289,17 @@ static bool needs_escape(uint8_t byte)
     return byte < ' ' || byte == '"' || byte == '\\';
 }
 
+// Returns whether one of eight bytes needs an escape. Subtracting sets the high bit of such a byte.
+static bool eight_need_escape(const uint8_t *bytes)
+{
+    const uint64_t ones = 0x0101010101010101;
+    uint64_t word;
+    memcpy(&word, bytes, sizeof(word));
+    uint64_t below =
+        (word - ' ' * ones) | ((word ^ '"' * ones) - ones) | ((word ^ '\\' * ones) - ones);
+    return (below & ~word & 0x80 * ones) != 0;
+}
+
 enum weft_status json_scan_quote(struct weft_buffer *out, struct span text)
 {
     size_t size = 2;
@@ -300,6 +311,8 @@ enum weft_status json_scan_quote(struct weft_buffer *out, struct span text)
     uint8_t *at = out->data + out->size;
     *at++ = '"';
     for (size_t i = 0; i < text.size; i++) {
+        for (; i + 8 < text.size && !eight_need_escape(text.data + i); i += 8, at += 8)
+            memcpy(at, text.data + i, 8);
         uint8_t byte = text.data[i];
         const char *known = needs_escape(byte) && byte != 0 ? strchr(escaped, byte) : NULL;
         if (!needs_escape(byte)) {

@@ -158,5 +158,21 @@ def reference_style_links() -> None:
         same((b"?doc=" in ben.read("Plan.md"), b"?doc=" in ada.read("Plan.md")), (False, False))
 
 
-run(utf16, other_encodings, forms_in_a_merge, mixed_line_ends, separate_accents, both_spellings,
+def any_offset() -> None:
+    """an image is found, and a byte that JSON escapes is recorded, wherever it stands in a file"""
+    with two_folders() as (_, ada, ben):
+        for offset in range(70):
+            for kind, form in enumerate(("![]({})", '<img src="{}">', "![[{}]]")):
+                ada.write(f"{kind}-{offset}.png", PNG)
+                ada.write(f"{kind}-{offset}.md", "x" * offset + form.format(f"{kind}-{offset}.png") + "y" * 40)
+            for kind, byte in enumerate('"\\\x01\x1f\n'):
+                ada.write(f"{kind}-{offset}.txt", "é" * (offset % 2) + "x" * offset + byte + "y" * (offset % 11))
+        ada.sync()
+        ben.sync()
+        same({path: ben.read(path) for path in ben.paths()}, {path: ada.read(path) for path in ada.paths()})
+        (ben.root / ".weft/index").unlink()  # so that each record is compared with its file
+        same(ben.sync(), "0 uploaded, 0 downloaded, 0 deleted\n")
+
+
+run(any_offset, utf16, other_encodings, forms_in_a_merge, mixed_line_ends, separate_accents, both_spellings,
     reference_style_links)

@@ -50,14 +50,30 @@ static size_t find_end(struct span text, size_t start, const char *ends, bool is
     return end;
 }
 
+/// Returns the next offset at which an opening may begin. Every text is searched several times, so
+/// this looks at blocks of bytes, which the compiler does with vector instructions.
+static size_t skip_prose(struct span text, size_t at)
+{
+    enum { BLOCK = 32 };
+    for (; at + BLOCK + strlen("src") <= text.size; at += BLOCK) {
+        const uint8_t *block = text.data + at;
+        uint8_t found = 0;
+        for (size_t i = 0; i < BLOCK; i++)
+            found |= (block[i] == ']') | (block[i] == '!') | (block[i + strlen("src")] == '=');
+        if (found)
+            break;
+    }
+    while (at < text.size && text.data[at] != ']' && text.data[at] != '!' &&
+           (at + strlen("src") >= text.size || text.data[at + strlen("src")] != '='))
+        at++;
+    return at;
+}
+
 bool sync_address_next(struct sync_address_reader *reader)
 {
     struct span text = reader->text;
-    for (size_t at = reader->end; at < text.size; at++) {
-        uint8_t first = text.data[at]; // of each opening; this is the hottest loop
-        bool may_open = first == ']' || first == '!' ||
-                        (first == 's' && at + 3 < text.size && text.data[at + 3] == '=');
-        const struct syntax *syntax = may_open ? find_syntax(text, at) : nullptr;
+    for (size_t at = reader->end; (at = skip_prose(text, at)) < text.size; at++) {
+        const struct syntax *syntax = find_syntax(text, at);
         if (!syntax)
             continue;
         reader->is_markdown = syntax->opening[0] == ']';
