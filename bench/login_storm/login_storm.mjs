@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The login storm, as weft is deployed: with TLS, logins, grants, search, and the requests of the real page.
-// docs/internals/measurements.md describes the load.
+// docs/benchmarks.md describes the load.
 import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // SPDX-License-Identifier: MIT
 // Measures the editor page in Chromium, with two local nodes and a recorded document, as plain and as rich text.
-// docs/internals/measurements.md explains the rows.
+// docs/benchmarks.md explains the rows.
 //
 //     editor_page.mjs [--opened N] [--keys N] [-o ndjson] [TRACE]    a part of a trace's name; default: automerge-paper
 import { execFileSync } from "node:child_process";

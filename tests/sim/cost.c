@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Counts the messages and bytes that clusters of different sizes send: while idle, while one person
 // types alone, and while someone on another node watches. It prints the table in
-// docs/internals/measurements.md.
+// docs/benchmarks.md.
 //
 //   sim_cost [NODES]...
 //   sim_cost --shards SHARDS NODES | --copy DOCUMENTS | --moves COUNT     see cost_shards.h
