@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Implements protocol.h for the servers that weft is compared with. Each is spoken to as its own
-// client does: Socket.IO 4, y-websocket 2 and Hocuspocus 4.
+// client does: Socket.IO 4, y-websocket 3 and Hocuspocus 4.
 #include "protocol.h"
 
 #include <stdio.h>

@@ -22,7 +22,7 @@ struct scenarios {
     uint32_t created_count;
 
     struct figures figures[SERVER_KINDS];
-    unsigned faults; // of weft and of the machine; peers have their own limits
+    unsigned faults; // measurements that have failed, of any server
     /// Is told what is being measured, and what failed.
     void (*notify)(const char *format, ...);
 };

@@ -22,16 +22,14 @@ const ywasm = {
     transaction.free();
   },
   transaction(doc, edits) {
-    let update = null;
-    const observer = doc.onUpdate((bytes) => { update = bytes; });
     const transaction = doc.beginTransaction();
     for (const edit of edits) editIn(doc, transaction, edit);
     transaction.commit();
+    const update = transaction.encodeUpdate();
     transaction.free();
-    observer.free();
     return update;
   },
-  apply: (doc, update) => void (update !== null && Y.applyUpdate(doc, update)),
+  apply: (doc, update) => Y.applyUpdate(doc, update),
   encode: (doc) => Y.encodeStateAsUpdateV2(doc),
   open(bytes) {
     const doc = ywasm.create(1);
