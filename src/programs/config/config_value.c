@@ -49,6 +49,8 @@ static const char *parse_units(uint64_t *number_out, enum config_kind kind, cons
     for (; isdigit((unsigned char)*at); at++)
         if (ckd_mul(&number, number, 10) || ckd_add(&number, number, *at - '0'))
             return "is too large";
+    if (*at == '.' || *at == ',')
+        return "must be a whole number";
     while (*at == ' ')
         at++;
     for (const struct unit *unit = units_of(kind); unit->name; unit++) {
