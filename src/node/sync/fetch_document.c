@@ -251,9 +251,13 @@ static bool is_known(const struct member *member)
     return member->met || member->contact;
 }
 
+/// A node of 1.5.0 answers no batch of chains. So chains have batches of their own, and a search
+/// that has failed goes on alone.
 static bool goes_in_batch(const struct fetch *fetch, const struct member *member)
 {
-    return is_for_copies(fetch) || (fetch->reason == FETCH_COMPARE && is_known(member));
+    bool may_share =
+        fetch->reason == FETCH_COMPARE || (fetch->reason == FETCH_CHAINS && fetch->failures == 0);
+    return is_for_copies(fetch) || (may_share && fetch->incarnation && is_known(member));
 }
 
 /// Returns whether this node can take another batch from a member. While memory is short, it takes
@@ -268,7 +272,7 @@ static bool may_send_batch(const struct node *node, const struct member *member)
 
 /// Requests the next documents of a member with one pull.
 /// @return Whether there were any.
-static bool send_batch(struct node *node, struct member *member)
+static bool send_batch(struct node *node, struct member *member, bool has_chains)
 {
     struct fetch *batch[PULL_BATCH_MAX];
     uint32_t count_max = member->batch_size > 0 ? member->batch_size : PULL_BATCH_MAX;
@@ -282,8 +286,8 @@ static bool send_batch(struct node *node, struct member *member)
          fetch = next) {
         next = fetch_of(fetch->link.next);
         if (fetch->incarnation == member->incarnation && is_due(node, fetch) &&
-            goes_in_batch(fetch, member) && prepare(node, fetch) &&
-            span_push(&requests, span_of_buffer(&node->message)) == WEFT_OK)
+            goes_in_batch(fetch, member) && (fetch->reason == FETCH_CHAINS) == has_chains &&
+            prepare(node, fetch) && span_push(&requests, span_of_buffer(&node->message)) == WEFT_OK)
             batch[count++] = fetch;
     }
     struct peer_message request = {.type = PEER_PULL_BATCH, .bytes_max = PULL_BATCH_BYTES};
@@ -334,7 +338,8 @@ void fetch_run(struct node *node)
 
     for (uint32_t i = 0; members_or_contact(node, i); i++) {
         struct member *member = members_or_contact(node, i);
-        while (is_known(member) && may_send_batch(node, member) && send_batch(node, member))
+        while (is_known(member) && may_send_batch(node, member) &&
+               (send_batch(node, member, true) || send_batch(node, member, false)))
             member->fetches++;
     }
 }
@@ -544,7 +549,7 @@ static void receive_batch(struct node *node, uint64_t ticket, struct member *mem
         }
     }
     // With large documents, most requests of a full batch would be sent in vain.
-    if (member && (was_cut || count == member->batch_size))
+    if (member && count > 0 && (was_cut || count == member->batch_size))
         member->batch_size = 2 * count >= PULL_BATCH_MAX  ? 0
                              : 2 * count < BATCH_SIZE_MIN ? BATCH_SIZE_MIN
                                                           : 2 * count;

@@ -11,7 +11,7 @@
 //   COPIES, LOCAL_COPIES   its recovery copies (recovery_copy_sync.h); without a name, all copies
 //   ONE_COPY  a recovery copy that somebody is restoring
 //
-// Comparisons and copies fetch many documents with one pull. A fetch is in flight exactly while it
+// Comparisons, chains and copies share pulls. A fetch is in flight exactly while it
 // has the `ticket` of a pull in progress. Otherwise it waits, at least until `not_before_ms`.
 //
 //   fetch_add() --> WAITING --fetch_run()--> IN FLIGHT --nothing more to ask for--> DONE

@@ -105,7 +105,7 @@ enum weft_status fork_search_request(struct node *node, struct fetch *fetch, str
         return WEFT_NOT_FOUND;
     if (fetch->forks.size == 0) {
         // Text created by weft_doc_insert_initial() has no other agents.
-        fetch->after = page.count > 0 ? page.last : UINT64_MAX;
+        fetch->asked = page.count > 0 ? page.last : UINT64_MAX;
     }
     request->type = PEER_PULL_CHAINS;
     request->epoch = room->head.epoch;
@@ -262,6 +262,7 @@ enum weft_status fork_search_handle_response(struct node *node, struct fetch *fe
     if (weft_epoch_compare(&message->epoch, &room->head.epoch) != 0)
         return WEFT_NOT_FOUND; // the epochs differ, which is not repaired here
 
+    fetch->after = fetch->asked;
     status = exchange_cuts(node, fetch, room, message->cuts);
     if (status == WEFT_OK && searching && list.count == 0)
         status = WEFT_CONFLICT; // it no longer has those agents; asking again would never end

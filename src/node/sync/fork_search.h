@@ -13,7 +13,7 @@
 
 #include "node/state.h"
 
-/// Fills in the next request of a FETCH_CHAINS, and advances the fetch. The room must have its
+/// Fills in the next request of a FETCH_CHAINS, which may be repeated. The room must have its
 /// document, which is rebuilt first if it has operations beyond a cut.
 /// @return WEFT_OK: `request` borrows from node->version and the room; WEFT_NOT_FOUND: everything
 /// was compared; or an error as from heal_merge_cuts().

@@ -375,6 +375,28 @@ Test(catch_up, documents_come_in_batches_and_do_not_stay_in_the_memory_of_the_so
     cr_assert_eq(node_metrics(a->node)->documents_loaded, 0);
 }
 
+Test(catch_up, documents_that_both_sides_have_changed_are_searched_for_forks_in_batches)
+{
+    enum { NOTES = 600 };
+    struct rig *a = rig_start("a", &no_journal, NULL);
+    struct rig *b = rig_start("b", &no_journal, "a");
+    put_notes(a, NOTES, "one two");
+    rig_mesh(5000);
+    partition(a, b, true);
+    put_notes(a, NOTES, "A one two");
+    put_notes(b, NOTES, "one two B");
+    rig_mesh(5000);
+    prune(a);
+    prune(b);
+    uint64_t before = node_metrics(a->node)->pulls_sent + node_metrics(b->node)->pulls_sent;
+    partition(a, b, false);
+    rig_mesh(10000);
+    cr_assert_gt(node_metrics(a->node)->documents_fetched, 0, "the journals had the edits");
+    cr_assert(rig_shows(a, "note-0599", "A one two B") && rig_shows(b, "note-0000", "A one two B"));
+    cr_assert_lt(node_metrics(a->node)->pulls_sent + node_metrics(b->node)->pulls_sent - before,
+                 60);
+}
+
 Test(catch_up, the_memory_limit_counts_most_of_what_small_documents_take)
 {
     struct rig *a = rig_start("a", &no_journal, NULL);
