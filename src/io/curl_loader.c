@@ -38,7 +38,8 @@ static void load(void)
         "curl_easy_escape", "curl_free",         "curl_slist_append", "curl_slist_free_all",
     };
     static_assert(sizeof(names) / sizeof(names[0]) == sizeof(libcurl) / sizeof(void *), "all");
-    void *library = dlopen("libcurl.so.4", RTLD_NOW | RTLD_LOCAL);
+    // Finding symbols takes most of a short command's time, and those for Kerberos are never used.
+    void *library = dlopen("libcurl.so.4", RTLD_LAZY | RTLD_LOCAL);
     for (size_t i = 0; library && i < sizeof(names) / sizeof(names[0]); i++)
         ((void **)&libcurl)[i] = dlsym(library, names[i]); // POSIX allows this cast
 }
