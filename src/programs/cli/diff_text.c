@@ -52,10 +52,12 @@ static void add(struct diff_text *diff, const void *bytes, size_t size)
 /// Replaces bytes in the document's text that would stand for colours.
 static void add_text(struct diff_text *diff, const uint8_t *bytes, size_t size)
 {
-    for (size_t i = 0; i < size; i++) {
-        bool mark = bytes[i] == MARK_NONE || bytes[i] == MARK_INSERTED || bytes[i] == MARK_DELETED;
-        add(diff, mark ? (const uint8_t *)"?" : bytes + i, 1);
-    }
+    struct weft_buffer *text = &begun(diff)->text;
+    size_t start = text->size;
+    add(diff, bytes, size);
+    uint8_t *added = text->data;
+    for (size_t i = start, end = text->size; i < end; i++)
+        added[i] = added[i] >= MARK_NONE && added[i] <= MARK_DELETED ? '?' : added[i];
 }
 
 static void print_line(const struct diff_line *line)
