@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Reads values and single notes, and reports what notes have changed.
 #include "rich/rich_index.h"
+#include "rich/rich_run_notes.h"
 #include "rich/rich_values.h"
 
 enum weft_status weft_rich_is_rich(bool *rich_out, const struct weft_doc *doc)
@@ -133,6 +134,29 @@ enum weft_status weft_rich_notes(const struct weft_doc *doc,
     weft_buffer_init(&values, &index->rga->allocator);
     for (uint32_t at = 0; at < index->notes.count; at++) {
         struct weft_rich_note note;
+        status = describe(&note, &values, index, at);
+        if (status != WEFT_OK || !visit(context, &note))
+            break;
+    }
+    weft_buffer_finish(&values);
+    return status;
+}
+
+enum weft_status
+rich_run_notes_visit(const struct weft_doc *doc, struct weft_id first, uint64_t length,
+                     bool (*visit)(void *context, const struct weft_rich_note *note), void *context)
+{
+    struct rich_index *index;
+    struct weft_buffer values;
+    enum weft_status status = rich_index_open(&index, doc);
+    if (status != WEFT_OK)
+        return status;
+    weft_buffer_init(&values, &index->rga->allocator);
+    for (struct weft_id id = first; id.seq - first.seq < length; id.seq++) {
+        struct weft_rich_note note;
+        uint32_t at = ordmap_find(&index->by_atom, rich_index_atom(index->rga, id));
+        if (at == ORDMAP_NONE)
+            break;
         status = describe(&note, &values, index, at);
         if (status != WEFT_OK || !visit(context, &note))
             break;

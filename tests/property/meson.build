@@ -11,6 +11,8 @@ foreach name : ['merge_moves', 'merge_rich', 'merge_tables']
 endforeach
 properties += {'merge_check':
   executable('test_property_merge_check', 'test_merge_check.c', dependencies: [test_support_dep, node_dep])}
+properties += {'canonical_order': executable('test_property_canonical_order', 'test_canonical_order.c',
+  '../../src/programs/cli/canonical_order.c', dependencies: test_support_dep)}
 # The same properties, with small tree nodes and short text pages.
 foreach name : ['build', 'history', 'interleaving', 'memory', 'model', 'rich']
   properties += {name + '_small':

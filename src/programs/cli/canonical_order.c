@@ -5,8 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "programs/cli/print_rich_notes.h"
-
 #define PIECE_LENGTH 256 // elements; limits the search for one of them
 
 /// Inserted elements with consecutive ids.
@@ -135,6 +133,23 @@ static struct canonical_order_atom atom_of(const struct canonical_order_run *run
     return atom;
 }
 
+/// Records where the elements of an insert are. Its text comes next in the history.
+static bool add_pieces(struct canonical_order *history, const struct weft_run *run)
+{
+    size_t offset = 0;
+    for (uint64_t first = 0; first < run->length; first += PIECE_LENGTH) {
+        for (int i = 0; first > 0 && i < PIECE_LENGTH; i++)
+            offset += utf8_lead_size(run->text[offset]);
+        uint64_t rest = run->length - first;
+        struct piece piece = {{run->agent, run->seq + first},
+                              rest < PIECE_LENGTH ? rest : PIECE_LENGTH,
+                              history->text.size + offset};
+        if (weft_buffer_append(&history->pieces, &piece, sizeof(piece)))
+            return false;
+    }
+    return true;
+}
+
 static bool add_weft_run(struct canonical_order *history, const struct weft_run *run)
 {
     struct canonical_order_run whole = {.kind = run->kind,
@@ -150,19 +165,24 @@ static bool add_weft_run(struct canonical_order *history, const struct weft_run 
                                         .text_size = run->text_size};
     if (run->kind > WEFT_RUN_UNDELETE)
         return add_run(history, &whole) && add_text(history, run->text, run->text_size);
+    if (run->kind == WEFT_RUN_INSERT && !add_pieces(history, run))
+        return false;
+
     const uint8_t *text = run->text ? run->text : (const uint8_t *)""; // only inserts have text
+    size_t text_size = run->text_size;
     for (uint64_t i = 0; i < run->length; i++) {
         struct canonical_order_atom atom = atom_of(&whole, i, text);
-        if (run->kind == WEFT_RUN_INSERT && run->text && i % PIECE_LENGTH == 0) {
-            uint64_t rest = run->length - i;
-            struct piece piece = {atom.id, rest < PIECE_LENGTH ? rest : PIECE_LENGTH,
-                                  history->text.size};
-            if (weft_buffer_append(&history->pieces, &piece, sizeof(piece)))
-                return false;
-        }
         if (!add_atom(history, &atom))
             return false;
-        text += run->text ? atom.text_size : 0;
+        text += atom.text_size;
+        text_size -= atom.text_size;
+        // Once two atoms of this run are joined, all others follow in the same direction.
+        struct canonical_order_run *last = &history->runs[history->count - 1];
+        if (i > 0 && last->length > 1) {
+            last->length += run->length - i - 1;
+            last->text_size += text_size;
+            return add_text(history, text, text_size);
+        }
     }
     return true;
 }
@@ -170,7 +190,7 @@ static bool add_weft_run(struct canonical_order *history, const struct weft_run 
 enum weft_status canonical_order_init(struct canonical_order *history, const struct weft_doc *doc)
 {
     struct gathered gathered = {.status = WEFT_OK};
-    memset(history, 0, sizeof(*history));
+    *history = (struct canonical_order){.doc = doc};
     weft_buffer_init(&history->list, NULL);
     weft_buffer_init(&history->text, NULL);
     weft_buffer_init(&history->pieces, NULL);
@@ -184,8 +204,7 @@ enum weft_status canonical_order_init(struct canonical_order *history, const str
     for (size_t i = 0; !failed && i < count; i++)
         failed = !add_weft_run(history, &runs[i]);
     weft_buffer_finish(&gathered.runs);
-    history->notes = notes_by_id(doc);
-    if (failed || !history->notes)
+    if (failed)
         return WEFT_NO_MEMORY;
     if (history->count > 0)
         qsort(history->runs, history->count, sizeof(*history->runs), compare_times);
@@ -197,7 +216,6 @@ void canonical_order_finish(struct canonical_order *history)
     weft_buffer_finish(&history->list);
     weft_buffer_finish(&history->text);
     weft_buffer_finish(&history->pieces);
-    json_decref(history->notes);
 }
 
 // ------------------------------------------------------------------------------------ deleted text

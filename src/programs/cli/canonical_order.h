@@ -2,14 +2,12 @@
 // A document's operations in canonical order: the same however a replica stores or received them.
 // Atoms are joined into the longest possible runs, sorted by (Lamport time, agent), which is a
 // causal order.
-// May include: weft/, jansson.
+// May include: weft/.
 #ifndef WEFT_PROGRAMS_CLI_CANONICAL_ORDER_H
 #define WEFT_PROGRAMS_CLI_CANONICAL_ORDER_H
 
 #include <stddef.h>
 #include <stdint.h>
-
-#include <jansson.h>
 
 #include <weft/doc.h>
 
@@ -29,16 +27,16 @@ struct canonical_order_run {
 };
 
 struct canonical_order {
+    const struct weft_doc *doc;       // borrowed
     struct canonical_order_run *runs; // in `list`
     size_t count;
     struct weft_buffer list;
     struct weft_buffer text;
     struct weft_buffer pieces; // where the inserted elements are in `text`, sorted by id
-    json_t *notes;             // from notes_by_id()
 };
 
 /// Builds the history of a document. Always call canonical_order_finish() afterwards.
-/// @return WEFT_OK or WEFT_NO_MEMORY. Cost: O(atoms).
+/// @return WEFT_OK or WEFT_NO_MEMORY. Cost: O(runs x log runs + text).
 WEFT_MUST_USE enum weft_status canonical_order_init(struct canonical_order *history,
                                                     const struct weft_doc *doc);
 void canonical_order_finish(struct canonical_order *history);

@@ -13,6 +13,8 @@
 #include "programs/cli/agent_names.h"
 #include "programs/cli/ids.h"
 #include "programs/cli/output.h"
+#include "programs/cli/versions.h"
+#include "rich/rich_run_notes.h"
 
 #define SUMMARY_BYTES 80U    // a longer summary is cut
 #define QUOTE_LENGTH_MAX 40U // characters of the text that a row of formatting shows
@@ -74,17 +76,17 @@ static bool add_note(void *context, const struct weft_rich_note *note)
         "{s:I, s:s, s:s, s:s, s:b, s:o, s:o}", "lamport", (json_int_t)note->lamport, "id", id,
         "kind", note->kind == WEFT_RUN_NOTES ? "notes" : "comments", "form", forms[note->form],
         "undone", !note->in_force, "target", target_of(note), "values", values);
-    if (json_object_set_new(*notes, id, row) == 0 && !failed)
+    if (json_array_append_new(*notes, row) == 0 && !failed)
         return true;
     json_decref(*notes);
     *notes = NULL;
     return false;
 }
 
-json_t *notes_by_id(const struct weft_doc *doc)
+json_t *notes_rows(const struct weft_doc *doc, struct weft_id first, uint64_t length)
 {
-    json_t *notes = json_object();
-    if (notes && weft_rich_notes(doc, add_note, &notes) == WEFT_OK)
+    json_t *notes = json_array();
+    if (notes && rich_run_notes_visit(doc, first, length, add_note, &notes) == WEFT_OK)
         return notes;
     json_decref(notes);
     return NULL;
@@ -128,17 +130,46 @@ json_t *notes_summary(const json_t *rows)
 
 struct formatting {
     const struct weft_doc *doc;
-    json_t *rows;
-    size_t placed; // rows from here on are about boxes, and wait for their first line
-    struct weft_buffer quote;
+    struct weft_buffer *rows;
+    size_t placed;        // rows from here on are about boxes, and wait for their first line
+    json_t *descriptions; // by key and JSON, because a few values make up most of a document
+    struct weft_buffer scratch;
     enum weft_status status;
 };
 
-static void add_to_quote(void *context, const uint8_t *text, size_t size)
+static void add_to_scratch(void *context, const uint8_t *text, size_t size)
 {
     struct formatting *formatting = context;
-    if (weft_buffer_append(&formatting->quote, text, size))
+    if (weft_buffer_append(&formatting->scratch, text, size))
         formatting->status = WEFT_NO_MEMORY;
+}
+
+static json_t *describe_formatting(const struct weft_rich_value *value)
+{
+    struct span key = {value->key, value->key_size};
+    json_t *json = value_json(value);
+    json_t *text = span_is(key, "$type") && json_is_string(json) ? json_incref(json)
+                                                                 : describe_value(key, json);
+    json_decref(json);
+    return text;
+}
+
+/// Like describe_formatting(), but parses each value only once.
+static json_t *get_description(struct formatting *formatting, const struct weft_rich_value *value)
+{
+    if (value->type != WEFT_RICH_JSON)
+        return describe_formatting(value);
+    formatting->scratch.size = 0;
+    add_to_scratch(formatting, value->key, value->key_size);
+    add_to_scratch(formatting, (const uint8_t *)"", 1); // valid JSON has no NUL
+    add_to_scratch(formatting, value->json, value->json_size);
+    const char *name = (const char *)formatting->scratch.data;
+    json_t *text = json_object_getn(formatting->descriptions, name, formatting->scratch.size);
+    if (text)
+        return json_incref(text);
+    text = describe_formatting(value);
+    json_object_setn_nocheck(formatting->descriptions, name, formatting->scratch.size, text);
+    return text;
 }
 
 static void add_rows(struct formatting *formatting, struct weft_rich_values values)
@@ -150,15 +181,11 @@ static void add_rows(struct formatting *formatting, struct weft_rich_values valu
         if (value->note.agent == 0 || (span_begins(key, span_of_text("$")) && !is_type) ||
             (is_type && span_is((struct span){value->json, value->json_size}, "\"paragraph\"")))
             continue;
-        char id[ID_BYTES];
-        id_format(id, value->note);
-        json_t *json = value_json(value);
-        json_t *text =
-            is_type && json_is_string(json) ? json_incref(json) : describe_value(key, json);
-        json_decref(json);
-        if (json_array_append_new(formatting->rows,
-                                  json_pack("{s:s, s:o}", "id", id, "formatting", text)))
+        struct formatting_row row = {value->note, .formatting = get_description(formatting, value)};
+        if (!row.formatting || weft_buffer_append(formatting->rows, &row, sizeof(row))) {
+            json_decref(row.formatting);
             formatting->status = WEFT_NO_MEMORY;
+        }
     }
 }
 
@@ -167,20 +194,23 @@ static enum weft_status add_node(void *context, const struct weft_rich_node *nod
     struct formatting *formatting = context;
     add_rows(formatting, node->values);
     add_rows(formatting, node->marks);
-    if (node->kind == WEFT_NODE_BOX || formatting->placed == json_array_size(formatting->rows))
+    struct formatting_row *rows = (void *)formatting->rows->data;
+    size_t count = formatting->rows->size / sizeof(*rows);
+    if (node->kind == WEFT_NODE_BOX || formatting->placed == count)
         return formatting->status;
     uint64_t length = node->kind == WEFT_NODE_ROOT ? 0 : node->length;
-    formatting->quote.size = 0;
+    formatting->scratch.size = 0;
     enum weft_status status = weft_doc_read(formatting->doc, WEFT_SCALARS, node->index,
                                             length < QUOTE_LENGTH_MAX ? length : QUOTE_LENGTH_MAX,
-                                            add_to_quote, formatting);
+                                            add_to_scratch, formatting);
     if (status)
         return status;
-    for (; formatting->placed < json_array_size(formatting->rows); formatting->placed++) {
-        json_t *place =
-            json_pack("{s:I, s:I, s:o}", "index", (json_int_t)node->index, "length",
-                      (json_int_t)length, "text", output_text(span_of_buffer(&formatting->quote)));
-        if (json_object_update_new(json_array_get(formatting->rows, formatting->placed), place))
+    for (; formatting->placed < count; formatting->placed++) {
+        struct formatting_row *row = &rows[formatting->placed];
+        row->index = node->index;
+        row->length = length;
+        row->text = output_text(span_of_buffer(&formatting->scratch));
+        if (!row->text)
             return WEFT_NO_MEMORY;
     }
     return formatting->status;
@@ -192,31 +222,48 @@ static bool stop_at_note(void *context, const struct weft_rich_note *note)
     return note->kind != WEFT_RUN_NOTES;
 }
 
-enum weft_status notes_formatting(json_t **rows_out, const struct weft_doc *doc,
+enum weft_status notes_formatting(struct weft_buffer *rows, const struct weft_doc *doc,
                                   const struct weft_buffer *version)
 {
-    struct formatting formatting = {.rows = json_array()};
-    struct weft_rich_visitor visitor = {.enter = add_node, .context = &formatting};
     struct weft_doc *past = NULL;
     bool has_notes = false;
-    weft_buffer_init(&formatting.quote, NULL);
-    enum weft_status status =
-        formatting.rows ? weft_rich_notes(doc, stop_at_note, &has_notes) : WEFT_NO_MEMORY;
+    weft_buffer_init(rows, NULL);
+    enum weft_status status = weft_rich_notes(doc, stop_at_note, &has_notes);
+    if (status == WEFT_OK && has_notes)
+        status = version_checkout(&past, doc, version);
     if (status || !has_notes)
-        goto out;
-    status = weft_doc_checkout(&past, doc, version->data, version->size);
-    if (status)
-        goto out;
-    formatting.doc = past;
-    status = weft_rich_visit(past, WEFT_SCALARS, 0, UINT64_MAX, &visitor);
-out:
+        return status;
+
+    struct formatting formatting = {past ? past : doc, rows, .descriptions = json_object()};
+    struct weft_rich_visitor visitor = {.enter = add_node, .context = &formatting};
+    weft_buffer_init(&formatting.scratch, NULL);
+    status = weft_rich_visit(formatting.doc, WEFT_SCALARS, 0, UINT64_MAX, &visitor);
+    weft_buffer_finish(&formatting.scratch);
+    json_decref(formatting.descriptions);
     weft_doc_destroy(past);
-    weft_buffer_finish(&formatting.quote);
     if (status)
-        json_decref(formatting.rows);
-    else
-        *rows_out = formatting.rows;
+        notes_formatting_finish(rows);
     return status;
+}
+
+void notes_formatting_finish(struct weft_buffer *rows)
+{
+    const struct formatting_row *all = (const void *)rows->data;
+    for (size_t i = 0; i < rows->size / sizeof(*all); i++) {
+        json_decref(all[i].formatting);
+        json_decref(all[i].text);
+    }
+    weft_buffer_finish(rows);
+}
+
+json_t *notes_formatting_json(const struct formatting_row *row)
+{
+    char id[ID_BYTES];
+    id_format(id, row->note);
+    if (!row->text)
+        return json_pack("{s:s, s:O}", "id", id, "formatting", row->formatting);
+    return json_pack("{s:s, s:O, s:I, s:I, s:O}", "id", id, "formatting", row->formatting, "index",
+                     (json_int_t)row->index, "length", (json_int_t)row->length, "text", row->text);
 }
 
 // ---------------------------------------------------------------------------------------- checking
@@ -239,6 +286,14 @@ static enum weft_status accept_node(void *context, const struct weft_rich_node *
     (void)context;
     (void)node;
     return WEFT_OK;
+}
+
+enum weft_status notes_count(uint64_t *count_out, const struct weft_doc *doc)
+{
+    struct note_counts counts = {0};
+    enum weft_status status = weft_rich_notes(doc, count_note, &counts);
+    *count_out = counts.all;
+    return status;
 }
 
 enum weft_status notes_check(uint64_t *void_out, const struct weft_doc *doc)

@@ -10,24 +10,38 @@
 
 #include "base/bytes.h"
 
-/// Returns every note that was ever written, as an object by id. A row has id, lamport, kind
-/// ("notes" or "comments"), form ("new", "set", "mark", "cancel" or "void"), undone, target and
-/// values. The caller owns it.
+/// Returns the notes of a run, as an array. A row has id, lamport, kind ("notes" or "comments"),
+/// form ("new", "set", "mark", "cancel" or "void"), undone, target and values. The caller owns it.
 /// @return NULL if memory runs out.
-json_t *notes_by_id(const struct weft_doc *doc);
+json_t *notes_rows(const struct weft_doc *doc, struct weft_id first, uint64_t length);
 
-/// Describes rows of notes_by_id() in one line, such as `mark bold; set level=2`.
+/// Counts every note that was ever written.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status notes_count(uint64_t *count_out, const struct weft_doc *doc);
+
+/// Describes rows of notes_rows() in one line, such as `mark bold; set level=2`.
 /// @return An owned string; NULL if memory runs out.
 json_t *notes_summary(const json_t *rows);
 
-/// Returns the formatting that is visible at a version, in the order of the text: a row for each
-/// mark, and for each type or attribute of a block. Plain paragraphs are left out. A row has index
-/// and length in characters, the id of the note, formatting (such as `level=2`) and the text it
-/// applies to.
-/// @param rows_out Owned by the caller.
+/// A mark, or a type or an attribute of a block.
+struct formatting_row {
+    struct weft_id note;
+    json_t *formatting; // a string, such as `level=2`
+    json_t *text;       // the start of the text that it applies to; NULL if no line follows
+    uint64_t index;     // of that text, in characters
+    uint64_t length;
+};
+
+/// Lists the formatting that is visible at a version, in the order of the text. Plain paragraphs
+/// are left out.
+/// @param rows Gets struct formatting_row each. Always call notes_formatting_finish() afterwards.
 /// @return WEFT_OK, or an error of weft_doc_checkout() or weft_rich_visit().
-WEFT_MUST_USE enum weft_status notes_formatting(json_t **rows_out, const struct weft_doc *doc,
+WEFT_MUST_USE enum weft_status notes_formatting(struct weft_buffer *rows,
+                                                const struct weft_doc *doc,
                                                 const struct weft_buffer *version);
+void notes_formatting_finish(struct weft_buffer *rows);
+/// Returns an owned object with id, formatting, index, length and text; NULL if memory runs out.
+json_t *notes_formatting_json(const struct formatting_row *row);
 
 /// Prints a rich document on stdout: an empty line, an indented tree, and its comments. Prints
 /// nothing for a plain one.

@@ -37,14 +37,7 @@ bool run_has_notes(const struct canonical_order_run *run)
 
 json_t *run_notes(const struct canonical_order *history, const struct canonical_order_run *run)
 {
-    json_t *rows = json_array();
-    for (uint64_t i = 0; i < run->length; i++) {
-        char id[ID_BYTES];
-        id_format(id, (struct weft_id){run->agent, run->seq + i});
-        if (json_array_append(rows, json_object_get(history->notes, id)))
-            break;
-    }
-    return rows;
+    return notes_rows(history->doc, (struct weft_id){run->agent, run->seq}, run->length);
 }
 
 static json_t *deleted_text(const struct canonical_order *history,

@@ -6,9 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <weft/rich.h>
 #include <weft/version.h>
 
 #include "base/hex.h"
+#include "base/spans.h"
 #include "codec/version_vector.h"
 #include "doc/history/version_lookup.h"
 #include "node/basics/epoch_hex.h"
@@ -230,6 +232,12 @@ static enum weft_status read_spelled(struct weft_buffer *out, struct weft_epoch 
     return status;
 }
 
+bool version_is_time(const char *text)
+{
+    uint64_t wall_ms;
+    return text && time_parse(&wall_ms, text, TIME_LAST);
+}
+
 bool version_is_spelled(const char *text)
 {
     struct weft_buffer vector;
@@ -283,4 +291,18 @@ int version_check_begun(const struct weft_doc *doc, const struct weft_buffer *ve
                        "--%s %.80s: \"%.200s\" did not exist then; times are UTC unless they say "
                        "otherwise",
                        option, text, name);
+}
+
+enum weft_status version_checkout(struct weft_doc **past_out, const struct weft_doc *doc,
+                                  const struct weft_buffer *vector)
+{
+    struct weft_buffer now;
+    weft_buffer_init(&now, NULL);
+    enum weft_status status = weft_doc_version(&now, doc);
+    if (status == WEFT_OK && span_equal(span_of_buffer(&now), span_of_buffer(vector)))
+        *past_out = NULL;
+    else if (status == WEFT_OK)
+        status = weft_doc_checkout(past_out, doc, vector->data, vector->size);
+    weft_buffer_finish(&now);
+    return status;
 }

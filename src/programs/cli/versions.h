@@ -40,6 +40,16 @@ int version_read(struct weft_buffer *out, const struct weft_doc *doc, const stru
 int version_check_begun(const struct weft_doc *doc, const struct weft_buffer *vector,
                         const char *name, const char *option, const char *text);
 
+/// Copies a document as it was at a version, unless that is the current one.
+/// @param past_out Owned by the caller; NULL if the document itself is at that version.
+/// @return As weft_doc_checkout().
+WEFT_MUST_USE enum weft_status version_checkout(struct weft_doc **past_out,
+                                                const struct weft_doc *doc,
+                                                const struct weft_buffer *vector);
+
+/// Returns whether version_read() needs the times of arrival for a text, which may be NULL.
+bool version_is_time(const char *text);
+
 /// Returns whether a text looks like a version and not like a label, whatever the document.
 bool version_is_spelled(const char *text);
 

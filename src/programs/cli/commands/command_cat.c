@@ -75,10 +75,9 @@ static int convert(struct weft_buffer *text, const struct doc_at_version *view,
     if (format == DOC_FORMAT_TEXT && !weft_rich_may_have_key(view->doc, "insertion"))
         return EXIT_OK;
     text->size = 0;
-    enum weft_status status =
-        weft_doc_checkout(&past, view->doc, view->version.data, view->version.size);
+    enum weft_status status = version_checkout(&past, view->doc, &view->version);
     if (status == WEFT_OK)
-        status = format_write(text, past, format, SIZE_MAX);
+        status = format_write(text, past ? past : view->doc, format, SIZE_MAX);
     weft_doc_destroy(past);
     return print_status_error(status);
 }
@@ -95,7 +94,7 @@ static int run_cat(const struct arguments *arguments)
     struct doc_at_version view;
     struct weft_buffer text;
     weft_buffer_init(&text, NULL);
-    int code = doc_at_version_read(&view, &text, arguments);
+    int code = doc_at_version_read(&view, &text, arguments, false);
     if (code == EXIT_OK)
         code = convert(&text, &view, format);
     if (code == EXIT_OK && arguments->format == FORMAT_TABLE)

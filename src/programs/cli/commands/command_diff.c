@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // weft diff: shows what changed between two versions of a document.
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include <weft/history.h>
 
@@ -41,64 +43,67 @@ static bool show_span(void *context, const struct weft_diff_span *span)
     return true;
 }
 
-/// Identifies a row of formatting, wherever its text has moved.
-static json_t *formatting_key(const json_t *row)
+/// Orders rows of formatting by what identifies them, wherever their text has moved.
+static int compare_formatting(const void *a, const void *b)
 {
-    return json_sprintf("%s %s", json_string_value(json_object_get(row, "id")),
-                        json_string_value(json_object_get(row, "formatting")));
+    const struct formatting_row *x = a;
+    const struct formatting_row *y = b;
+    if (x->note.agent != y->note.agent)
+        return x->note.agent < y->note.agent ? -1 : 1;
+    if (x->note.seq != y->note.seq)
+        return x->note.seq < y->note.seq ? -1 : 1;
+    return strcmp(json_string_value(x->formatting), json_string_value(y->formatting));
 }
 
-static json_t *formatting_set(const json_t *rows)
+static void show_row(struct diff *diff, const struct formatting_row *row, bool added)
 {
-    json_t *set = json_object();
-    for (size_t i = 0; set && i < json_array_size(rows); i++) {
-        json_t *key = formatting_key(json_array_get(rows, i));
-        json_object_set_new(set, json_string_value(key), json_true());
-        json_decref(key);
+    diff->different = true;
+    if (!diff->table) {
+        json_t *json = notes_formatting_json(row);
+        json_object_set_new(json, "kind", json_string(added ? "formatted" : "unformatted"));
+        output_row(&diff->output, json);
+        return;
     }
-    return set;
+    fputs(added ? "{+" : "[-", stdout);
+    print_sanitized(json_string_value(row->formatting));
+    fputs(added ? "+} \"" : "-] \"", stdout);
+    print_sanitized(row->text ? json_string_value(row->text) : "");
+    fputs("\"\n", stdout);
 }
 
 /// Shows the formatting in `rows` that `others` does not have.
-static void show_formatting(struct diff *diff, const json_t *rows, const json_t *others, bool added)
+static enum weft_status show_formatting(struct diff *diff, const struct weft_buffer *rows,
+                                        const struct weft_buffer *others, bool added)
 {
-    json_t *set = formatting_set(others);
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        json_t *row = json_array_get(rows, i);
-        json_t *key = formatting_key(row);
-        bool is_common = json_object_get(set, json_string_value(key)) != NULL;
-        json_decref(key);
-        if (is_common)
-            continue;
-        diff->different = true;
-        if (!diff->table) {
-            json_object_set_new(row, "kind", json_string(added ? "formatted" : "unformatted"));
-            output_row(&diff->output, json_incref(row));
-            continue;
-        }
-        printf("%s", added ? "{+" : "[-");
-        print_sanitized(json_string_value(json_object_get(row, "formatting")));
-        printf("%s \"", added ? "+}" : "-]");
-        print_sanitized(json_string_value(json_object_get(row, "text")));
-        printf("\"\n");
-    }
-    json_decref(set);
+    const struct formatting_row *all = (const void *)rows->data;
+    size_t count = others->size / sizeof(*all);
+    struct weft_buffer sorted;
+    weft_buffer_init(&sorted, NULL);
+    if (weft_buffer_append(&sorted, others->data, others->size))
+        return WEFT_NO_MEMORY;
+    if (count > 0)
+        qsort(sorted.data, count, sizeof(*all), compare_formatting);
+    for (size_t i = 0; i < rows->size / sizeof(*all); i++)
+        if (count == 0 || !bsearch(&all[i], sorted.data, count, sizeof(*all), compare_formatting))
+            show_row(diff, &all[i], added);
+    weft_buffer_finish(&sorted);
+    return WEFT_OK;
 }
 
 static int diff_formatting(struct diff *diff, const struct doc_at_version *view,
                            const struct weft_buffer *after)
 {
-    json_t *old = NULL;
-    json_t *new = NULL;
+    struct weft_buffer old;
+    struct weft_buffer new = {0};
     enum weft_status status = notes_formatting(&old, view->doc, &view->version);
     if (status == WEFT_OK)
         status = notes_formatting(&new, view->doc, after);
-    if (status == WEFT_OK) {
-        show_formatting(diff, old, new, false);
-        show_formatting(diff, new, old, true);
-    }
-    json_decref(old);
-    json_decref(new);
+    if (status == WEFT_OK)
+        status = show_formatting(diff, &old, &new, false);
+    if (status == WEFT_OK)
+        status = show_formatting(diff, &new, &old, true);
+    notes_formatting_finish(&old);
+    notes_formatting_finish(&new);
     return print_status_error(status);
 }
 
@@ -145,7 +150,8 @@ static int run_diff(const struct arguments *arguments)
     if (!arguments_has(arguments, "from"))
         return print_error(EXIT_USAGE, "--from is missing. " VERSION_HELP);
     weft_buffer_init(&after, NULL);
-    int code = doc_at_version_open(&view, arguments, "from", TIME_BEFORE);
+    int code = doc_at_version_open(&view, arguments, "from", TIME_BEFORE,
+                                   version_is_time(arguments_value(arguments, "to")));
     if (code == EXIT_OK)
         code = version_read(&after, view.doc, &view.times, view.name, "to",
                             arguments_value(arguments, "to"), TIME_LAST);
