@@ -22,11 +22,15 @@ static enum weft_status write_markup(struct sink *sink, const struct weft_doc *d
                                      enum doc_format format, uint64_t work_max)
 {
     struct weft_doc *copy;
-    enum weft_status status =
-        format_reject_suggestions(&copy, doc, work_max, &sink->out->allocator);
+    bool rich;
+    enum weft_status status = weft_rich_is_rich(&rich, doc);
+    if (status == WEFT_OK)
+        status = format_reject_suggestions(&copy, doc, work_max, &sink->out->allocator);
     if (status)
         return status;
-    status = (format == DOC_FORMAT_HTML ? html_write : markdown_write)(sink, copy ? copy : doc);
+    // Plain text repeats no marks, and making a copy has checked the limit.
+    status = (format == DOC_FORMAT_HTML ? html_write : markdown_write)(
+        sink, copy ? copy : doc, rich && !copy ? work_max : UINT64_MAX);
     weft_doc_destroy(copy);
     return status;
 }

@@ -57,7 +57,8 @@ WEFT_MUST_USE enum weft_status format_write_reading(struct weft_buffer *out, str
 /// Copies the content of a document, with its open suggestions rejected.
 /// @param copy_out Owned by the caller; NULL if the document has no suggestions.
 /// @param work_max For each pass over the document, of which the copy is one: see rich/rich_work.h.
-/// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY. Cost: O(text + notes).
+/// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY. Cost: O(text + notes), if the document has ever
+/// had a suggestion.
 WEFT_MUST_USE enum weft_status format_reject_suggestions(struct weft_doc **copy_out,
                                                          const struct weft_doc *doc,
                                                          uint64_t work_max,

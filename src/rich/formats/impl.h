@@ -172,10 +172,12 @@ static inline bool tree_is_too_large(const struct weft_rich_tree *tree)
     return weft_rich_tree_stats(tree).structure_bytes > 12U << 20;
 }
 
-WEFT_MUST_USE enum weft_status html_write(struct sink *sink, const struct weft_doc *doc);
+WEFT_MUST_USE enum weft_status html_write(struct sink *sink, const struct weft_doc *doc,
+                                          uint64_t work_max);
 WEFT_MUST_USE enum weft_status html_write_beginning(struct sink *sink, const struct weft_doc *doc,
                                                     uint64_t length);
-WEFT_MUST_USE enum weft_status markdown_write(struct sink *sink, const struct weft_doc *doc);
+WEFT_MUST_USE enum weft_status markdown_write(struct sink *sink, const struct weft_doc *doc,
+                                              uint64_t work_max);
 /// Fills a tree without nodes from GitHub Flavored Markdown.
 /// @param problem_out Set to a static sentence with WEFT_LIMIT.
 /// @param opens_notes See `struct verbatim_parser`.

@@ -158,6 +158,8 @@ static size_t measure_brackets(struct span text)
     return is_known && byte_at(text, end) != '(' ? end : 0;
 }
 
+#define INLINE_STARTS "![$\\" // verbatim_inline_size() is 0 for any other first byte
+
 size_t verbatim_inline_size(struct span text)
 {
     uint8_t first = byte_at(text, 0);
@@ -209,8 +211,9 @@ void markdown_find_bare_signs(char signs_out[MARKDOWN_BARE_SIGNS_SIZE], const ch
         tildes &= !hides_any && escaped != '~';
         asterisks &= !hides_any && escaped != '*';
     }
-    snprintf(signs_out, MARKDOWN_BARE_SIGNS_SIZE, "\n%s%s%s", brackets ? "[]" : "",
-             tildes ? "~" : "", asterisks ? "*" : "");
+    char *end = stpcpy(signs_out, brackets ? "\n[]" : "\n");
+    end = stpcpy(end, tildes ? "~" : "");
+    stpcpy(end, asterisks ? "*" : "");
 }
 
 /// Returns a node with a copy of some text.
@@ -266,6 +269,7 @@ static cmark_node *match_inline(cmark_syntax_extension *self, cmark_parser *pars
 
 /// Copies a text with signals, and returns the size of the copy.
 /// @param out NULL: only measure.
+/// @param text Followed by a NUL.
 static size_t copy_with_signals(char *out, struct span text)
 {
     size_t signal_size = strlen(VERBATIM_SIGNAL);
@@ -280,6 +284,7 @@ static size_t copy_with_signals(char *out, struct span text)
             size += signal_size;
         } else if (step == 0) {
             step = text.data[0] == '\\' && text.size > 1 ? 2 : 1;
+            step += strcspn((const char *)text.data + step, INLINE_STARTS);
         }
         if (out)
             memcpy(out + size, text.data, step);

@@ -10,6 +10,7 @@
 
 #include "base/spans.h"
 #include "rich/formats/markdown_writer.h"
+#include "rich/rich_work.h"
 
 // ---------------------------------------------------------------------------------------- prefixes
 
@@ -397,14 +398,14 @@ static enum weft_status leave(void *context, const struct weft_rich_node *node)
     return writer->sink->status;
 }
 
-enum weft_status markdown_write(struct sink *sink, const struct weft_doc *doc)
+enum weft_status markdown_write(struct sink *sink, const struct weft_doc *doc, uint64_t work_max)
 {
     struct writer writer = {.sink = sink};
     weft_buffer_init(&writer.scratch, &sink->out->allocator);
     weft_buffer_init(&writer.pieces, &sink->out->allocator);
     weft_buffer_init(&writer.bytes, &sink->out->allocator);
-    enum weft_status status = weft_rich_visit(doc, WEFT_UTF8, 0, UINT64_MAX,
-                                              &(struct weft_rich_visitor){enter, leave, &writer});
+    enum weft_status status =
+        rich_work_visit(&work_max, doc, &(struct weft_rich_visitor){enter, leave, &writer});
     weft_buffer_finish(&writer.scratch);
     weft_buffer_finish(&writer.pieces);
     weft_buffer_finish(&writer.bytes);

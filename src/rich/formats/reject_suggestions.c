@@ -170,7 +170,8 @@ enum weft_status format_reject_suggestions(struct weft_doc **copy_out, const str
     bool rich;
     weft_buffer_init(&search.found, allocator);
     enum weft_status status = weft_rich_is_rich(&rich, doc);
-    if (status == WEFT_OK && rich)
+    if (status == WEFT_OK && rich &&
+        (weft_rich_may_have_key(doc, "insertion") || weft_rich_may_have_key(doc, "deletion")))
         status = find_all(&search, doc, &work_max);
     if (status || search.found.size == 0)
         goto out;
