@@ -196,9 +196,22 @@ bool rich_index_take_change(struct weft_rich_value *value_out, struct rich_index
     return true;
 }
 
-uint32_t rich_index_register(const struct rich_index *index, uint64_t subject, enum notes_word key)
+// Returns a subject's number, or ORDMAP_NONE. Several keys of one subject are mostly used in a row.
+static uint32_t find_subject(struct rich_index *index, uint64_t subject)
 {
+    if (subject == index->last_subject)
+        return index->last_number;
     uint32_t number = ordmap_find(&index->subjects, subject);
+    if (number != ORDMAP_NONE) {
+        index->last_subject = subject;
+        index->last_number = number;
+    }
+    return number;
+}
+
+uint32_t rich_index_register(struct rich_index *index, uint64_t subject, enum notes_word key)
+{
+    uint32_t number = find_subject(index, subject);
     return number == ORDMAP_NONE ? ORDMAP_NONE
                                  : ordmap_find(&index->by_key, (uint64_t)number << 32 | key);
 }
@@ -246,7 +259,7 @@ enum weft_status rich_index_values(struct weft_buffer *out, uint64_t *keys_out,
                                    struct rich_index *index, uint64_t subject)
 {
     const struct ordmap *map = &index->by_key;
-    uint64_t number = ordmap_find(&index->subjects, subject);
+    uint64_t number = find_subject(index, subject);
     size_t start = out->size;
     if (number == ORDMAP_NONE)
         return WEFT_OK;
@@ -274,9 +287,10 @@ static bool link_pair(struct rich_index *index, uint64_t subject, uint32_t at)
     if (!ordmap_reserve(&index->subjects, 1) || !ordmap_reserve(&index->by_key, 1) ||
         !pool_reserve(&index->registers, 1))
         return false;
-    uint32_t number = ordmap_find(&index->subjects, subject);
+    uint32_t number = find_subject(index, subject);
     if (number == ORDMAP_NONE) {
-        number = index->subject_count++;
+        number = index->last_number = index->subject_count++;
+        index->last_subject = subject;
         ordmap_put(&index->subjects, subject, number);
     }
     uint64_t key = (uint64_t)number << 32 | pair->key;
@@ -758,6 +772,8 @@ static struct rich_index *create(struct rga *rga)
         return NULL;
     *index = (struct rich_index){
         .rga = rga,
+        .last_subject = RICH_NOTHING,
+        .last_number = ORDMAP_NONE,
         .marks_root = RICH_NONE,
         .moves_root = RICH_NONE,
         .sweep_floor = RICH_NONE,

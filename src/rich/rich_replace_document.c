@@ -856,6 +856,14 @@ static enum weft_status check_mark_count(const struct weft_doc *doc, uint64_t wo
     return rich_work_marks(&work, doc, all, stop_visit, NULL);
 }
 
+// Returns whether the form has lost nothing, so that rich_merge() would only copy `wanted`.
+static bool is_lossless(const struct weft_rich_tree *current, const struct weft_rich_tree *base,
+                        const struct weft_rich_tree *wanted)
+{
+    return rich_tree_at(base, 0)->values.count == 0 && rich_tree_at(wanted, 0)->values.count == 0 &&
+           rich_tree_equal(current, base);
+}
+
 enum weft_status weft_rich_replace(struct weft_doc *doc, const struct weft_rich_tree *tree,
                                    const struct weft_rich_replace_options *options)
 {
@@ -875,7 +883,7 @@ enum weft_status weft_rich_replace(struct weft_doc *doc, const struct weft_rich_
             rich_tree_read(&current, doc, rich_edit_work_max(doc, tree), &doc_rga(doc)->allocator);
     if (status == WEFT_LIMIT && !base) // it is too expensive to read, but may still be replaced
         status = check_mark_count(doc, rich_edit_work_max(doc, tree));
-    if (status == WEFT_OK && base)
+    if (status == WEFT_OK && base && !is_lossless(current, base, tree))
         status = rich_merge(&merged, current, base, tree);
     if (status == WEFT_OK)
         status = run(doc, merged ? merged : tree, rich ? current : NULL, false);

@@ -6,6 +6,7 @@
 
 #include "base/json_scan.h"
 #include "doc/doc_impl.h"
+#include "rich/rich_index.h"
 #include "rich/rich_values.h"
 
 enum { REJECTED_RUNS_MAX = 256 }; // so that they fit into one note
@@ -52,11 +53,26 @@ static bool add_stretch(void *context, const struct weft_rich_stretch *stretch)
            search->status == WEFT_OK;
 }
 
+// Checked first, because most documents never had a suggestion, and reading all marks takes long.
+static bool may_have_suggestions(const struct rich_index *index)
+{
+    for (uint32_t i = 0; i < index->keys.count; i++) {
+        struct span key = rich_index_key(index, NOTES_WORD_COUNT + i);
+        struct span type = span_split(&key, '/');
+        if (span_is(type, "insertion") || span_is(type, "deletion"))
+            return true;
+    }
+    return false;
+}
+
 enum weft_status rich_decisions_find(struct weft_buffer *found, const struct weft_doc *doc)
 {
     struct search search = {.doc = doc, .found = found};
-    enum weft_status status = weft_rich_marks(
-        doc, WEFT_SCALARS, 0, weft_doc_length(doc, WEFT_SCALARS), add_stretch, &search);
+    struct rich_index *index;
+    enum weft_status status = rich_index_open(&index, doc);
+    if (status == WEFT_OK && may_have_suggestions(index))
+        status = weft_rich_marks(doc, WEFT_SCALARS, 0, weft_doc_length(doc, WEFT_SCALARS),
+                                 add_stretch, &search);
     return status == WEFT_OK ? search.status : status;
 }
 

@@ -105,11 +105,12 @@ static const void *store(struct weft_rich_tree *tree, const void *bytes, size_t 
 // Returns whether a tree holds a value. References only make sense within one document.
 static bool is_content(const struct weft_rich_value *value, enum weft_rich_node_kind kind)
 {
-    uint32_t word = notes_find_word(rich_values_key(value));
     if (value->type == WEFT_RICH_REF || (value->type == WEFT_RICH_NONE && kind != WEFT_NODE_ROOT))
         return false;
-    return kind == WEFT_NODE_TEXT || word < NOTES_PARENT ||
-           (word > NOTES_COLUMN && word != NOTES_GONE);
+    if (kind == WEFT_NODE_TEXT || !rich_values_is_reserved(value))
+        return true;
+    uint32_t word = notes_find_word(rich_values_key(value));
+    return word < NOTES_PARENT || (word > NOTES_COLUMN && word != NOTES_GONE);
 }
 
 static enum weft_status store_value(struct weft_rich_tree *tree, struct weft_rich_value *value)

@@ -633,7 +633,8 @@ static uint64_t index_of(const struct visit *visit, uint64_t position)
 {
     struct weft_cursor cursor;
     uint64_t index;
-    if (weft_doc_cursor_at(&cursor, visit->doc, WEFT_UTF8, position, WEFT_AFTER) != WEFT_OK ||
+    if (weft_doc_length(visit->doc, visit->unit) == visit->text.size || // each unit is a byte
+        weft_doc_cursor_at(&cursor, visit->doc, WEFT_UTF8, position, WEFT_AFTER) != WEFT_OK ||
         weft_doc_cursor_index(&index, visit->doc, visit->unit, cursor) != WEFT_OK)
         return position;
     return index;

@@ -7,6 +7,8 @@
 #include <weft/weft.h>
 
 #include "codec/forks.h"
+#include "rich/rich_run_notes.h"
+#include "rich/rich_tree.h"
 #include "tests/support/documents.h"
 #include "tests/support/rich.h"
 
@@ -671,6 +673,75 @@ Test(rich, replacing_gives_the_tree_and_an_equal_tree_writes_nothing)
         weft_buffer_finish(&wanted);
         weft_rich_tree_destroy(other);
         weft_rich_tree_destroy(own);
+        session_finish(&session);
+    }
+}
+
+// weft_rich_replace() relies on this when it skips the merge.
+Test(rich, merging_without_losses_gives_the_wanted_tree)
+{
+    for (struct property p = property_start("lossless forms", 2000); property_next(&p);) {
+        struct weft_rich_tree *first = rich_random_tree(&p);
+        struct weft_rich_tree *merged;
+        struct weft_doc *doc;
+        CHECK_OK(&p, weft_doc_create(&doc, NULL));
+        CHECK_OK(&p, weft_rich_insert_initial(doc, first));
+        CHECK_OK(&p, weft_doc_set_agent(doc, 1));
+        struct weft_rich_tree *base = rich_document_tree(&p, doc);
+        for (uint64_t edits = below(&p, 6); edits > 0; edits--)
+            rich_edit(&p, doc);
+        struct weft_rich_tree *wanted =
+            below(&p, 2) == 0 ? rich_document_tree(&p, doc) : rich_random_tree(&p);
+        CHECK_OK(&p, rich_merge(&merged, base, base, wanted));
+        CHECK(&p, rich_tree_equal(merged, wanted), "the merge has changed the wanted tree");
+        weft_rich_tree_destroy(merged);
+        weft_rich_tree_destroy(wanted);
+        weft_rich_tree_destroy(base);
+        weft_rich_tree_destroy(first);
+        weft_doc_destroy(doc);
+    }
+}
+
+struct run_notes {
+    struct property *p;
+    const struct weft_doc *doc;
+    struct weft_buffer seen; // struct weft_rich_note each
+};
+
+static bool save_note(void *context, const struct weft_rich_note *note)
+{
+    return weft_buffer_append(context, note, sizeof(*note)) == WEFT_OK;
+}
+
+static bool save_run_notes(void *context, const struct weft_run *run)
+{
+    struct run_notes *notes = context;
+    CHECK_OK(notes->p, rich_run_notes_visit(notes->doc, (struct weft_id){run->agent, run->seq},
+                                            run->length, save_note, &notes->seen));
+    return true;
+}
+
+Test(rich, the_notes_of_all_runs_are_all_notes)
+{
+    for (struct property p = property_start("notes by run", 40); property_next(&p);) {
+        struct session session;
+        struct weft_buffer all;
+        session_run(&session, &p);
+        struct run_notes notes = {&p, .doc = session.docs[0]};
+        weft_buffer_init(&notes.seen, NULL);
+        weft_buffer_init(&all, NULL);
+        weft_doc_visit_runs(notes.doc, save_run_notes, &notes);
+        CHECK_OK(&p, weft_rich_notes(notes.doc, save_note, &all));
+        CHECK(&p, notes.seen.size == all.size, "the numbers of notes differ");
+        const struct weft_rich_note *a = (const void *)all.data;
+        const struct weft_rich_note *b = (const void *)notes.seen.data;
+        for (size_t i = 0; i < all.size / sizeof(*a); i++)
+            CHECK(&p,
+                  same_id(a[i].id, b[i].id) && a[i].in_force == b[i].in_force &&
+                      a[i].values.count == b[i].values.count,
+                  "note %zu differs", i);
+        weft_buffer_finish(&all);
+        weft_buffer_finish(&notes.seen);
         session_finish(&session);
     }
 }
