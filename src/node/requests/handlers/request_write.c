@@ -5,6 +5,7 @@
 
 #include "codec/format_level.h"
 #include "doc/diff/diff_words.h"
+#include "doc/doc_impl.h"
 #include "node/access/access_list.h"
 #include "node/access/principal.h"
 #include "node/access/sender_attribution.h"
@@ -34,36 +35,63 @@ static enum weft_status begin_empty(struct weft_doc *doc, uint64_t agent)
     return weft_doc_delete(doc, WEFT_SCALARS, 0, 1);
 }
 
-/// Checks that a document stays within its share when a body replaces its text. Only if the worst
-/// case does not fit does this compare the texts.
-static enum weft_status check_share(struct node *node, const struct request_params *params,
-                                    const struct weft_doc *doc)
+/// Returns whether a document stays within its share, however much a body differs from its text.
+static bool fits_any_difference(struct node *node, const struct request_params *params,
+                                const struct weft_doc *doc)
 {
-    struct span text = params->body;
+    uint64_t new_size = params->body.size;
     uint64_t old_size = weft_doc_length(doc, WEFT_UTF8);
-    struct edits_extent worst = {(old_size < text.size ? old_size : text.size) / 2, old_size,
-                                 text.size};
+    struct edits_extent worst = {(old_size < new_size ? old_size : new_size) / 2, old_size,
+                                 new_size};
     if (!request_check_share(node, params, LARGE_EDIT_TEXT, memory_estimate_edits(doc, worst)))
-        return WEFT_OK;
+        return true;
     node->requests.outcome.cause = MEMORY_ADMITTED;
+    return false;
+}
 
+/// Compares a document's text with a body, and checks that the edits fit into its share.
+/// @param applies Whether to make these edits then, as weft_doc_replace_text() would.
+static enum weft_status check_difference(struct node *node, const struct request_params *params,
+                                         struct weft_doc *doc, bool applies)
+{
     struct weft_buffer old;
     struct weft_buffer edits;
     weft_buffer_init(&old, &node->allocator);
     weft_buffer_init(&edits, &node->allocator);
     enum weft_status status = weft_doc_text(&old, doc);
     if (status == WEFT_OK)
-        status = diff_words(&edits, span_of_buffer(&old), text);
+        status = diff_words(&edits, span_of_buffer(&old), params->body);
     const struct diff_words_edit *all = (const void *)edits.data;
     struct edits_extent extent = {.count = edits.size / sizeof(*all)};
     for (size_t i = 0; i < extent.count; i++) {
         extent.deleted += (uint64_t)(all[i].old_end - all[i].old_start);
         extent.inserted_bytes += (uint64_t)(all[i].new_end - all[i].new_start);
     }
+    if (status == WEFT_OK)
+        status =
+            request_check_share(node, params, LARGE_EDIT_TEXT, memory_estimate_edits(doc, extent));
+    if (status == WEFT_OK && applies)
+        status = doc_edit_text(doc, old.data, &edits, NULL);
     weft_buffer_finish(&edits);
     weft_buffer_finish(&old);
-    uint64_t bytes = memory_estimate_edits(doc, extent);
-    return status ? status : request_check_share(node, params, LARGE_EDIT_TEXT, bytes);
+    return status;
+}
+
+/// Replaces a document's text with a body, unless that exceeds its share.
+static enum weft_status replace_text(struct node *node, const struct request_params *params,
+                                     struct weft_doc *doc, bool writes_notes)
+{
+    bool has_base = params->base.size > 0;
+    bool is_plain = !has_base && !writes_notes;
+    if (!fits_any_difference(node, params, doc)) {
+        enum weft_status status = check_difference(node, params, doc, is_plain);
+        if (status || is_plain)
+            return status;
+    }
+    if (is_plain)
+        return weft_doc_replace_text(doc, params->body.data, params->body.size);
+    return has_base ? merge_doc_replace_text(doc, params->body)
+                    : merge_doc_correct_rich(doc, params->body);
 }
 
 static enum weft_status change_plain_text(struct node *node, const struct request_params *params,
@@ -86,18 +114,9 @@ static enum weft_status change_plain_text(struct node *node, const struct reques
             return WEFT_LIMIT;
     }
 
-    status = params->json ? WEFT_OK : check_share(node, params, doc);
-    if (status)
-        return status;
-
-    if (params->json)
-        status = request_apply_patch(node, params, doc);
-    else if (params->base.size > 0)
-        status = merge_doc_replace_text(doc, params->body);
-    else if (rich && lines <= EXPORT_LINES_MAX) // or it would write too many notes
-        status = merge_doc_correct_rich(doc, params->body);
-    else
-        status = weft_doc_replace_text(doc, params->body.data, params->body.size);
+    bool writes_notes = rich && lines <= EXPORT_LINES_MAX; // or it would write too many
+    status = params->json ? request_apply_patch(node, params, doc)
+                          : replace_text(node, params, doc, writes_notes);
     if (status)
         return status;
 
