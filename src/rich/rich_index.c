@@ -209,11 +209,27 @@ static uint32_t find_subject(struct rich_index *index, uint64_t subject)
     return number;
 }
 
+static struct rich_register *register_at(const struct rich_index *index, uint32_t at)
+{
+    return POOL_AT(&index->registers, struct rich_register, RICH_PAGE_SHIFT, at);
+}
+
+// Returns the register for a key of the subject with this number, or ORDMAP_NONE.
+static uint32_t find_register(const struct rich_index *index, uint32_t number, uint32_t key)
+{
+    if (number == ORDMAP_NONE)
+        return ORDMAP_NONE;
+    if (key >= NOTES_WORD_COUNT)
+        return ordmap_find(&index->by_key, (uint64_t)number << 32 | key);
+    for (uint32_t at = number; at != RICH_NONE; at = register_at(index, at)->next)
+        if (register_at(index, at)->word == key)
+            return at;
+    return ORDMAP_NONE;
+}
+
 uint32_t rich_index_register(struct rich_index *index, uint64_t subject, enum notes_word key)
 {
-    uint32_t number = find_subject(index, subject);
-    return number == ORDMAP_NONE ? ORDMAP_NONE
-                                 : ordmap_find(&index->by_key, (uint64_t)number << 32 | key);
+    return find_register(index, find_subject(index, subject), key);
 }
 
 const struct rich_pair *rich_index_pair(struct rich_index *index, uint64_t subject,
@@ -255,52 +271,85 @@ bool rich_index_flag(struct rich_index *index, uint64_t subject, enum notes_word
     return span_equal(rich_index_json(index, subject, key), notes_word(NOTES_TRUE));
 }
 
+// Appends the value of a register, if it has one. Returns false if memory runs out.
+static bool append_value(struct weft_buffer *out, struct rich_index *index, uint32_t reg)
+{
+    uint32_t pair = winner_of(index, reg);
+    if (pair == RICH_NONE)
+        return true;
+    struct weft_rich_value value = rich_index_value(index, pair);
+    return weft_buffer_append(out, &value, sizeof(value)) == WEFT_OK;
+}
+
 enum weft_status rich_index_values(struct weft_buffer *out, uint64_t *keys_out,
                                    struct rich_index *index, uint64_t subject)
 {
     const struct ordmap *map = &index->by_key;
-    uint64_t number = find_subject(index, subject);
+    uint32_t number = find_subject(index, subject);
     size_t start = out->size;
+    uint64_t keys = 0;
+    bool ok = true;
     if (number == ORDMAP_NONE)
         return WEFT_OK;
-    for (struct ordmap_at at = ordmap_seek_from(map, number << 32);
-         at.node != ORDMAP_NONE && ordmap_key(map, at) >> 32 == number; at = ordmap_next(map, at)) {
-        uint32_t pair = winner_of(index, ordmap_value(map, at));
-        if (keys_out)
-            ++*keys_out;
-        if (pair == RICH_NONE)
+    for (uint32_t at = number; ok && at != RICH_NONE; at = register_at(index, at)->next) {
+        if (register_at(index, at)->word == NOTES_WORD_COUNT) // the first one may be in the map
             continue;
-        struct weft_rich_value value = rich_index_value(index, pair);
-        if (weft_buffer_append(out, &value, sizeof(value)) != WEFT_OK) {
-            out->size = start;
-            return WEFT_NO_MEMORY;
-        }
+        ok = append_value(out, index, at);
+        keys++;
+    }
+    for (struct ordmap_at at = ordmap_seek_from(map, (uint64_t)number << 32);
+         ok && at.node != ORDMAP_NONE && ordmap_key(map, at) >> 32 == number;
+         at = ordmap_next(map, at), keys++)
+        ok = append_value(out, index, ordmap_value(map, at));
+    if (keys_out)
+        *keys_out += keys;
+    if (!ok) {
+        out->size = start;
+        return WEFT_NO_MEMORY;
     }
     rich_values_sort(out, start);
     return WEFT_OK;
+}
+
+// Creates the register of a subject's key. Returns ORDMAP_NONE if memory runs out.
+// @param number Of the subject; ORDMAP_NONE if this is its first register.
+static uint32_t add_register(struct rich_index *index, uint64_t subject, uint32_t number,
+                             uint32_t key)
+{
+    bool is_word = key < NOTES_WORD_COUNT;
+    if (!ordmap_reserve(&index->subjects, 1) || (!is_word && !ordmap_reserve(&index->by_key, 1)) ||
+        !pool_reserve(&index->registers, 1))
+        return ORDMAP_NONE;
+    uint32_t at = index->registers.count++;
+    struct rich_register *reg = register_at(index, at);
+    *reg = (struct rich_register){.next = RICH_NONE,
+                                  .newest = RICH_NONE,
+                                  .winner = RICH_NONE,
+                                  .reported = RICH_NONE,
+                                  .word = (uint8_t)(is_word ? key : NOTES_WORD_COUNT)};
+    if (number == ORDMAP_NONE) {
+        number = index->last_number = at;
+        index->last_subject = subject;
+        ordmap_put(&index->subjects, subject, number);
+    } else if (is_word) {
+        reg->next = register_at(index, number)->next;
+        register_at(index, number)->next = at;
+    }
+    if (!is_word)
+        ordmap_put(&index->by_key, (uint64_t)number << 32 | key, at);
+    return at;
 }
 
 // Adds a pair to the register of its subject and key.
 static bool link_pair(struct rich_index *index, uint64_t subject, uint32_t at)
 {
     struct rich_pair *pair = rich_pair_at(index, at);
-    if (!ordmap_reserve(&index->subjects, 1) || !ordmap_reserve(&index->by_key, 1) ||
-        !pool_reserve(&index->registers, 1))
-        return false;
     uint32_t number = find_subject(index, subject);
-    if (number == ORDMAP_NONE) {
-        number = index->last_number = index->subject_count++;
-        index->last_subject = subject;
-        ordmap_put(&index->subjects, subject, number);
-    }
-    uint64_t key = (uint64_t)number << 32 | pair->key;
-    pair->reg = ordmap_find(&index->by_key, key);
-    if (pair->reg == ORDMAP_NONE) {
-        pair->reg = index->registers.count++;
-        *(struct rich_register *)pool_at(&index->registers, pair->reg) =
-            (struct rich_register){.newest = RICH_NONE, .winner = RICH_NONE, .reported = RICH_NONE};
-        ordmap_put(&index->by_key, key, pair->reg);
-    }
+    pair->reg = find_register(index, number, pair->key);
+    if (pair->reg == ORDMAP_NONE)
+        pair->reg = add_register(index, subject, number, pair->key);
+    if (pair->reg == ORDMAP_NONE)
+        return false;
     struct rich_register *reg = pool_at(&index->registers, pair->reg);
     assert(reg->newest == RICH_NONE || reg->newest < at); // so the list of older pairs ends
     pair->older = reg->newest;
