@@ -219,6 +219,8 @@ Test(memory_budget, a_refused_large_edit_is_logged_and_an_accepted_one_is_not)
 {
     cr_assert_eq(put("fits", 'a', SHARE / 2), 201);
     cr_assert_eq(put("fits", 'a', SHARE / 2 + 1), 200); // only its worst case would not fit
+    static_assert(SHARE / 2 + 1 == 3145729);
+    cr_assert(says("\"length\":3145729"), "%s", rig->response.body);
     cr_assert_not(strstr(rig->warnings, "edit_too_large"));
     cr_assert_eq(put("large", 'a', SHARE + MIB(1)), 413);
     cr_assert(strstr(rig->warnings, "edit_too_large"));
