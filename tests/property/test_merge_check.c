@@ -206,6 +206,76 @@ Test(merge_check, a_tick_that_stays_is_not_blamed_for_one_that_is_dropped)
     cr_expect_str_eq(describe(&merged), "dropped yours 0||- [x] Pay");
 }
 
+/// Merges each example in both orders and all variants, between two other lines.
+/// @param example The base, two changes, and the line to report; NULL if there is no conflict.
+static void check_changes_of_a_line(const char *const example[static 4])
+{
+    struct property p = property_start("examples", 1);
+    char texts[3][TEXT_BYTES];
+    char wanted[TEXT_BYTES] = "";
+    for (size_t i = 0; i < 3; i++)
+        sprintf(texts[i], "# Notes\n\n%s\n\n" REST, example[i]);
+    if (example[3])
+        sprintf(wanted, "overlap both 3|%s|", example[3]);
+    for (unsigned i = 0; i < 2 * VARIANTS; i++) {
+        struct texts all = {texts[0], texts[1 + i / VARIANTS], texts[2 - i / VARIANTS]};
+        struct merged merged = merge(&p, all, i % VARIANTS);
+        cr_expect_str_eq(describe(&merged), wanted, "%u: %s: %s", i, describe(&merged),
+                         strcmp(describe(&merged), wanted) ? show(all, &merged) : "");
+    }
+}
+
+Test(merge_check, a_change_that_lands_in_the_line_that_replaces_its_own_is_reported)
+{
+    static const char *const examples[][4] = {
+        {"- [ ] Buy milk", "- [x] Buy milk", "- [ ] Pay rent", "- [x] Pay rent"},
+        {"- [x] Tea", "- [ ] Tea", "- [x] Jam", "- [ ] Jam"},
+        {"- [ ] Feed the cat", "- [x] Feed the cat", "- [ ] Pay the rent", "- [x] Pay the rent"},
+        {"- [ ] 买牛奶", "- [x] 买牛奶", "- [ ] 付房租", "- [x] 付房租"},
+        {"Buy milk.", "Buy milk. Done!", "Pay rent.", "Pay rent. Done!"},
+        {"Buy milk", "## Buy milk", "Pay rent", "## Pay rent"},
+        // Another changed line has one of the new words.
+        {"- [ ] Buy milk\n- [ ] Call Eve\n- [ ] Pay tax",
+         "- [x] Buy milk\n- [ ] Call Eve\n- [ ] Pay tax",
+         "- [ ] Pay rent\n- [ ] Call Eve\n- [ ] Pay tax now", "- [x] Pay rent"},
+    };
+    for (size_t i = 0; i < sizeof(examples) / sizeof(examples[0]); i++)
+        check_changes_of_a_line(examples[i]);
+}
+
+Test(merge_check, a_line_that_is_edited_or_wrapped_anew_is_not_replaced)
+{
+    static const char *const examples[][4] = {
+        {"red boots", "blue boots", "red shoes"},
+        {"- [ ] Buy milk", "- [x] Buy milk", "- [ ] Buy milk for the cake on Friday"},
+        {"- [ ] Ask Eve to buy some milk", "- [x] Ask Eve to buy some milk", "- [ ] Ask Eve"},
+        {"- [ ] Buy milk", "- [x] Buy milk", "- [x] Pay rent"},
+        {"[Map](a.pdf)", "[Old Map](a.pdf)", "[Map](plans/city.pdf)"},
+        {"We walk along the old river\nand rest for a while",
+         "We walk along the old canal\nand rest for a while",
+         "We walk along the\nold river and rest for a while"},
+        {"- Tea\n- Jam\n- Ham", "1. Tea\n2. Jam\n3. Ham", "- Tea\n- Rolls\n- Jam\n- Ham"},
+    };
+    for (size_t i = 0; i < sizeof(examples) / sizeof(examples[0]); i++)
+        check_changes_of_a_line(examples[i]);
+}
+
+Test(merge_check, a_replaced_line_is_found_among_many_that_both_have_edited)
+{
+    enum { LINES = 400 };
+    static char texts[MERGE_TEXTS][32 * LINES];
+    for (unsigned text = 0; text < MERGE_TEXTS; text++) {
+        char *end = texts[text];
+        for (unsigned i = 1; i <= LINES; i++) {
+            end = stpcpy(end, text & 1 ? "- [x] " : "- [ ] ");
+            end += text & 2 && i == LINES ? sprintf(end, "Pay rent\n")
+                                          : sprintf(end, "a%u b%u%s\n", i, i, text & 2 ? " c" : "");
+        }
+    }
+    struct merged merged = check_result((struct texts){texts[0], texts[1], texts[2]}, texts[3]);
+    cr_expect_str_eq(describe(&merged), "overlap both 400|- [x] Pay rent|");
+}
+
 Test(merge_check, the_fences_of_different_new_blocks_are_no_doubled_line)
 {
     struct property p = property_start("examples", 1);

@@ -36,7 +36,8 @@ struct line {
 struct tally {
     int32_t counts[MERGE_TEXTS];
     uint32_t lines[MERGE_BASE]; // the index of a line that has this word or pair, in each text
-    uint32_t run; // the last run of new lines in the result that has this line, or its last table
+    uint32_t run;   // the last run of new lines in the result that has this line, or its last table
+    uint32_t visit; // the last of visit_words() that has met this word
     // The last missing line in whose counterpart in the result...
     const struct line *stays_in;        // this word or pair occurs
     const struct line *begins_old_in;   // this word begins an old pair that is back
@@ -51,6 +52,7 @@ struct checker {
     struct weft_buffer tallies;            // struct tally each; the first one stays zero
     struct ordmap indexes;                 // from a hash to the index of its tally
     int64_t work;                          // what is left of WORK_MAX
+    uint32_t visits;                       // by visit_words()
     bool lacks_line[MERGE_SIDES];          // the result lacks some line that this side has added
     bool has_words;                        // they have been counted
     bool failed;                           // memory ran out
@@ -344,6 +346,45 @@ static struct line *find_line(const struct checker *checker, size_t text, const 
             high = middle;
     }
     return low < count_lines(checker, text) ? line_at(checker, text, low) : NULL;
+}
+
+/// How many different words a line has. Punctuation and a task's tick do not count.
+struct vocabulary {
+    uint32_t count;
+    uint32_t shared;           // with the line that was visited before
+    bool has_new[MERGE_SIDES]; // it has a word that this side has added
+};
+
+static struct vocabulary visit_words(struct checker *checker, const struct line *line)
+{
+    struct vocabulary words = {};
+    struct span text = line->text;
+    if (span_begins(text, span_of_text("[x] ")) || span_begins(text, span_of_text("[X] ")))
+        text = (struct span){text.data + 4, text.size - 4};
+    checker->visits++;
+    for (struct walk walk = walk_begin(checker, text); walk_next(checker, &walk);) {
+        struct tally *word = tally_at(checker, walk.word);
+        if (!words_is_at(text, walk.start) || word->visit == checker->visits)
+            continue;
+        words.count++;
+        words.shared += word->visit > 0 && word->visit == checker->visits - 1;
+        for (enum merge_side side = 0; side < MERGE_SIDES; side++)
+            words.has_new[side] |= word->counts[side] > word->counts[MERGE_BASE];
+        word->visit = checker->visits;
+    }
+    return words;
+}
+
+/// Returns how many words a side's line shares with another; 0 if they are different lines. They
+/// are if the shorter one shares less than half of its words. A line without new words may have
+/// been wrapped anew, so there one word is enough.
+static uint32_t rate_likeness(struct checker *checker, const struct line *line,
+                              enum merge_side side, const struct line *other)
+{
+    struct vocabulary own = visit_words(checker, line);
+    struct vocabulary its = visit_words(checker, other);
+    uint32_t shorter = own.count < its.count ? own.count : its.count;
+    return 2 * its.shared >= shorter || !own.has_new[side] ? its.shared : 0;
 }
 
 // --------------------------------------------------------------------------------------- reporting
@@ -692,6 +733,61 @@ static void report_overlaps(struct checker *checker)
     }
 }
 
+/// Returns whether a side's line comes from a line of the base that both sides have changed.
+/// @param next The index at which to begin. Lines mostly keep their order, so it follows each find.
+static bool has_shared_origin(struct checker *checker, const struct line *line,
+                              enum merge_side side, uint32_t *next)
+{
+    uint32_t count = count_lines(checker, MERGE_BASE);
+    for (uint32_t i = 0; i < count && spend(checker, 1); i++) {
+        uint32_t index = (*next + i) % count;
+        const struct line *old = line_at(checker, MERGE_BASE, index);
+        const int32_t *n = tally_at(checker, old->tally)->counts;
+        if (n[MERGE_LOCAL] < n[MERGE_BASE] && n[MERGE_REMOTE] < n[MERGE_BASE] &&
+            rate_likeness(checker, line, side, old) > 0) {
+            *next = index;
+            return true;
+        }
+    }
+    return false;
+}
+
+/// Finds the line of the result that nobody wrote and that is most like a side's line, or NULL.
+static struct line *find_unwritten(struct checker *checker, const struct line *line,
+                                   enum merge_side side)
+{
+    struct line *found = nullptr;
+    uint32_t best = 0;
+    for (uint32_t i = 0; i < count_lines(checker, MERGE_RESULT) && spend(checker, 1); i++) {
+        struct line *now = line_at(checker, MERGE_RESULT, i);
+        uint32_t likeness =
+            is_surplus(tally_at(checker, now->tally)) ? rate_likeness(checker, line, side, now) : 0;
+        found = likeness > best ? now : found;
+        best = likeness > best ? likeness : best;
+    }
+    return spend(checker, 0) ? found : nullptr;
+}
+
+/// Clause 6, for the lines that a side has written.
+static void report_strays(struct checker *checker, enum merge_side side)
+{
+    uint32_t next = 0;
+    for (uint32_t i = 0; i < count_lines(checker, side); i++) {
+        const struct line *line = line_at(checker, side, i);
+        if (line->is_dropped || !is_missing(tally_at(checker, line->tally), side) ||
+            line->text.data[0] == '|')
+            continue;
+        count_words(checker);
+        if (has_shared_origin(checker, line, side, &next))
+            continue;
+        struct line *now = find_unwritten(checker, line, side);
+        if (!now || now->is_dropped || now->has_overlap || span_equal(now->text, line->text))
+            continue;
+        now->has_overlap = true;
+        add_place(checker, MERGE_OVERLAP, MERGE_LOCAL, now->text.data);
+    }
+}
+
 /// Clause 4. Each run of new lines is one place, which may have been reported already.
 static void report_doubled(struct checker *checker)
 {
@@ -790,6 +886,10 @@ enum weft_status merge_check(struct merge_report *report, const struct merge_che
     for (enum merge_side side = 0; side < MERGE_SIDES; side++)
         report_dropped(&checker, side);
     report_overlaps(&checker);
+    int64_t work = checker.work; // clause 6 compares pairs of lines, and must not starve clause 4
+    for (enum merge_side side = 0; side < MERGE_SIDES; side++)
+        report_strays(&checker, side);
+    checker.work = work;
     if (input->may_double)
         report_doubled(&checker);
     checker.work = WORK_MAX; // a new column can use it all up, and that is when rows get mixed

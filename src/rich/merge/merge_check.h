@@ -23,6 +23,11 @@
 //   5. neither side has it, or it is   |Tax|open|   |Tax|done|   |Tax|done|   |Tax|done|
 //      there more often than they                                |Rent|open|  |Rent|done|
 //      account for.
+//   Any other line is an overlap if
+//   6. neither side has it, and it     [ ] Shop     [x] Shop     [ ] Pay      [x] Pay
+//      comes from a new line that is
+//      like no old one that both have
+//      changed.
 //
 // The merge adds the overlaps that it has met. If both sides have only added lines at one, and
 // each of those is there, whole, its kind is MERGE_ADDED. Clause 4 skips the changed lines around
@@ -83,7 +88,7 @@ struct merge_check_input {
 
 /// Fills an empty report. If there is too much to count, it lists only overlaps: see WORK_MAX.
 /// @return WEFT_OK or WEFT_NO_MEMORY.
-/// Cost: O(size + overlaps), and at most about 30 ms more; twice that if there are large tables.
+/// Cost: O(size + overlaps), and at most about 30 ms more; as much again each for clauses 5 and 6.
 WEFT_MUST_USE enum weft_status merge_check(struct merge_report *report,
                                            const struct merge_check_input *input);
 
