@@ -238,9 +238,28 @@ Test(merge_check, a_change_that_lands_in_the_line_that_replaces_its_own_is_repor
         {"- [ ] Buy milk\n- [ ] Call Eve\n- [ ] Pay tax",
          "- [x] Buy milk\n- [ ] Call Eve\n- [ ] Pay tax",
          "- [ ] Pay rent\n- [ ] Call Eve\n- [ ] Pay tax now", "- [x] Pay rent"},
+        {"- [ ] Buy milk\n- [ ] Call Eve\n- [ ] Pay tax",
+         "- [x] Buy milk\n- [ ] Call Eve\n- [x] Pay tax",
+         "- [ ] Pay rent\n- [ ] Call Eve\n- [ ] Pay tax now", "- [x] Pay rent"},
     };
     for (size_t i = 0; i < sizeof(examples) / sizeof(examples[0]); i++)
         check_changes_of_a_line(examples[i]);
+}
+
+Test(merge_check, words_at_either_end_of_a_deleted_line_are_reported)
+{
+    static const char *const changes[] = {"- Tea\n- Jam today\n- Ham\n",
+                                          "- Tea\n- Buy Jam\n- Ham\n", "Tea\n\nJam today\n\nHam\n",
+                                          "Tea\n\nBuy Jam\n\nHam\n"};
+    struct property p = property_start("examples", 1);
+    for (size_t i = 0; i < 4 * VARIANTS; i++) {
+        const char *change = changes[i / VARIANTS];
+        struct texts texts = *change == '-'
+                                 ? (struct texts){"- Tea\n- Jam\n- Ham\n", change, "- Tea\n- Ham\n"}
+                                 : (struct texts){"Tea\n\nJam\n\nHam\n", change, "Tea\n\nHam\n"};
+        struct merged merged = merge(&p, texts, i % VARIANTS);
+        cr_expect_eq(merged.count, 1, "%zu: %s", i, merged.text);
+    }
 }
 
 Test(merge_check, a_line_that_is_edited_or_wrapped_anew_is_not_replaced)

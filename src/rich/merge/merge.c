@@ -516,6 +516,7 @@ static void put_rest(struct merger *merger, const struct group *group, struct ed
     struct weft_buffer *text = &merger->result->text;
     size_t before = text->size;
     bool has_words = false;
+    bool has_own_line = false; // it belonged to a line that is gone
     for (const struct diff_box *edit = edits.all; edit < edits.all + edits.count; edit++) {
         struct part part = inserted_by(edit, edits.side);
         struct span inserted = text_of(merger, part);
@@ -523,15 +524,19 @@ static void put_rest(struct merger *merger, const struct group *group, struct ed
                                    edit->old_start > group->start && edit->old_end < group->end))
             continue; // punctuation for words that are gone
         if (text->size == before && whole.data[0] == '\n' && inserted.data[0] != '\n' &&
-            !tokens_starts_line(base, group->start) && tokens_ends_line(base, group->end))
+            !tokens_starts_line(base, group->start) && tokens_ends_line(base, group->end)) {
             put_separator(merger, "\n");
+            has_own_line = true;
+        }
         has_words |= words_any(inserted);
         put(merger, part);
     }
-    merger->result->conflicts += has_words && group->overlaps;
     if (text->size > before && text->data[text->size - 1] != '\n' &&
-        whole.data[whole.size - 1] == '\n' && tokens_starts_line(base, group->start))
+        whole.data[whole.size - 1] == '\n' && tokens_starts_line(base, group->start)) {
         put_separator(merger, whole.size > 1 && whole.data[whole.size - 2] == '\r' ? "\r\n" : "\n");
+        has_own_line = true;
+    }
+    merger->result->conflicts += has_words && (group->overlaps || has_own_line);
 }
 
 /// Writes a group of words that both sides have changed, in different ways.

@@ -375,16 +375,26 @@ static struct vocabulary visit_words(struct checker *checker, const struct line 
     return words;
 }
 
-/// Returns how many words a side's line shares with another; 0 if they are different lines. They
-/// are if the shorter one shares less than half of its words. A line without new words may have
-/// been wrapped anew, so there one word is enough.
-static uint32_t rate_likeness(struct checker *checker, const struct line *line,
-                              enum merge_side side, const struct line *other)
+/// Returns whether the shorter of two lines has at least half of its words in common with the other.
+static bool are_alike(struct vocabulary first, struct vocabulary second)
 {
-    struct vocabulary own = visit_words(checker, line);
-    struct vocabulary its = visit_words(checker, other);
-    uint32_t shorter = own.count < its.count ? own.count : its.count;
-    return 2 * its.shared >= shorter || !own.has_new[side] ? its.shared : 0;
+    return second.shared > 0 &&
+           (2 * second.shared >= first.count || 2 * second.shared >= second.count);
+}
+
+/// Returns whether a side has made a line from one of the base. A line without new words may have
+/// been wrapped anew, so there one common word is enough.
+static bool comes_from(struct checker *checker, const struct line *line, enum merge_side side,
+                       const struct line *old)
+{
+    struct vocabulary words = visit_words(checker, line);
+    struct vocabulary old_words = visit_words(checker, old);
+    if (!words.has_new[side])
+        return old_words.shared > 0;
+    if (!are_alike(words, old_words))
+        return false;
+    const struct line *successor = find_similar(checker, old->text, MERGE_BASE, side);
+    return !successor || successor == line;
 }
 
 // --------------------------------------------------------------------------------------- reporting
@@ -744,7 +754,7 @@ static bool has_shared_origin(struct checker *checker, const struct line *line,
         const struct line *old = line_at(checker, MERGE_BASE, index);
         const int32_t *n = tally_at(checker, old->tally)->counts;
         if (n[MERGE_LOCAL] < n[MERGE_BASE] && n[MERGE_REMOTE] < n[MERGE_BASE] &&
-            rate_likeness(checker, line, side, old) > 0) {
+            comes_from(checker, line, side, old)) {
             *next = index;
             return true;
         }
@@ -753,17 +763,20 @@ static bool has_shared_origin(struct checker *checker, const struct line *line,
 }
 
 /// Finds the line of the result that nobody wrote and that is most like a side's line, or NULL.
-static struct line *find_unwritten(struct checker *checker, const struct line *line,
-                                   enum merge_side side)
+static struct line *find_unwritten(struct checker *checker, const struct line *line)
 {
     struct line *found = nullptr;
     uint32_t best = 0;
     for (uint32_t i = 0; i < count_lines(checker, MERGE_RESULT) && spend(checker, 1); i++) {
         struct line *now = line_at(checker, MERGE_RESULT, i);
-        uint32_t likeness =
-            is_surplus(tally_at(checker, now->tally)) ? rate_likeness(checker, line, side, now) : 0;
-        found = likeness > best ? now : found;
-        best = likeness > best ? likeness : best;
+        if (!is_surplus(tally_at(checker, now->tally)))
+            continue;
+        struct vocabulary words = visit_words(checker, line);
+        struct vocabulary now_words = visit_words(checker, now);
+        if (now_words.shared > best && are_alike(words, now_words)) {
+            found = now;
+            best = now_words.shared;
+        }
     }
     return spend(checker, 0) ? found : nullptr;
 }
@@ -780,7 +793,7 @@ static void report_strays(struct checker *checker, enum merge_side side)
         count_words(checker);
         if (has_shared_origin(checker, line, side, &next))
             continue;
-        struct line *now = find_unwritten(checker, line, side);
+        struct line *now = find_unwritten(checker, line);
         if (!now || now->is_dropped || now->has_overlap || span_equal(now->text, line->text))
             continue;
         now->has_overlap = true;
