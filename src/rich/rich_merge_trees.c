@@ -48,6 +48,7 @@ struct merge {
     struct weft_buffer marks;
     struct weft_buffer changes;
     struct versions line; // the last line
+    struct versions leaf; // stands for that line, if it has a current node
     bool line_waits;      // it is not in the result yet
     struct path open;     // of the last line in the result
     struct path next;
@@ -432,7 +433,8 @@ static enum weft_status flush_line(struct merge *merge)
         open->boxes[open->count] = next->boxes[next->count - 1 - open->count];
         status = add_block(merge, open->boxes[open->count], open->count + 1);
     }
-    return status == WEFT_OK ? add_block(merge, merge->line, open->count + 1) : status;
+    struct versions line = merge->leaf.of[CURRENT] != NONE ? merge->leaf : merge->line;
+    return status == WEFT_OK ? add_block(merge, line, open->count + 1) : status;
 }
 
 // Ends the last line. An empty one that the form has lost disappears with the box around it.
@@ -487,13 +489,45 @@ static struct versions follow_embed(const struct merge *merge, struct versions v
     return found;
 }
 
+// Markdown shows a leaf, such as an image, as an embed that is alone in a paragraph. Returns the
+// versions of the leaf that an embed of `wanted` stands for, or none. That is the leaf with its
+// address, or else the one in its place, unless that has moved away.
+static struct versions find_leaf(const struct merge *merge, uint32_t embed)
+{
+    static const struct versions none = {{NONE, NONE, NONE}};
+    const struct rich_tree_node *wanted = node_of(merge, WANTED, embed);
+    const struct rich_tree_node *line = node_of(merge, WANTED, wanted->parent);
+    if (!merge->line_waits || line->end != wanted->parent + 2 || wanted->marks.count > 0)
+        return none;
+    uint32_t leaf = ordmap_find(&merge->sides[CURRENT].nodes, rich_node_address(wanted));
+    if (leaf == ORDMAP_NONE) {
+        leaf = merge->line.of[CURRENT];
+        if (leaf == NONE ||
+            ordmap_find(&merge->sides[WANTED].nodes,
+                        rich_node_address(node_of(merge, CURRENT, leaf))) != ORDMAP_NONE)
+            return none;
+    }
+    uint32_t base = merge->losses.base_of[leaf];
+    if (node_of(merge, CURRENT, leaf)->shape != WEFT_SHAPE_LEAF || base == NONE ||
+        node_of(merge, BASE, base)->end != base + 2 ||
+        node_of(merge, BASE, base + 1)->kind != WEFT_NODE_EMBED ||
+        !are_alike(node_of(merge, BASE, base + 1), wanted) ||
+        !rich_values_equal(node_of(merge, BASE, base)->values, line->values))
+        return none;
+    return (struct versions){{leaf, base + 1, embed}};
+}
+
 // Adds what one node of each tree has in common. `marked` can have more trees than `versions`.
 static enum weft_status add_piece(struct merge *merge, struct versions versions,
                                   struct versions marked, struct span text)
 {
     if (versions.of[WANTED] != NONE &&
-        node_of(merge, WANTED, versions.of[WANTED])->kind == WEFT_NODE_EMBED)
+        node_of(merge, WANTED, versions.of[WANTED])->kind == WEFT_NODE_EMBED) {
+        merge->leaf = find_leaf(merge, versions.of[WANTED]);
+        if (merge->leaf.of[CURRENT] != NONE)
+            return flush_line(merge);
         versions = follow_embed(merge, versions);
+    }
     if (versions.of[CURRENT] != NONE && versions.of[WANTED] != NONE) {
         enum weft_rich_node_kind base = node_of(merge, BASE, versions.of[BASE])->kind;
         if (node_of(merge, WANTED, versions.of[WANTED])->kind != base)
@@ -508,6 +542,7 @@ static enum weft_status add_piece(struct merge *merge, struct versions versions,
     if (!line)
         return add(merge, versions, marked, merge->open.count + 2, text);
     merge->line = versions;
+    merge->leaf.of[CURRENT] = NONE;
     merge->line_waits = true;
     return WEFT_OK;
 }

@@ -110,6 +110,16 @@ uint32_t rich_targets_hash(const struct rich_side *side, struct span part)
     return hash;
 }
 
+uint32_t rich_targets_match(const struct rich_side sides[2], uint32_t node)
+{
+    const struct rich_tree_node *own = rich_tree_at(sides[0].tree, node);
+    uint32_t address = own->kind == WEFT_NODE_TEXT ? 0 : rich_node_address(own);
+    if (address == 0 || !has(&sides[1], address) || has(&sides[0], address | REPEATED_BIT) ||
+        has(&sides[1], address | REPEATED_BIT))
+        return RICH_TREE_NONE;
+    return ordmap_find(&sides[1].nodes, address);
+}
+
 // Copies a part of a text, with tags around the targets whose addresses the other side has too.
 static enum weft_status add_tags(struct weft_buffer *out, const struct rich_side *side,
                                  const struct rich_side *other, struct span part)

@@ -36,6 +36,10 @@ void rich_targets_finish(struct rich_side *sides, int count);
 /// Returns a hash of the addresses in a part of a side's text.
 uint32_t rich_targets_hash(const struct rich_side *side, struct span part);
 
+/// Finds the node of the second side that is the same image or mention as a node of the first.
+/// @return RICH_TREE_NONE unless each side has exactly one embed or leaf with its address.
+uint32_t rich_targets_match(const struct rich_side sides[2], uint32_t node);
+
 /// Like rich_tree_diff(), for a part of each side's text, but a target stays with its address.
 /// If the other side lacks that address, only its text counts, so an address can change in place.
 enum weft_status rich_targets_diff(struct weft_buffer *edits, const struct rich_side sides[2],

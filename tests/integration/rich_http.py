@@ -508,6 +508,37 @@ def people_read_no_suggested_breaks():
             equal(get(node, name, JSON), before.replace("Monday", "Friday"), f"after an edit of {read!r}")
 
 
+def moved_images_keep_comments_and_widths():
+    """an image keeps its comment and its width if Markdown or JSON moves it, or gives it another address"""
+    def photo(name, **more):
+        return block("image", src=name, **more)
+
+    def state(name):
+        content = json.loads(get(node, name, JSON))["content"]
+        comment, = json.loads(get(node, name, "*/*", "/comments"))["comments"]
+        return content, comment["from"], comment["to"]
+
+    wide, words = photo("a", width=7), " is the view from the old bridge "
+    one, two = line("The first part of it"), line("The second part of it")
+    cases = [  # the blocks before, where the comment is, new Markdown, the blocks afterwards, and the comment
+        ([paragraph(text("See"), wide, text(words + "now"))], 4, f"See{words}![](a)now",
+         [paragraph(text("See" + words), wide, text("now"))], 37),
+        ([paragraph(wide, photo("b"), photo("c"))], 1, "![](b)![](c)![](a)", [paragraph(photo("b"), photo("c"), wide)], 3),
+        ([paragraph(text("Look"), wide), two], 5, "Look\n\nThe second part of it![](a)",
+         [line("Look"), paragraph(text("The second part of it"), wide)], 27),
+        ([wide, one, two], 0, "The first part of it\n\nThe second part of it\n\n![](a)", [one, two, wide], 43),
+        ([wide, photo("b", width=8), one], 0, "![](b)\n\n![](a)\n\nThe first part of it", [photo("b", width=8), wide, one], 1),
+        ([one, wide, two], 21, "The first part of it\n\n![](b)\n\nThe second part of it", [one, photo("b", width=7), two], 21),
+    ]
+    with Cluster(1).start() as (node,):
+        for number, (before, start, markdown, after, end) in enumerate(cases):
+            for kind, body in (MARKDOWN, markdown), (JSON, block("doc", *after)):
+                put(node, name := f"photo{number}{len(kind)}", JSON, block("doc", *before))
+                call(node, "POST", name, "/comments", {"from": start, "to": start + 1, "body": "?"})
+                put(node, name, kind, body, "")
+                equal(state(name), (after, end, end + 1), f"case {number} as {kind}")
+
+
 def people_read_no_suggested_text():
     """weft cat, quotes and recovery copies lack suggested text, and sending such a text back keeps it"""
     def mark(kind):
@@ -789,7 +820,7 @@ def the_page_begins_with_html():
 
 
 run(the_page_begins_with_html, open_suggestions_count_as_rejected, people_read_no_suggested_text,
-    people_read_no_suggested_breaks, markdown_comes_back_as_it_was_written, boxes_end_outside,
+    people_read_no_suggested_breaks, moved_images_keep_comments_and_widths, markdown_comes_back_as_it_was_written, boxes_end_outside,
     a_change_counts_once, references_to_noncharacters, headings_have_addresses, saved_files_can_be_put_back,
     markdown_survives_other_nodes_and_the_command_line, commands_show_notes,
     markdown_changes_only_what_it_can_express, small_changes_of_markdown_stay_small, written_markdown_means_the_same,
