@@ -352,6 +352,30 @@ Test(merge_rich, a_text_that_is_sent_twice_changes_nothing)
     check_law("twice", twice);
 }
 
+Test(merge_rich, columns_without_headers_that_are_sent_twice_are_there_once)
+{
+    static const struct markdown examples[][2] = {
+        {{"| |\n|-|\n| cloud |\n"}, {"| | | |\n|-|-|-|\n| | cloud | |\n"}},
+        {{"| plum | | green |\n|-|-|-|\n| bread | stone | maple |\n| tiger | | cloud |\n"},
+         {"| plum | | | | |\n|-|-|-|-|-|\n| bread | | stone | maple | green |\n| tiger | | | cloud "
+          "| |\n"}},
+    };
+    struct property p = property_start("examples", 1);
+    for (size_t i = 0; i < VARIANTS * sizeof(examples) / sizeof(examples[0]); i++) {
+        struct round round = {&p,
+                              .base = examples[i / VARIANTS][0],
+                              .sent = examples[i / VARIANTS][1],
+                              .first_agent = 2,
+                              .second_agent = i & 1 ? 1 : 3,
+                              .is_contested = i & 2};
+        CHECK_OK(&p, weft_doc_create(&round.doc, nullptr));
+        CHECK_OK(&p, weft_doc_set_agent(round.doc, 100));
+        put_markdown(&p, round.doc, &round.base);
+        twice(&round);
+        weft_doc_destroy(round.doc);
+    }
+}
+
 static void both(const struct round *round)
 {
     check_sent(round, &round->both, &round->sent, &round->both, !round->is_apart);

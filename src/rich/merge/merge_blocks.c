@@ -18,6 +18,7 @@ enum key : uint64_t {
     KEY_ADDRESS, // to the number of its tag
     KEY_COLUMN,  // the same, for the hash of a column's header
     KEY_HEADER,  // from the current position of a header of the base to that hash
+    KEY_RENAMED, // the hash of such a position and of the header that a side has put there
     KEY_ROWS,    // the hash of the columns of two rows that follow each other
 };
 
@@ -85,7 +86,8 @@ static void put_tag(struct writer *writer, enum merge_segment_kind kind, enum ke
     put(writer, kind, (struct span){tag, sizeof(tag)});
 }
 
-/// Names the columns of a table after their headers. One that a side has renamed keeps its name.
+/// Names the columns of a table after their headers. One that a side has renamed keeps its name,
+/// unless another column has the new one. A renaming that both have made counts alike for both.
 static void name_columns(struct writer *writer, uint32_t table)
 {
     const struct weft_rich_tree *tree = writer->blocks->tree;
@@ -102,11 +104,15 @@ static void name_columns(struct writer *writer, uint32_t table)
         bool is_there = line->index > 0 && versions->find(&at, versions->context, writer->text,
                                                           (int32_t)line->index - 1);
         name = span_hash(header.size > 1 ? SPAN_HASH_START : name, header) >> 1;
-        if (is_there && writer->text == MERGE_BASE)
+        if (is_there && writer->text == MERGE_BASE) {
             remember(writer, KEY_HEADER, (uint32_t)at, name);
-        else if (is_there && find(versions, KEY_COLUMN, name) == ORDMAP_NONE &&
-                 find(versions, KEY_HEADER, (uint32_t)at) != ORDMAP_NONE)
-            name = find(versions, KEY_HEADER, (uint32_t)at);
+        } else if (is_there && find(versions, KEY_HEADER, (uint32_t)at) != ORDMAP_NONE) {
+            uint32_t renaming = 31 * name + (uint32_t)at;
+            if (find(versions, KEY_COLUMN, name) == ORDMAP_NONE)
+                remember(writer, KEY_RENAMED, renaming, 0);
+            if (find(versions, KEY_RENAMED, renaming) != ORDMAP_NONE)
+                name = find(versions, KEY_HEADER, (uint32_t)at);
+        }
         writer->failed |= weft_buffer_append(&writer->columns, &name, sizeof(name)) != WEFT_OK;
     }
 }
