@@ -493,6 +493,11 @@ Test(merge_rich, different_changes_of_neighbours_keep_each_block_in_its_box_and_
         {{"> a\n"}, {"- a\n"}, {"> a\n>\n> b\n"}, {"- a\n\n> b\n"}},
         {{"a\n\nb\n\nc\n\nd\n"}, {"a\n\nx\n\nd\n"}, {"a\n\nc\n\nd\n"}, {"a\n\nx\n\nd\n"}},
         {{"- toad\n- green\n"}, {"- green\n- toad\n"}, {"- toad\n"}, {"- toad\n"}},
+        // Both remove a word, and the space that stays gets no marks.
+        {{"This is OLD\n\n> *is* **oega** *rna*\n"},
+         {"This is OLD\n\n> *is* *rna*\n"},
+         {"This is NEW\n\n> *is* *rna*\n"},
+         {"This is NEW\n\n> *is* *rna*\n"}},
         // Each side deletes another of the first two line breaks.
         {{"airba\n\nThis is OLD\n"},
          {"This is OLD\n\n1. oega aseetha ssrntia\n1. isea ifa\n1. aca staada\n"},
