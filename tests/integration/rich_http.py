@@ -523,12 +523,15 @@ def moved_images_keep_comments_and_widths():
     cases = [  # the blocks before, where the comment is, new Markdown, the blocks afterwards, and the comment
         ([paragraph(text("See"), wide, text(words + "now"))], 4, f"See{words}![](a)now",
          [paragraph(text("See" + words), wide, text("now"))], 37),
-        ([paragraph(wide, photo("b"), photo("c"))], 1, "![](b)![](c)![](a)", [paragraph(photo("b"), photo("c"), wide)], 3),
+        ([paragraph(wide, photo("b"), photo("c"))], 1, "![](b)![](c)![](a)",
+         [paragraph(photo("b"), photo("c"), wide)], 3),
         ([paragraph(text("Look"), wide), two], 5, "Look\n\nThe second part of it![](a)",
          [line("Look"), paragraph(text("The second part of it"), wide)], 27),
         ([wide, one, two], 0, "The first part of it\n\nThe second part of it\n\n![](a)", [one, two, wide], 43),
-        ([wide, photo("b", width=8), one], 0, "![](b)\n\n![](a)\n\nThe first part of it", [photo("b", width=8), wide, one], 1),
-        ([one, wide, two], 21, "The first part of it\n\n![](b)\n\nThe second part of it", [one, photo("b", width=7), two], 21),
+        ([wide, photo("b", width=8), one], 0, "![](b)\n\n![](a)\n\nThe first part of it",
+         [photo("b", width=8), wide, one], 1),
+        ([one, wide, two], 21, "The first part of it\n\n![](b)\n\nThe second part of it",
+         [one, photo("b", width=7), two], 21),
     ]
     with Cluster(1).start() as (node,):
         for number, (before, start, markdown, after, end) in enumerate(cases):
@@ -820,7 +823,8 @@ def the_page_begins_with_html():
 
 
 run(the_page_begins_with_html, open_suggestions_count_as_rejected, people_read_no_suggested_text,
-    people_read_no_suggested_breaks, moved_images_keep_comments_and_widths, markdown_comes_back_as_it_was_written, boxes_end_outside,
+    people_read_no_suggested_breaks, moved_images_keep_comments_and_widths,
+    markdown_comes_back_as_it_was_written, boxes_end_outside,
     a_change_counts_once, references_to_noncharacters, headings_have_addresses, saved_files_can_be_put_back,
     markdown_survives_other_nodes_and_the_command_line, commands_show_notes,
     markdown_changes_only_what_it_can_express, small_changes_of_markdown_stay_small, written_markdown_means_the_same,

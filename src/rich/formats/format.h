@@ -78,8 +78,8 @@ format_visit_parts(const struct weft_doc *doc, enum weft_unit unit, uint64_t len
                    uint64_t work_max, bool (*visit)(void *context, struct format_part part),
                    void *context);
 
-/// Returns whether some text or line break is only suggested; also true if there are too many marks to tell, or
-/// if memory runs out.
+/// Returns whether some text or line break is only suggested; also true if there are too many marks
+/// to tell, or if memory runs out.
 /// Cost: as format_visit_parts(), if the document ever had a suggestion.
 bool format_has_suggested_text(const struct weft_doc *doc);
 /// Appends the first `length` scalars of the text, without the text and the line breaks that are

@@ -375,7 +375,7 @@ static struct vocabulary visit_words(struct checker *checker, const struct line 
     return words;
 }
 
-/// Returns whether the shorter of two lines has at least half of its words in common with the other.
+/// Returns whether the shorter of two lines shares at least half of its words with the other.
 static bool are_alike(struct vocabulary first, struct vocabulary second)
 {
     return second.shared > 0 &&
