@@ -25,12 +25,12 @@ struct split {
     enum weft_status status;
 };
 
-static bool split_part(void *context, struct format_part part)
+static bool split_stretch(void *context, const struct weft_rich_stretch *stretch)
 {
     struct split *split = context;
-    struct piece piece = {{split->whole.data + part.index, (size_t)part.length},
+    struct piece piece = {{split->whole.data + stretch->index, (size_t)stretch->length},
                           split->accepted.size};
-    split->status = part.is_suggested
+    split->status = weft_rich_values_find(stretch->marks, "insertion")
                         ? weft_buffer_append(&split->pieces, &piece, sizeof(piece))
                         : weft_buffer_append(&split->accepted, piece.text.data, piece.text.size);
     return split->status == WEFT_OK;
@@ -101,6 +101,7 @@ static enum weft_status keep(struct weft_buffer *out, const struct split *split,
 enum weft_status format_keep_suggested(struct weft_buffer *out, const struct weft_doc *doc,
                                        struct span text)
 {
+    struct rich_work_range all = {WEFT_UTF8, 0, weft_doc_length(doc, WEFT_UTF8), "insertion"};
     struct split split = {.status = WEFT_OK};
     if (text.size == 0 || !weft_rich_may_have_key(doc, "insertion"))
         return WEFT_OK;
@@ -109,8 +110,7 @@ enum weft_status format_keep_suggested(struct weft_buffer *out, const struct wef
     weft_buffer_init(&split.pieces, &out->allocator);
     enum weft_status status = weft_doc_text(&split.whole, doc);
     if (status == WEFT_OK)
-        status = format_visit_parts(doc, WEFT_UTF8, split.whole.size, RICH_WORK_EDIT_MAX,
-                                    split_part, &split);
+        status = rich_work_marks(&(uint64_t){RICH_WORK_EDIT_MAX}, doc, all, split_stretch, &split);
     status = status ? status : split.status;
     if (status == WEFT_OK && split.pieces.size > 0 && split.accepted.size > 0)
         status = keep(out, &split, text);
