@@ -74,7 +74,8 @@ void fetch_failed(struct node *node, uint64_t ticket);
 /// Frees the fetches of a comparison with that member. Late responses to them are ignored.
 void fetch_cancel(struct node *node, uint64_t incarnation);
 /// Returns whether a FETCH_CHAINS with that member is queued or in flight. Cost: O(queued fetches).
-bool fetch_searches_forks(const struct node *node, uint64_t incarnation);
+/// @param has_found Count only a search that knows of a fork, and is looking for its start.
+bool fetch_searches_forks(const struct node *node, uint64_t incarnation, bool has_found);
 /// Initializes the node's empty queue of fetches.
 void fetch_init_all(struct node *node);
 /// Frees the queue with all its fetches.

@@ -143,11 +143,12 @@ void fetch_cancel(struct node *node, uint64_t incarnation)
     }
 }
 
-bool fetch_searches_forks(const struct node *node, uint64_t incarnation)
+bool fetch_searches_forks(const struct node *node, uint64_t incarnation, bool has_found)
 {
     for (const struct fetch *fetch = fetch_of(node->cluster.fetches.first); fetch;
          fetch = fetch_of(fetch->link.next))
-        if (fetch->reason == FETCH_CHAINS && fetch->incarnation == incarnation)
+        if (fetch->reason == FETCH_CHAINS && fetch->incarnation == incarnation &&
+            (!has_found || fetch->forks.size > 0))
             return true;
     return false;
 }
