@@ -158,7 +158,11 @@ static size_t measure_brackets(struct span text)
     return is_known && byte_at(text, end) != '(' ? end : 0;
 }
 
-#define INLINE_STARTS "![$\\" // verbatim_inline_size() is 0 for any other first byte
+/// Returns false if verbatim_inline_size() is 0 for every text with this first byte.
+static bool may_begin_inline(uint8_t byte)
+{
+    return byte == '!' || byte == '[' || byte == '$' || byte == '\\';
+}
 
 size_t verbatim_inline_size(struct span text)
 {
@@ -269,7 +273,6 @@ static cmark_node *match_inline(cmark_syntax_extension *self, cmark_parser *pars
 
 /// Copies a text with signals, and returns the size of the copy.
 /// @param out NULL: only measure.
-/// @param text Followed by a NUL.
 static size_t copy_with_signals(char *out, struct span text)
 {
     size_t signal_size = strlen(VERBATIM_SIGNAL);
@@ -284,7 +287,8 @@ static size_t copy_with_signals(char *out, struct span text)
             size += signal_size;
         } else if (step == 0) {
             step = text.data[0] == '\\' && text.size > 1 ? 2 : 1;
-            step += strcspn((const char *)text.data + step, INLINE_STARTS);
+            while (step < text.size && !may_begin_inline(text.data[step]))
+                step++;
         }
         if (out)
             memcpy(out + size, text.data, step);
