@@ -208,7 +208,9 @@ void markdown_find_bare_signs(char signs_out[MARKDOWN_BARE_SIGNS_SIZE], const ch
 {
     // Brackets stay text only while the signs that would complete a link keep their backslashes.
     bool brackets = true, tildes = true, asterisks = true;
-    for (const char *at = source; (at = strpbrk(at, "\\&")) && at[1] != '\0'; at++) {
+    for (const char *at = source; *at != '\0' && at[1] != '\0'; at++) {
+        if (*at != '\\' && *at != '&')
+            continue;
         uint8_t escaped = *at == '&' ? 0 : (uint8_t)*++at;
         bool hides_any = escaped == 0 && may_hide_sign(at);
         brackets &= !hides_any && !is_one_of(escaped, "[]()!:^<>\"'");
