@@ -49,6 +49,29 @@ static void skip_spaces(struct span *text)
         skip(text, 1);
 }
 
+static bool needs_escape(uint8_t byte)
+{
+    return byte < ' ' || byte == '"' || byte == '\\';
+}
+
+// Counts the bytes before the first one that needs an escape, eight at a time. Subtracting sets the
+// high bit of such a byte.
+static size_t count_plain(const uint8_t *bytes, size_t size)
+{
+    const uint64_t ones = 0x0101010101010101;
+    size_t count = 0;
+    for (uint64_t word; count + sizeof(word) <= size; count += sizeof(word)) {
+        memcpy(&word, bytes + count, sizeof(word));
+        uint64_t below =
+            (word - ' ' * ones) | ((word ^ '"' * ones) - ones) | ((word ^ '\\' * ones) - ones);
+        if ((below & ~word & 0x80 * ones) != 0)
+            break;
+    }
+    while (count < size && !needs_escape(bytes[count]))
+        count++;
+    return count;
+}
+
 // ---------------------------------------------------------------------------------------- checking
 
 static bool take_digits(struct span *text)
@@ -92,17 +115,18 @@ static bool take_string(struct span *text)
 {
     if (!take_byte(text, '"'))
         return false;
-    while (!take_byte(text, '"')) {
+    for (;;) {
         uint32_t unit;
-        bool escape = take_byte(text, '\\');
+        skip(text, count_plain(text->data, text->size));
+        if (!take_byte(text, '\\'))
+            return take_byte(text, '"');
         int byte = peek(*text);
         if (byte < ' ')
             return false;
         skip(text, 1);
-        if (escape && !(byte == 'u' ? take_unit(&unit, text) : strchr(escapes, byte) != NULL))
+        if (!(byte == 'u' ? take_unit(&unit, text) : strchr(escapes, byte) != NULL))
             return false;
     }
-    return true;
 }
 
 static bool take_word(struct span *text, const char *word)
@@ -184,6 +208,21 @@ struct span json_scan_trim(struct span json)
     return json;
 }
 
+// Returns where a valid string ends, behind its quote. A quote after an odd number of backslashes
+// is part of it.
+static size_t find_string_end(struct span text, size_t at)
+{
+    for (const uint8_t *quote; (quote = memchr(text.data + at, '"', text.size - at));) {
+        const uint8_t *first = quote;
+        while (first[-1] == '\\')
+            first--;
+        at = (size_t)(quote - text.data) + 1;
+        if ((quote - first) % 2 == 0)
+            return at;
+    }
+    return text.size;
+}
+
 // Returns the size of the valid string, array or object with which a text begins. Only quotes and
 // brackets matter for that, so it is several times as fast as take_value().
 static size_t measure_enclosed(struct span text)
@@ -193,16 +232,13 @@ static size_t measure_enclosed(struct span text)
     do {
         uint8_t byte = text.data[at++];
         if (byte == '"') {
-            for (; at < text.size && text.data[at] != '"'; at++)
-                if (text.data[at] == '\\')
-                    at++;
-            at++;
+            at = find_string_end(text, at);
         } else if (byte >= '[') {
             depth += byte == '[' || byte == '{';
             depth -= byte == ']' || byte == '}';
         }
     } while (depth > 0 && at < text.size);
-    return at < text.size ? at : text.size;
+    return at;
 }
 
 // Takes a value that is known to be valid, and the spaces around it.
@@ -274,50 +310,36 @@ enum weft_status json_scan_unquote(struct weft_buffer *out, struct span string)
         return status;
     struct span text = {string.data + 1, string.size - 2};
     while (text.size > 0) {
-        if (take_byte(&text, '\\')) {
+        const uint8_t *escape = memchr(text.data, '\\', text.size);
+        size_t count = escape ? (size_t)(escape - text.data) : text.size;
+        memcpy(out->data + out->size, text.data, count);
+        out->size += count;
+        skip(&text, count);
+        if (take_byte(&text, '\\'))
             out->size += put_scalar(out->data + out->size, take_escape(&text));
-        } else {
-            out->data[out->size++] = text.data[0];
-            skip(&text, 1);
-        }
     }
     return WEFT_OK;
 }
 
-static bool needs_escape(uint8_t byte)
-{
-    return byte < ' ' || byte == '"' || byte == '\\';
-}
-
-// Returns whether one of eight bytes needs an escape. Subtracting sets the high bit of such a byte.
-static bool eight_need_escape(const uint8_t *bytes)
-{
-    const uint64_t ones = 0x0101010101010101;
-    uint64_t word;
-    memcpy(&word, bytes, sizeof(word));
-    uint64_t below =
-        (word - ' ' * ones) | ((word ^ '"' * ones) - ones) | ((word ^ '\\' * ones) - ones);
-    return (below & ~word & 0x80 * ones) != 0;
-}
-
 enum weft_status json_scan_quote(struct weft_buffer *out, struct span text)
 {
-    size_t size = 2;
+    size_t size = text.size + 2;
     for (size_t i = 0; i < text.size; i++)
-        size += needs_escape(text.data[i]) ? 6 : 1;
+        size += (i += count_plain(text.data + i, text.size - i)) < text.size ? 5 : 0;
     enum weft_status status = weft_buffer_reserve(out, size);
     if (status != WEFT_OK)
         return status;
     uint8_t *at = out->data + out->size;
     *at++ = '"';
     for (size_t i = 0; i < text.size; i++) {
-        for (; i + 8 < text.size && !eight_need_escape(text.data + i); i += 8, at += 8)
-            memcpy(at, text.data + i, 8);
+        size_t count = count_plain(text.data + i, text.size - i);
+        memcpy(at, text.data + i, count);
+        at += count;
+        if ((i += count) == text.size)
+            break;
         uint8_t byte = text.data[i];
-        const char *known = needs_escape(byte) && byte != 0 ? strchr(escaped, byte) : NULL;
-        if (!needs_escape(byte)) {
-            *at++ = byte;
-        } else if (known) {
+        const char *known = byte != 0 ? strchr(escaped, byte) : NULL;
+        if (known) {
             *at++ = '\\';
             *at++ = (uint8_t)escapes[known - escaped];
         } else {

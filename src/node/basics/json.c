@@ -24,17 +24,13 @@ void json_put_string(struct json *json, struct span text)
     append(json, "\"", 1);
     for (size_t i = 0; i < text.size; i++) {
         uint8_t c = text.data[i];
-        char escape[8];
         bool control = c < 0x20 || c == 0x7f;
         // U+0080 to U+009F are terminal controls too.
         bool late = c == 0xc2 && i + 1 < text.size && text.data[i + 1] < 0xa0;
         if (!control && !late && c != '"' && c != '\\')
             continue;
-        if (c == '"' || c == '\\')
-            snprintf(escape, sizeof(escape), "\\%c", c);
-        else if (c == '\n')
-            snprintf(escape, sizeof(escape), "\\n");
-        else
+        char escape[8] = {'\\', c == '\n' ? 'n' : (char)c};
+        if (c != '"' && c != '\\' && c != '\n')
             snprintf(escape, sizeof(escape), "\\u%04x", late ? text.data[i + 1] : c);
         append(json, text.data + from, i - from);
         append(json, escape, strlen(escape));
