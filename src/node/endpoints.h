@@ -105,7 +105,7 @@ struct endpoint_parameter {
     size_t offset; // of the field of struct request_params that receives the value
 };
 
-#define ENDPOINT_PARAMETERS_MAX 9
+#define ENDPOINT_PARAMETERS_MAX 10
 
 /// One route: how to match, parse, authorize and handle its requests.
 struct endpoint {

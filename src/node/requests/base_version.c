@@ -110,6 +110,17 @@ void base_write_token(struct weft_buffer *out, const struct room *room, struct s
     weft_buffer_finish(&current);
 }
 
+void base_write_doc_token(struct weft_buffer *out, struct span name, const struct weft_doc *doc)
+{
+    struct weft_buffer version;
+    struct weft_epoch epoch = weft_doc_epoch(doc);
+    out->size = 0;
+    weft_buffer_init(&version, &out->allocator);
+    if (weft_doc_version(&version, doc) == WEFT_OK)
+        write_token(out, name, &epoch, span_of_buffer(&version), doc, NULL);
+    weft_buffer_finish(&version);
+}
+
 bool base_write_stored_token(struct weft_buffer *out, const struct node *node, struct span name,
                              const struct doc_store_head *head)
 {

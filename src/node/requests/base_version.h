@@ -18,6 +18,8 @@
 /// @param out Replaced; empty if memory runs out.
 /// @param version An encoded version vector; empty: the current one.
 void base_write_token(struct weft_buffer *out, const struct room *room, struct span version);
+/// Does the same for the current version of a document that has no room.
+void base_write_doc_token(struct weft_buffer *out, struct span name, const struct weft_doc *doc);
 /// Replaces `out` with the X-Weft-Version token of a document's snapshot, without loading it.
 /// @return false if the stored times do not cover all its operations, or if memory runs out.
 bool base_write_stored_token(struct weft_buffer *out, const struct node *node, struct span name,

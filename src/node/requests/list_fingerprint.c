@@ -44,29 +44,17 @@ static bool add_file(void *context, struct span name, const struct doc_store_hea
     return true;
 }
 
-uint64_t list_fingerprint_put(struct json *json, struct node *node, struct span name)
+uint64_t list_fingerprint_put(struct json *json, struct node *node, struct span name,
+                              struct weft_doc *doc, uint64_t bytes)
 {
-    static const uint64_t none; // NULL would search the whole journal
-    const struct document *document = documents_find(node, name);
-    struct room *room = document ? document->room : NULL;
-    uint32_t count = document ? document->tail_count : 0;
-    uint64_t bytes = task_estimate_load(node, document, name);
     struct doc_store *doc_store = &node->storage.doc_store;
-    struct doc_store_head head;
-    struct weft_doc *loaded = NULL;
-    if (bytes >= LIST_FINGERPRINT_BYTES || (room && (!room->doc || !room_is_publishable(room))))
-        return 0;
-    if (!room && doc_store_load(&loaded, &head, doc_store, name,
-                                count > 0 ? document_numbers(document) : &none, count, NULL))
-        return bytes;
     struct fingerprinting state = {
-        .node = node, .doc = room ? room->doc : loaded, .doc_bytes = bytes, .spent_bytes = bytes};
+        .node = node, .doc = doc, .doc_bytes = bytes, .spent_bytes = bytes};
     struct record_key files = record_key_file(name, (struct span){0});
     if (fingerprint_compute(&state.fingerprint, state.doc, &node->allocator) == WEFT_OK &&
         doc_store_list(doc_store, (struct span){0}, record_key_span(&files), add_file, &state) ==
             WEFT_OK &&
         !state.is_unknown)
         json_add_hex(json, "fingerprint", state.fingerprint.bytes, sizeof(state.fingerprint.bytes));
-    weft_doc_destroy(loaded);
     return state.spent_bytes;
 }

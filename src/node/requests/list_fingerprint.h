@@ -10,9 +10,11 @@
 #define LIST_FINGERPRINT_BYTES TASK_BYTES_MIN
 
 /// Adds the member "fingerprint", a hash of the document `name` and its files, to a JSON object.
-/// Adds nothing if they are large, damaged or being changed. May load a temporary copy of the
-/// document. It changes nothing in the node, so it may be called while the store is being scanned.
-/// @return The cost, in the unit of task_estimate_load().
-uint64_t list_fingerprint_put(struct json *json, struct node *node, struct span name);
+/// Adds nothing if the files are many, damaged or being changed. It changes nothing in the node, so
+/// it may be called while the store is being scanned.
+/// @param bytes The document's task_estimate_load().
+/// @return That, plus the cost of the files.
+uint64_t list_fingerprint_put(struct json *json, struct node *node, struct span name,
+                              struct weft_doc *doc, uint64_t bytes);
 
 #endif
