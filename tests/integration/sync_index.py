@@ -160,7 +160,7 @@ def kills_in_a_large_run() -> None:
         for folder, word in (ada, b"Ada\n"), (ben, b"Ben\n"):
             with subprocess.Popen([BINARY, "sync", node.url, folder.root], env=environment(),
                                   stderr=subprocess.DEVNULL) as process:
-                wait_until(lambda root=folder.root: len(list(root.glob(".weft/*.json"))) > 20, 60,
+                wait_until(lambda log=folder.root / ".weft/records": log.exists() and log.stat().st_size > 5000, 60,
                            "the first records")
                 process.kill()
             edited = folder.paths()
@@ -170,7 +170,7 @@ def kills_in_a_large_run() -> None:
         same({path: ben.read(path) for path in ben.paths()},
              {f"{number}.md": b"This is note %d.\nAda\n" % number + b"Ben\n" * (f"{number}.md" in edited)
               for number in range(count)})
-        same([path.name for path in ada.root.glob(".weft/*") if path.suffix in (".file", ".next")], [])
+        same(list(ada.root.glob(".weft/*.new")), [])
 
 
 def notices() -> None:

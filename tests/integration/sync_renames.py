@@ -12,6 +12,7 @@ import subprocess
 import urllib.parse
 
 from support.cluster import Cluster, Failed, environment, weft
+from support.folder import read_records, write_old_record
 from support.tap import rounds, run, say
 
 PNG = b"\x89PNG\r\n\x1a\n\0"
@@ -386,9 +387,7 @@ def older_folders_catch_up():
     with two_folders({"a": "Apples\n"}) as (team, ada, ben):
         for folder, path in (ada, "x"), (ben, "y"):
             folder.move("a", path)
-            for file in (folder.root / ".weft").glob("?" * 32 + ".json"):
-                file.with_suffix(".new").write_text(json.dumps({**json.loads(file.read_text()), "path": path}))
-                file.with_suffix(".new").replace(file)
+            write_old_record(folder.root, {**read_records(folder.root)["a"], "path": path})
         ada.sync()
         same("y: moved to x" in ben.sync(), True)
         team.agree(ada, ben)

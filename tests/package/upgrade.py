@@ -10,6 +10,7 @@ import subprocess
 
 from support import proxy as proxies
 from support.cluster import BINARY, Cluster, Failed, wait_until, weft
+from support.folder import Folder, same
 from support.tap import Skip, rounds, run, say
 from support.writer import Writer
 
@@ -175,5 +176,36 @@ def visits_to_shards_behind_nginx():
     visits_behind(proxies.nginx, "nginx-shards.conf")
 
 
-run(upgrade_under_load, upgrade_with_browsers, visits_behind_haproxy, visits_behind_nginx,
-    visits_to_shards_behind_haproxy, visits_to_shards_behind_nginx)
+def upgrade_of_folders():
+    """folders of the last release open whole, and weft sync of each version works with a node of the other"""
+    with released_cluster() as cluster:
+        old, new = cluster[0], cluster[1]
+        new.stop()
+        new.binary = BINARY
+        new.start()
+        ada, ben, eve = (Folder(node, pathlib.Path(cluster.folder, name))
+                         for node, name in ((old, "ada"), (new, "ben"), (old, "eve")))
+
+        def sync_as_released(folder):
+            cluster.verify()
+            return subprocess.run([RELEASE, "sync", folder.node.url, folder.root], capture_output=True).returncode
+
+        for number in range(100):
+            ada.write(f"{number}.md", f"Note {number}\n")
+        same([sync_as_released(folder) for folder in (ada, ben)], [0, 0])
+        ada.write("1.md", "Ada\nNote 1\n")
+        ben.write("1.md", "Note 1\nBen\n")
+        (ada.root / "2.md").unlink()
+        same(sync_as_released(ben), 0)
+        cluster.verify()
+        same(ada.sync("--delete").splitlines()[-1], "1 uploaded, 1 downloaded, 1 deleted")
+        eve.sync()
+        same((len(eve.paths()), eve.read("1.md")), (99, b"Ada\nNote 1\nBen\n"))
+
+        (ada.root / "3.md").rename(ada.root / "renamed.md")
+        ada.sync()
+        same((sync_as_released(ada), old.get(old.document("renamed.md")).status), (4, 404))
+
+
+run(upgrade_under_load, upgrade_of_folders, upgrade_with_browsers, visits_behind_haproxy,
+    visits_behind_nginx, visits_to_shards_behind_haproxy, visits_to_shards_behind_nginx)

@@ -55,7 +55,7 @@ void sync_data_fetch(struct sync *sync, struct remote *remote, struct sync_pair 
     json_object_set_new(pair->row, "data_digest", json_string(remote->etag));
 }
 
-static bool has_image(const json_t *text)
+bool sync_data_is_needed(const json_t *text)
 {
     char path[PATH_MAX];
     for (struct sync_address_reader reader = {.text = span_of_json(text)};
@@ -68,7 +68,7 @@ static bool has_image(const json_t *text)
 bool sync_data_update(struct sync_job *job, const json_t *text)
 {
     struct sync_pair *pair = job->pair;
-    if (lacks_data(pair->row) && has_image(text)) {
+    if (lacks_data(pair->row) && sync_data_is_needed(text)) {
         sync_data_fetch(job->sync, job->remote, pair);
         if (pair->has_failed || job->sync->stopped)
             return false;

@@ -17,5 +17,7 @@ void sync_data_fetch(struct sync *sync, struct remote *remote, struct sync_pair 
 /// @param text May be NULL.
 /// @return false if the job must end.
 bool sync_data_update(struct sync_job *job, const json_t *text);
+/// Returns whether a text may have an image, and so needs its document's data.
+bool sync_data_is_needed(const json_t *text);
 
 #endif

@@ -29,17 +29,21 @@ struct sync_flush {
     size_t threads;
     size_t count;
     struct waiter *waiters;
+    _Atomic time_t flushed_s; // when the latest syncfs() that has ended began
 };
+
+bool sync_flush_is_supported(int fd)
+{
+    struct statfs system;
+    unsigned type = fstatfs(fd, &system) == 0 ? (unsigned)system.f_type : 0;
+    return type == EXT4_SUPER_MAGIC || type == XFS_SUPER_MAGIC || type == BTRFS_SUPER_MAGIC ||
+           type == F2FS_SUPER_MAGIC || type == TMPFS_MAGIC;
+}
 
 struct sync_flush *sync_flush_create(int fd, size_t threads)
 {
-    struct statfs system;
     struct stat status;
-    if (fstatfs(fd, &system) != 0 || fstat(fd, &status) != 0)
-        return nullptr;
-    unsigned type = (unsigned)system.f_type;
-    if (type != EXT4_SUPER_MAGIC && type != XFS_SUPER_MAGIC && type != BTRFS_SUPER_MAGIC &&
-        type != F2FS_SUPER_MAGIC)
+    if (!sync_flush_is_supported(fd) || fstat(fd, &status) != 0)
         return nullptr;
 
     struct sync_flush *group = malloc(sizeof(*group));
@@ -79,7 +83,10 @@ static void lead(struct sync_flush *group)
     group->count = 0;
     pthread_mutex_unlock(&group->lock);
 
+    time_t now_s = time(nullptr);
     bool is_flushed = is_worthwhile && syncfs(group->fd) == 0;
+    if (is_flushed)
+        group->flushed_s = now_s;
     for (struct waiter *next; waiter; waiter = next) {
         next = waiter->next;
         waiter->is_flushed = is_flushed;
@@ -110,4 +117,10 @@ bool sync_flush_together(struct sync_flush *group, int fd)
         continue;
     sem_destroy(&own.done);
     return own.is_flushed;
+}
+
+bool sync_flush_covers(struct sync_flush *group, const struct stat *status)
+{
+    // Some file systems keep only whole seconds.
+    return group && status->st_dev == group->device && status->st_ctime + 1 < group->flushed_s;
 }

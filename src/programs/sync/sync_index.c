@@ -22,9 +22,9 @@
 #include "base/json_scan.h"
 #include "base/spans.h"
 #include "programs/cli/interrupt.h"
+#include "programs/cli/quick_json.h"
 #include "programs/sync/sync_address.h"
 #include "programs/sync/sync_images.h"
-#include "programs/sync/sync_json.h"
 #include "programs/sync/sync_list.h"
 #include "programs/sync/sync_merge.h"
 
@@ -93,7 +93,7 @@ static json_int_t hash_value(const json_t *value)
 {
     struct weft_buffer text;
     weft_buffer_init(&text, nullptr);
-    sync_json_write(&text, value);
+    quick_json_write(&text, value);
     json_int_t hash = hash_bytes(span_of_buffer(&text));
     weft_buffer_finish(&text);
     return hash;
@@ -129,7 +129,7 @@ static void read_pages(struct sync_index *index, struct span pages)
 {
     while (pages.size > 0) {
         const char *after = (const char *)span_take(&pages).data;
-        json_t *page = sync_json_read(span_take(&pages));
+        json_t *page = quick_json_read(span_take(&pages));
         struct span rows = span_take(&pages);
         json_object_set_new(page, "rows", json_stringn_nocheck((const char *)rows.data, rows.size));
         json_object_set_new(index->known_pages, after, page);
@@ -206,7 +206,7 @@ static const char *load_row(struct sync *sync, struct row *row)
     if (!row || row->is_loaded)
         return nullptr;
     row->is_loaded = true;
-    json_t *value = sync_json_read(row->text);
+    json_t *value = quick_json_read(row->text);
     const char *name = sync_string(value, "name");
     json_object_set_new_nocheck(value, ROW_HASH, json_integer(row->hash));
     json_object_set_new_nocheck(sync->rows, name, value); // frees it if there is no name
@@ -219,7 +219,7 @@ static void load_item(struct sync *sync, struct item *item)
     if (item->is_loaded || item->entry.size == 0)
         return;
     item->is_loaded = true;
-    sync_set_entry(sync, item->name, sync_json_read(item->entry));
+    sync_set_entry(sync, item->name, quick_json_read(item->entry));
 }
 
 /// Loads an item for a pass that may not look at its file.
@@ -425,7 +425,7 @@ static void push_value(struct weft_buffer *out, const json_t *value)
 {
     size_t start = begin_part(out);
     if (value)
-        sync_json_write(out, value);
+        quick_json_write(out, value);
     end_part(out, start);
 }
 

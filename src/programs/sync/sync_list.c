@@ -7,8 +7,8 @@
 
 #include "base/json_scan.h"
 #include "base/spans.h"
+#include "programs/cli/quick_json.h"
 #include "programs/cli/source/shards.h"
-#include "programs/sync/sync_json.h"
 #include "programs/sync/sync_merge.h"
 
 #define PAGE_PATH "/v1/docs?limit=1000&prefix="
@@ -43,7 +43,7 @@ static json_t *read_page(const struct remote *remote, json_t *known)
     struct span next = json_scan_member(body, "\"next\"");
     if (!span_begins(rows, span_of_text("[")) || !next.data)
         return nullptr;
-    return json_pack("{ss so so}", "etag", remote->etag, "next", sync_json_read(next), "rows",
+    return json_pack("{ss so so}", "etag", remote->etag, "next", quick_json_read(next), "rows",
                      json_of_bytes(rows));
 }
 
@@ -51,7 +51,7 @@ static int append_row(void *context, json_t *row)
 {
     struct weft_buffer *rows = context;
     (void)!weft_buffer_append(rows, ",", rows->size > 1);
-    sync_json_write(rows, row);
+    quick_json_write(rows, row);
     return EXIT_OK;
 }
 

@@ -4,11 +4,14 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 
 #include "base/utf8.h"
 #include "programs/cli/spelling.h"
 #include "programs/sync/sync.h"
 #include "programs/sync/sync_address.h"
+
+#define WRITEBACK_S 60 // by then, the kernel has flushed a file by itself
 
 const char *sync_path_of(const struct sync *sync, const char *name)
 {
@@ -98,6 +101,14 @@ bool sync_check_place(struct sync *sync, struct sync_pair *pair, const char *pat
         sync_report(sync, EXIT_DIFFERENT, path, "not synced yet: it has just been replaced");
     pair->has_failed |= !is_in_place;
     return is_in_place;
+}
+
+void sync_flush_rewritten(const struct sync *sync, const char *path)
+{
+    struct stat file;
+    if (json_object_get(sync->touched, path) && fstatat(sync->folder.root, path, &file, 0) == 0 &&
+        time(NULL) - file.st_ctime <= WRITEBACK_S)
+        sync_folder_flush(&sync->folder, path);
 }
 
 bool sync_is_new_text(const struct sync *sync, const char *path)

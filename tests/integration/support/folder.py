@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: MIT
 """A folder for the tests of weft sync."""
 import contextlib
+import hashlib
+import json
 import pathlib
 from collections.abc import Iterator
 from typing import Any
@@ -11,6 +13,19 @@ from support.cluster import Cluster, Failed, weft
 def same(came: object, wanted: object) -> None:
     if came != wanted:
         raise Failed(f"{came!r} instead of {wanted!r}")
+
+
+def read_records(root: pathlib.Path) -> dict[str, Any]:
+    """Returns the records of a folder after a whole run, by their documents' names."""
+    lines = (root / ".weft/records").read_bytes().split(b"\n")
+    return {record["name"]: record for record in (json.loads(line[50:]) for line in lines if line[50:].strip())}
+
+
+def write_old_record(root: pathlib.Path, record: dict[str, Any]) -> pathlib.Path:
+    """Stores a record as 1.5.0 does, so that it replaces the folder's own."""
+    file = root / ".weft" / f"{hashlib.blake2b(record['name'].encode(), digest_size=16).hexdigest()}.json"
+    file.write_text(json.dumps(record))
+    return file
 
 
 class Folder:

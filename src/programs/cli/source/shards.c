@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/spans.h"
+#include "programs/cli/quick_json.h"
 
 #define ATTEMPTS_MAX 50 // for one round
 #define PAUSE_US 200000
@@ -104,9 +105,7 @@ static int fetch_page(struct merge *merge, struct part *part)
     }
     if (remote->status != 200)
         return remote_refusal(remote, &request);
-    // Texts may contain U+0000, and so may the titles and first lines in a list.
-    json_t *page =
-        json_loadb((const char *)remote->body.data, remote->body.size, JSON_ALLOW_NUL, NULL);
+    json_t *page = quick_json_parse(span_of_buffer(&remote->body));
     if (json_array_extend(part->rows, json_object_get(page, list->rows)) != 0 ||
         !slot_set_parse(&covered, span_of_text(remote->slots)))
         code = print_error(EXIT_REFUSED, "%s: the answer is not a list; is this a weft node?",

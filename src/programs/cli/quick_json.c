@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Implements programs/sync/sync_json.h. The program exits if an allocation fails.
-#include "programs/sync/sync_json.h"
+// Implements programs/cli/quick_json.h. The program exits if an allocation fails.
+#include "programs/cli/quick_json.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -54,7 +54,7 @@ static json_t *read_value(struct weft_buffer *scratch, struct span json)
     }
 }
 
-json_t *sync_json_read(struct span json)
+json_t *quick_json_read(struct span json)
 {
     struct weft_buffer scratch;
     weft_buffer_init(&scratch, nullptr);
@@ -63,12 +63,18 @@ json_t *sync_json_read(struct span json)
     return value;
 }
 
+json_t *quick_json_parse(struct span bytes)
+{
+    struct span json = json_scan_trim(bytes);
+    return json_scan_is_valid(json, JSON_SCAN_DEPTH_MAX) ? quick_json_read(json) : nullptr;
+}
+
 static void put(struct weft_buffer *out, const char *text)
 {
     (void)!weft_buffer_append(out, text, strlen(text));
 }
 
-void sync_json_write(struct weft_buffer *out, const json_t *value)
+void quick_json_write(struct weft_buffer *out, const json_t *value)
 {
     char text[40];
     const char *key;
@@ -84,7 +90,7 @@ void sync_json_write(struct weft_buffer *out, const json_t *value)
         json_array_foreach(value, count, member)
         {
             put(out, count > 0 ? "," : "");
-            sync_json_write(out, member);
+            quick_json_write(out, member);
         }
         put(out, "]");
         break;
@@ -95,7 +101,7 @@ void sync_json_write(struct weft_buffer *out, const json_t *value)
             put(out, count++ > 0 ? "," : "");
             (void)json_scan_quote(out, (struct span){(const uint8_t *)key, size});
             put(out, ":");
-            sync_json_write(out, member);
+            quick_json_write(out, member);
         }
         put(out, "}");
         break;
