@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Reads and writes jansson's values several times as fast as jansson, which handles one character
-// at a time. A list has a row for each document, and a folder a record for each file. May include: base/, jansson.
+// at a time. A list has a row for each document, and a folder a record for each file.
+// May include: base/, jansson.
 #ifndef WEFT_PROGRAMS_CLI_QUICK_JSON_H
 #define WEFT_PROGRAMS_CLI_QUICK_JSON_H
 

@@ -8,7 +8,7 @@
 // with its new value or an older one. sync_log_settle() overwrites the other lines with spaces.
 //
 // Any thread may call get, put, revert and flush. Functions that return an int return 0 or a value
-// of errno. May include: base/, jansson, POSIX.
+// of errno. May include: base/, programs/sync/sync_flush.h, jansson, POSIX.
 #ifndef WEFT_PROGRAMS_SYNC_LOG_H
 #define WEFT_PROGRAMS_SYNC_LOG_H
 
