@@ -20,9 +20,12 @@ import report
 from report import read
 
 QUICK_FOLDER = "build/bench-quick"
-SERVE = "build/weft bench serve -o ndjson --peers bench/serve/peers"
+# The program that the packages ship. clang builds it, and it has its own LMDB, nng and msgpack-c.
+BUILD = f"build-{subprocess.getoutput('dpkg --print-architecture')}/build"
+WEFT = f"{BUILD}/weft"
+SERVE = f"{WEFT} bench serve -o ndjson --peers bench/serve/peers"
 COMPARE = "node bench/compare/compare.mjs -o ndjson"
-PAGE = "WEFT_BINARY=build/weft WEFT_CORE=build/src/web/core/weft_core.wasm WEFT_CHROMIUM=chromium node bench/web"
+PAGE = f"WEFT_BINARY={WEFT} WEFT_CORE=build/src/web/core/weft_core.wasm WEFT_CHROMIUM=chromium node bench/web"
 QUIET_PERCENT = 10  # of all cores; more than that from other programs spoils the times
 
 
@@ -52,7 +55,7 @@ def serve(scenario, seconds, full="", quick="-s 1"):
 
 # name: (seconds on two cores, command, arguments, arguments with --quick, parser).
 PARTS = {
-    "morning": (900, "node bench/login_storm/login_storm.mjs", "",
+    "morning": (900, f"node bench/login_storm/login_storm.mjs --binary {WEFT}", "",
                 "--people 360 --seconds 6 --patience 60", json_lines),
     "hold": serve("hold", 150, "-s 10", "-s 2 --connections 2000"),
     "storm": serve("storm", 35),
@@ -74,7 +77,7 @@ PARTS = {
     "editors": (120, f"{COMPARE} --editors", "", "", json_lines),
     "aging": (40, "node bench/compare/aging.mjs", "0 30 365 1095", "0 5", json_lines),
     "aging_page": (90, f"{PAGE}/aging.mjs", "3 0 1095", "1 5", json_lines),
-    "core": (30, "build/weft bench core -o ndjson", "--seconds 0.2", "--seconds 0.01 friendsforever", json_lines),
+    "core": (30, f"{WEFT} bench core -o ndjson", "--seconds 0.2", "--seconds 0.01 friendsforever", json_lines),
     "store": serve("store", 40, "-d 100000", "-d 300"),
     "search": (240, f"{PAGE}/search.mjs", "20000", "200 1", json_lines),
     "worst": (60, "build/bench/bench_worst", "", "500", worst_lines),
@@ -102,6 +105,11 @@ def busy_percent():
     return percent
 
 
+def compiler():
+    found = json.loads(read(f"{BUILD}/meson-info/intro-compilers.json"))["host"]["c"]
+    return f"{found['id']} {found['version'].split('.')[0]}"
+
+
 def optimization():
     options = json.loads(read("build/meson-info/intro-buildoptions.json"))
     return next(option["value"] for option in options if option["name"] == "optimization")
@@ -113,7 +121,7 @@ def origin():
     changed = subprocess.getoutput("git status --porcelain -- src include bench ':!bench/results'")
     model = re.search(r"model name\s*: (.*)", read("/proc/cpuinfo"))
     return {"date": datetime.date.today().isoformat(), "commit": commit + ("+changes" if changed else ""),
-            "machine": f"{os.cpu_count()} cores of {model[1] if model else os.uname().machine}, -O{optimization()}"}
+            "machine": f"{os.cpu_count()} cores of {model[1] if model else os.uname().machine}, {compiler()}"}
 
 
 def execute(command, limit_s):
