@@ -67,7 +67,7 @@ def kills_at_each_step():
 
 
 def kills_in_bulk():
-    """a kill during a download in bulk deletes no document, and the files that have arrived can be edited"""
+    """a kill during a download in bulk deletes no document, also in a copy of the folder, and loses no edit"""
     with two_folders() as (node, ada, _):
         for number in range(MANY):
             put(node, f"{number}.md", f"Note {number}\n")
@@ -76,6 +76,9 @@ def kills_in_bulk():
             folder = Folder(node, ada.root.parent / f"kill-{calls}")
             before = {f"{number}.md": node.text(f"{number}.md").encode() for number in range(MANY)}
             is_killed(folder, calls)
+            shutil.copytree(folder.root, copy := f"{folder.root}-copy")  # so that all files have other inodes
+            shutil.rmtree(folder.root)
+            os.rename(copy, folder.root)
             edited = folder.paths()
             partial += 0 < len(edited) < MANY
             for path in edited:
@@ -187,13 +190,14 @@ def damaged_logs():
 
 
 def logs_stay_small():
-    """the log keeps no older records, and shrinks again"""
+    """the log keeps no older records, frees their room at once, and shrinks again"""
     with two_folders() as (_, ada, _):
         for number in range(12):
             ada.write("a", f"Version {number}.\n" + "A line.\n" * 2000)
             ada.sync()
-            log = (ada.root / ".weft/records").read_bytes()
-            same((len(log) < 160_000, f"Version {number - 2}.".encode() in log), (True, False))
+            log = ada.root / ".weft/records"
+            same((log.stat().st_size < 160_000, log.stat().st_blocks * 512 < 50_000), (True, True))
+            same(f"Version {number - 2}.".encode() in log.read_bytes(), False)
 
 
 def copies_with_hard_links():
@@ -233,9 +237,13 @@ def records_of_the_last_release():
             if name == "moved":
                 shutil.move(staged, ada.root / name)
             ada.write(name, ada.read(name) + b"two\n")
+        binding = ada.root / ".weft/folder.json"
+        binding.write_text(json.dumps({"cluster": json.loads(binding.read_text())["id"], "prefix": ""}))
         before = own_files(ada)
         same(ada.sync("--dry-run").splitlines()[-1], "dry run: 3 uploaded, 2 downloaded, 0 deleted")
         same(own_files(ada), before)
+        ada.sync("--prefix", "wrong", code=4)
+        same((own_files(ada), json.loads(binding.read_text())["cluster"]), (["records"], "this folder needs weft 1.6.0"))
         ada.sync()
         same(([node.text(name) for name in names], own_files(ada)), (["zero\none\ntwo\n"] * 3, ["records"]))
 

@@ -89,20 +89,13 @@ static void download(struct bulk *bulk, struct remote *remote)
                                .rows = "documents",
                                .name = "name",
                                .order = SHARDS_BY_CURSOR,
+                               .is_optional = true,
                                .visit = visit_row,
                                .context = bulk};
-    struct remote_request probe = {.path = {"/v1/docs?limit=1&texts=1&prefix=", sync->prefix}};
-    if (!sync_call(sync, remote, &probe) || remote->status == 400) // a node of 1.5.0 has no texts
-        return;
     show_progress(0, json_object_size(bulk->wanted), "files");
-    int code = shards_list(&list, remote);
-    if (code != LIST_ENDED)
+    if (shards_list(&list, remote) != LIST_ENDED) // a node of 1.5.0 refuses it
         write_group(bulk);
     clear_progress();
-    if (code != EXIT_OK && code != LIST_ENDED) {
-        sync->code = code;
-        sync->stopped = true;
-    }
 }
 
 size_t sync_bulk_download(struct sync *sync, struct remote *remote, struct sync_pair *pairs,

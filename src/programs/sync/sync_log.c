@@ -110,6 +110,13 @@ static int read_at(int fd, void *bytes, size_t size, off_t offset)
     return 0;
 }
 
+void sync_log_give_away(int directory, const char *file)
+{
+    struct stat status;
+    if (fstat(directory, &status) == 0 && status.st_uid != geteuid())
+        (void)!fchownat(directory, file, status.st_uid, status.st_gid, AT_SYMLINK_NOFOLLOW);
+}
+
 // --------------------------------------------------------------------------------------- rewriting
 
 /// Copies the lines that count into another file.
@@ -144,6 +151,7 @@ static int rewrite(const struct sync_log *log, bool needs_old)
     int fd = openat(log->directory, NEXT_FILE, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
     if (fd < 0)
         return errno;
+    sync_log_give_away(log->directory, NEXT_FILE);
     int error = copy_lines(log, fd, needs_old);
     if (!error && (fdatasync(fd) != 0 ||
                    renameat(log->directory, NEXT_FILE, log->directory, SYNC_LOG_FILE) != 0))
@@ -169,7 +177,7 @@ static int read_lines(struct sync_log *log)
     for (ssize_t got; (got = getline(&line, &capacity, file)) > 0 && line[got - 1] == '\n';) {
         size_t size = (size_t)got;
         char checksum[CHECKSUM_DIGITS];
-        if (strspn(line, " ") == size - 1) {
+        if (line[0] == '\0' && memcmp(line, line + 1, size - 2) == 0) {
             log->end += got;
             continue;
         }
@@ -221,7 +229,10 @@ static int open_own_file(struct sync_log *log)
     unlinkat(log->directory, NEXT_FILE, 0);
     if (status.st_size > log->end && ftruncate(log->fd, log->end) != 0) // an unfinished line
         return errno;
-    return status.st_size == 0 && fsync(log->directory) != 0 ? errno : 0;
+    if (status.st_size > 0)
+        return 0;
+    sync_log_give_away(log->directory, SYNC_LOG_FILE);
+    return fsync(log->directory) == 0 ? 0 : errno;
 }
 
 int sync_log_open(struct sync_log **log_out, int directory, bool is_dry)
@@ -319,19 +330,32 @@ int sync_log_flush(struct sync_log *log, struct sync_flush *group)
 
 // ---------------------------------------------------------------------------------------- settling
 
-/// Overwrites the lines that do not count.
+/// Overwrites a line with zeros, apart from its line break. It also frees the whole blocks in the
+/// gap that the line ends, if the file system can do that.
+/// @param start Of the gap: where the last line that counts has ended.
+static int blank_line(const struct sync_log *log, const struct line *line, off_t start)
+{
+    off_t size = line->offset + (off_t)line->size - 1 - start;
+    if (size == 0 ||
+        fallocate(log->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, start, size) == 0)
+        return 0;
+    char *zeros = calloc(line->size, 1);
+    int error = write_at(log->fd, zeros, line->size - 1, line->offset);
+    free(zeros);
+    return error;
+}
+
 static int blank_lines(struct sync_log *log)
 {
     int error = 0;
+    off_t start = 0;
     for (size_t number = 1; number <= count_lines(log) && !error; number++) {
         struct line *line = line_at(log, number);
         line->previous = 0;
-        if (line->counts || line->size == 0)
-            continue;
-        char *spaces = memset(malloc(line->size), ' ', line->size);
-        error = write_at(log->fd, spaces, line->size - 1, line->offset);
-        line->size = error ? line->size : 0;
-        free(spaces);
+        if (line->counts)
+            start = line->offset + (off_t)line->size;
+        else if (line->size > 0 && !(error = blank_line(log, line, start)))
+            line->size = 0;
     }
     return error;
 }

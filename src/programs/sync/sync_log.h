@@ -5,7 +5,7 @@
 //
 // with 16 and 32 hex digits. The checksum is the XXH3 of the rest. A key's last line with the right
 // checksum counts, and an empty value removes the key. So a kill or a power loss leaves each key
-// with its new value or an older one. sync_log_settle() overwrites the other lines with spaces.
+// with its new value or an older one. sync_log_settle() overwrites the other lines with zeros.
 //
 // Any thread may call get, put, revert and flush. Functions that return an int return 0 or a value
 // of errno. May include: base/, programs/sync/sync_flush.h, jansson, POSIX.
@@ -29,6 +29,8 @@ struct sync_log;
 int sync_log_open(struct sync_log **log_out, int directory, bool is_dry);
 /// Takes NULL.
 void sync_log_close(struct sync_log *log);
+/// Gives a new file to the owner of its directory, who must still be able to use it after sudo.
+void sync_log_give_away(int directory, const char *file);
 
 /// Returns a key's value as a string that the caller owns; NULL if it has none that can be read.
 json_t *sync_log_get(struct sync_log *log, const char *key);

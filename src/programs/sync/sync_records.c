@@ -14,12 +14,16 @@
 #include <time.h>
 #include <unistd.h>
 
+#include <xxhash.h>
+
 #include "base/hash.h"
 #include "base/hex.h"
 #include "base/spans.h"
 #include "base/utf8.h"
 #include "programs/cli/quick_json.h"
 #include "programs/sync/sync_merge.h"
+
+#define SPENT_BYTES_MAX (256 << 10) // of files that take room beside their lines in the log
 
 /// The log of the records, and whether it has been opened.
 struct sync_records {
@@ -113,41 +117,71 @@ static int put_record(struct sync_log *log, const json_t *record)
 
 // ---------------------------------------------------------------------------------------- recovery
 
-/// Returns whether the file that a record was written for is still in .weft. After an exchange, the
-/// old file has that name.
-static bool is_waiting(const struct sync_folder *folder, const json_t *record, const char *file)
+/// Identifies a staged file, also in a copy of the folder. After an exchange, the old file has its
+/// name, but other bytes.
+static json_t *identify(const char *file, struct span bytes)
 {
-    struct stat status;
-    return fstatat(folder->records, file, &status, 0) == 0 &&
-           (json_int_t)status.st_ino == json_integer_value(json_object_get(record, "inode"));
+    return json_sprintf("%s %016" PRIx64, file, (uint64_t)XXH3_64bits(bytes.data, bytes.size));
 }
 
-/// Brings the log up to date with a file in .weft that an interrupted run or 1.5.0 has left.
-/// @param is_spent_out Whether the file can go once the log is on the disk.
-static int recover_file(bool *is_spent_out, const struct sync_folder *folder, struct sync_log *log,
-                        const char *file)
+/// Takes back the record that was written for a file which is still in .weft.
+static int recover_staged(const struct sync_folder *folder, struct sync_log *log, const char *file)
 {
-    const char *ending = strrchr(file, '.');
-    bool is_staged = ending && strcmp(ending, SYNC_STAGED_ENDING) == 0;
-    bool is_next = strcmp(file, key_with(file, ".next").text) == 0;
-    bool is_record = is_next || strcmp(file, key_with(file, ".json").text) == 0;
-    *is_spent_out = strspn(file, "0123456789abcdef") == SYNC_LOG_KEY_DIGITS &&
-                    (is_staged || is_record || strcmp(file, key_with(file, ".file").text) == 0);
-    if (!*is_spent_out || !(is_staged || is_record))
-        return 0;
-
-    int error = 0;
-    json_t *record =
-        is_staged ? get_record(log, file) : check_record(sync_folder_load_json(folder, file));
-    if (is_staged && span_is(span_of_json(json_object_get(record, "staged")), file) &&
-        is_waiting(folder, record, file))
+    json_t *bytes = nullptr;
+    json_t *record = get_record(log, file);
+    const json_t *staged = json_object_get(record, "staged");
+    int error =
+        staged
+            ? sync_folder_read_bytes(&bytes, &(struct sync_folder){.root = folder->records}, file)
+            : 0;
+    json_t *found = identify(file, span_of_json(bytes));
+    if (bytes && json_equal(found, staged))
         error = sync_log_revert(log, file);
-    if (is_record && record &&
-        !(is_next && is_waiting(folder, record, key_with(file, ".file").text)))
-        error = put_record(log, record);
-    *is_spent_out = is_staged || record;
+    json_decref(found);
+    json_decref(record);
+    json_decref(bytes);
+    return error;
+}
+
+/// Moves a record of 1.5.0 into the log, unless it was written for a file which is still in .weft.
+/// @param is_read_out Whether it is a record.
+static int convert(bool *is_read_out, const struct sync_folder *folder, struct sync_log *log,
+                   const char *file)
+{
+    struct stat status;
+    json_t *record = check_record(sync_folder_load_json(folder, file));
+    bool is_waiting =
+        strcmp(file, key_with(file, ".next").text) == 0 &&
+        fstatat(folder->records, key_with(file, ".file").text, &status, 0) == 0 &&
+        (json_int_t)status.st_ino == json_integer_value(json_object_get(record, "inode"));
+    int error = record && !is_waiting ? put_record(log, record) : 0;
+    *is_read_out = record != nullptr;
     json_decref(record);
     return error;
+}
+
+/// Saves the binding in today's form, which stops 1.5.0.
+static int convert_binding(const struct sync_folder *folder)
+{
+    json_t *binding = sync_folder_load_binding(folder);
+    binding = binding ? binding : json_object();
+    int error = sync_folder_save_binding(folder, binding);
+    json_decref(binding);
+    return error || folder->is_dry || fsync(folder->records) == 0 ? error : errno;
+}
+
+/// Removes files of .weft, once the log has what they had.
+/// @param files An array of their names; it is emptied.
+static int remove_files(const struct sync_folder *folder, struct sync_log *log, json_t *files)
+{
+    size_t count = folder->is_dry ? 0 : json_array_size(files);
+    int error = count > 0 ? sync_log_flush(log, nullptr) : 0;
+    for (size_t i = 0; i < count && !error; i++)
+        if (unlinkat(folder->records, json_string_value(json_array_get(files, i)), 0) != 0)
+            error = errno;
+    json_array_clear(files);
+    // An old record that came back after a power loss would replace a newer one.
+    return error || count == 0 || fsync(folder->records) == 0 ? error : errno;
 }
 
 /// Orders HASH.json, HASH.next and then the rest. Each overrules or explains the one before it.
@@ -161,32 +195,45 @@ static int compare_files(const struct dirent **a, const struct dirent **b)
     return ranks[0] - ranks[1];
 }
 
+/// Brings the log up to date with the files in .weft that an interrupted run or 1.5.0 has left.
 static int recover(const struct sync_folder *folder, struct sync_log *log)
 {
     struct dirent **entries;
     int count = scandirat(folder->records, ".", &entries, nullptr, compare_files);
     if (count < 0)
         return folder->records < 0 ? 0 : errno;
-    int error = 0, spent = 0;
-    for (int i = 0; i < count; i++) {
-        bool is_spent = false;
-        error = error ? error : recover_file(&is_spent, folder, log, entries[i]->d_name);
-        if (is_spent && !folder->is_dry)
-            entries[spent++] = entries[i];
-        else
-            free(entries[i]);
-    }
+    json_t *spent = json_array();
+    off_t spent_size = 0;
+    bool has_converted = false;
+    int error = 0;
+    for (int i = 0; i < count; free(entries[i++])) {
+        const char *file = entries[i]->d_name;
+        const char *ending = strrchr(file, '.');
+        if (error || !ending || strspn(file, "0123456789abcdef") != SYNC_LOG_KEY_DIGITS)
+            continue;
+        bool is_spent = strcmp(ending, ".file") == 0;
+        if (strcmp(ending, SYNC_STAGED_ENDING) == 0) {
+            error = recover_staged(folder, log, file);
+            is_spent = true;
+        } else if (strcmp(ending, ".json") == 0 || strcmp(ending, ".next") == 0) {
+            error = has_converted ? 0 : convert_binding(folder);
+            error = error ? error : convert(&is_spent, folder, log, file);
+            has_converted = true;
+        }
 
-    if (spent > 0 && !error)
-        error = sync_log_flush(log, nullptr);
-    for (int i = 0; i < spent; i++) {
-        if (!error && unlinkat(folder->records, entries[i]->d_name, 0) != 0)
-            error = errno;
-        free(entries[i]);
+        struct stat status;
+        if (error || !is_spent || fstatat(folder->records, file, &status, 0) != 0)
+            continue;
+        json_array_append_new(spent, json_string(file));
+        if ((spent_size += status.st_size) >= SPENT_BYTES_MAX) {
+            error = remove_files(folder, log, spent);
+            spent_size = 0;
+        }
     }
+    error = error ? error : remove_files(folder, log, spent);
+    json_decref(spent);
     free(entries);
-    // An old record that came back after a power loss would replace a newer one.
-    return error || spent == 0 || fsync(folder->records) == 0 ? error : errno;
+    return error;
 }
 
 int sync_records_open(struct sync_log **log_out, const struct sync_folder *folder)
@@ -291,18 +338,13 @@ json_t *sync_folder_summarize(json_t *record)
 // ---------------------------------------------------------------------------------- staged records
 
 int sync_records_put_staged(const struct sync_folder *folder, struct sync_log *log, json_t *record,
-                            const char *file)
+                            const char *file, struct span bytes)
 {
-    struct stat status;
-    if (fstatat(folder->records, file, &status, 0) != 0)
-        return errno;
     json_object_set_new(record, "stat",
                         sync_folder_stat(&(struct sync_folder){.root = folder->records}, file));
-    json_object_set_new(record, "staged", json_string(file));
-    json_object_set_new(record, "inode", json_integer((json_int_t)status.st_ino));
+    json_object_set_new(record, "staged", identify(file, bytes));
     int error = put_record(log, record);
     json_object_del(record, "staged");
-    json_object_del(record, "inode");
     return error;
 }
 

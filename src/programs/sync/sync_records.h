@@ -28,8 +28,9 @@ struct sync_key sync_records_key(const char *document);
 /// Returns a name for the next text or image of a document. No earlier record has that name.
 struct sync_key sync_records_name_staged(const char *document);
 /// Saves a record with the `stat` of a file that waits in .weft. It counts once that file has left.
+/// @param bytes The file's.
 int sync_records_put_staged(const struct sync_folder *folder, struct sync_log *log, json_t *record,
-                            const char *file);
+                            const char *file, struct span bytes);
 /// Takes that record back, and only then removes its file.
 int sync_records_discard_staged(const struct sync_folder *folder, struct sync_log *log,
                                 const char *file);

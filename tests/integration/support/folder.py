@@ -17,7 +17,7 @@ def same(came: object, wanted: object) -> None:
 
 def read_records(root: pathlib.Path) -> dict[str, Any]:
     """Returns the records of a folder after a whole run, by their documents' names."""
-    lines = (root / ".weft/records").read_bytes().split(b"\n")
+    lines = (root / ".weft/records").read_bytes().replace(b"\0", b"").split(b"\n")
     return {record["name"]: record for record in (json.loads(line[50:]) for line in lines if line[50:].strip())}
 
 

@@ -94,7 +94,8 @@ static int fetch_page(struct merge *merge, struct part *part)
     struct shards_list *list = merge->list;
     struct remote *remote = merge->remote;
     struct remote_request request = {.path = {list->path, list->value, "&after=", part->next},
-                                     .subject = list->subject};
+                                     .subject = list->subject,
+                                     .optional = list->is_optional};
     struct slot_set covered = {0};
     int code = remote_call(remote, &request);
     if (code != EXIT_OK)
@@ -104,7 +105,7 @@ static int fetch_page(struct merge *merge, struct part *part)
         return EXIT_OK;
     }
     if (remote->status != 200)
-        return remote_refusal(remote, &request);
+        return list->is_optional ? EXIT_REFUSED : remote_refusal(remote, &request);
     json_t *page = quick_json_parse(span_of_buffer(&remote->body));
     if (json_array_extend(part->rows, json_object_get(page, list->rows)) != 0 ||
         !slot_set_parse(&covered, span_of_text(remote->slots)))
@@ -150,8 +151,10 @@ static void fetch_shards(struct merge *merge, struct slot_set *open)
         int code = fetch_part(merge, open);
         merge->remote->shard[0] = '\0';
         if (code != EXIT_OK) {
-            merge->failure = print_error((enum exit_code)code, "%s: shard %s is missing",
-                                         merge->list->subject, shard->name);
+            merge->failure = merge->list->is_optional
+                                 ? code
+                                 : print_error((enum exit_code)code, "%s: shard %s is missing",
+                                               merge->list->subject, shard->name);
             merge->list->missing = slot_set_union(merge->list->missing, expected);
             merge->wanted = slot_set_difference(merge->wanted, expected);
             *open = slot_set_difference(*open, expected);
@@ -175,7 +178,7 @@ static int fetch_round(struct merge *merge)
             return code;
         drop_parts(merge);
         usleep(i > 0 ? PAUSE_US : 0);
-        code = shards_fetch(&merge->shards, merge->remote, false);
+        code = shards_fetch(&merge->shards, merge->remote, merge->list->is_optional);
         if (code != EXIT_OK)
             return code;
     }

@@ -49,6 +49,7 @@ struct shards_list {
     const char *name; // the member of a row that names its document
     const char *only; // ask only the shard of this document; NULL: all shards
     enum shards_order order;
+    bool is_optional; // give up after a few seconds or at a refusal, and print nothing then
     /// Receives each row once. It may use the same remote.
     /// @return EXIT_OK, or another code that ends the list.
     int (*visit)(void *context, json_t *row);
