@@ -240,6 +240,35 @@ def damaged_keys():
             node.kill()
 
 
+def invalid_names():
+    """a document or a file whose key is no valid name is listed as damaged, also at a URL, and can be restored"""
+    for start, offset, bit in ((b"deal", 3, 7), (b"deal", 1, 7), (b"deal\x01", 8, 7)):
+        with Cluster(1, OPTIONS).start() as (node,):
+            for name in ("agenda", "deal", "other"):
+                call(node, "PUT", name, f"The text of {name}")
+            if start != b"deal":
+                call(node, "PUT", "deal", IMAGE, IMAGE_PATH)
+            write_snapshots(node)
+            weft("backup", node.data, backup := node.data + ".gz")
+            node.kill()
+            file = DataFile(node.data)
+            with file.changed():
+                file.flip(file.find("documents", start).key_at + offset, bit)
+            result = check(node.start().url)
+            expect((result["state"], [row["document"] for row in result["findings"]]), ("damaged", ["deal"]), start)
+            expect([row.get("document") for row in check(node.data)["findings"]].count("deal"), 1, "in the directory")
+
+            names, after = [], ""
+            while after is not None:
+                page = json.loads(node.get(f"/v1/docs?limit=1&after={after}").body)
+                names, after = names + [row["name"] for row in page["documents"]], page["next"]
+            expect(names, ["agenda", "deal", "other"], "page by page")
+
+            call(node, "DELETE", "deal")
+            weft("copy", backup, "deal", node.url)
+            expect((check(node.url)["state"], node.text("deal")), ("intact", "The text of deal"), "restored")
+
+
 def other_records_are_repaired():
     """the advice also helps for a file, a recovery copy, an entry without a name, and an unknown table"""
     with Cluster(1, OPTIONS).start() as cluster:
@@ -392,4 +421,4 @@ def joining_many_damages():
 
 run(seeded_damages, documents_are_restored, damaged_keys, other_records_are_repaired, clusters_repair_themselves,
     damaged_access_list, backups_name_damage, lost_roots, newer_is_not_damaged, quarantine_at_a_url,
-    joining_many_damages)
+    joining_many_damages, invalid_names)

@@ -390,12 +390,56 @@ static bool visit_record(const struct listing *listing, struct span name,
     return listing->visit(listing->context, name, &head);
 }
 
+/// A list in the order of names.
+struct name_walk {
+    struct listing listing;
+    struct span last; // the last valid name that was passed, or where the list begins
+    uint8_t last_bytes[RECORD_KEY_BYTES_MAX];
+    bool is_stopped;
+    enum weft_status status;
+};
+
+static void pass_name(struct name_walk *walk, struct span name)
+{
+    if (name.size <= sizeof(walk->last_bytes))
+        walk->last = (struct span){memcpy(walk->last_bytes, name.data, name.size), name.size};
+}
+
+/// Visits the document of the next snapshot as damaged, if it has no record.
+static bool visit_orphan(void *context, struct span key, struct span value)
+{
+    struct name_walk *walk = context;
+    const struct listing *listing = &walk->listing;
+    bool is_passed = walk->last.data == walk->last_bytes || span_equal(key, listing->after);
+    if (is_passed && span_equal(key, walk->last))
+        return true;
+    if (record_stored_name_valid(key) && span_begins(key, listing->prefix) &&
+        get(&value, listing->doc_store, STORE_DOCUMENTS, key) == WEFT_NOT_FOUND) {
+        walk->is_stopped = !listing->visit(listing->context, key, nullptr);
+        pass_name(walk, key);
+    }
+    return false;
+}
+
 static bool list_visit(void *context, struct span key, struct span value)
 {
-    struct listing *listing = context;
+    struct name_walk *walk = context;
+    const struct listing *listing = &walk->listing;
     struct record_document record;
     if (listing->after.size > 0 && span_equal(key, listing->after))
         return true;
+
+    // A record whose key is no name any more still lies where its true name belongs, and the
+    // snapshot there has that name. Otherwise the document would just be missing from all lists.
+    if (!value.data && !record_stored_name_valid(key)) {
+        struct store *store = listing->doc_store->store;
+        walk->status = store->scan(store, STORE_SNAPSHOTS, walk->last, visit_orphan, walk);
+        if (walk->status || walk->is_stopped)
+            return false;
+    } else {
+        pass_name(walk, key);
+    }
+
     if (!span_begins(key, listing->prefix))
         return false;
     if (!value.data || record_document_decode(&record, value))
@@ -408,11 +452,13 @@ doc_store_list(const struct doc_store *doc_store, struct span after, struct span
                bool (*visit)(void *context, struct span name, const struct doc_store_head *head),
                void *context)
 {
-    struct listing listing = {doc_store, after, prefix, visit, context, NULL};
     struct span from = span_compare(after, prefix) < 0 ? prefix : after;
     if (from.size > RECORD_NAME_BYTES_MAX + 1)
         from.size = RECORD_NAME_BYTES_MAX + 1; // longer than any name, so nothing is skipped
-    return doc_store->store->scan(doc_store->store, STORE_DOCUMENTS, from, list_visit, &listing);
+    struct name_walk walk = {{doc_store, after, prefix, visit, context, nullptr}, .last = from};
+    enum weft_status status =
+        doc_store->store->scan(doc_store->store, STORE_DOCUMENTS, from, list_visit, &walk);
+    return status ? status : walk.status;
 }
 
 struct span doc_store_skip_to(uint8_t out[RECORD_NAME_BYTES_MAX + 1], struct span after,

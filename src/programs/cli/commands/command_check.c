@@ -106,6 +106,7 @@ static void add_unreadable(struct checking *checking, const char *name, enum wef
         add_finding(checking, is_newer ? FINDING_NEWER : FINDING_DAMAGED, name,
                     "document \"%.*s\"%s%s: %s", size, name, is_file ? ", file " : "",
                     name + size + is_file, is_newer ? SOURCE_NEWER : why);
+    json_object_set_new_nocheck(checking->named, name, json_true());
 }
 
 // --------------------------------------------------------------------------------------- documents
