@@ -246,6 +246,45 @@ Test(merge_check, a_change_that_lands_in_the_line_that_replaces_its_own_is_repor
         check_changes_of_a_line(examples[i]);
 }
 
+Test(merge_check, a_tick_is_reported_if_the_other_side_replaces_a_word_of_its_task)
+{
+    static const char *const examples[][4] = {
+        {"- [ ] Buy milk", "- [x] Buy milk", "- [ ] Buy bread", "- [x] Buy bread"},
+        {"- [x] Buy milk", "- [ ] Buy milk", "- [x] Sell milk", "- [ ] Sell milk"},
+        {"- [ ] Pay 1200 euros", "- [x] Pay 1200 euros", "- [ ] Pay 1300 euros",
+         "- [x] Pay 1300 euros"},
+        {"- [ ] Wash the cat today", "- [x] Wash the cat today (Ada)", "- [ ] Wash the car today",
+         "- [x] Wash the car today (Ada)"},
+        {"- [ ] 买牛奶", "- [x] 买牛奶", "- [ ] 买牛肉", "- [x] 买牛肉"},
+    };
+    for (size_t i = 0; i < sizeof(examples) / sizeof(examples[0]); i++)
+        check_changes_of_a_line(examples[i]);
+}
+
+Test(merge_check, a_tick_is_no_conflict_if_the_other_side_only_tidies_its_task)
+{
+    static const char *const examples[][4] = {
+        {"- [ ] buy milk", "- [x] buy milk", "- [ ] Buy Milk"},
+        {"- [ ] купить молоко", "- [x] купить молоко", "- [ ] Купить Молоко"},
+        {"- [ ] Buy teh milk", "- [x] Buy teh milk", "- [ ] Buy the milk."},
+        {"- [ ] Read [this](a.pdf)", "- [x] Read [this](a.pdf)", "- [ ] Read [this](plans/b.pdf)"},
+        {"- [ ] Call on Mondy", "- [x] Call on Mondy", "- [ ] Call on **Monday** at 9"},
+        {"- [ ] Book the cafe", "- [x] Book the cafe", "- [ ] Book the café"},
+        {"- [ ] Send the e mail", "- [x] Send the e mail", "- [ ] Send the e-mail"},
+        {"- [ ] Today call Eve", "- [x] Today call Eve", "- [ ] Call Eve today"},
+        {"- [ ] Buy milk", "- [x] Buy milk", "- [x] Buy bread"},
+        {"- [ ] Buy red boots", "- [ ] Buy blue boots", "- [ ] Buy red shoes"},
+        {"- [ ] Buy milk\n- [ ] Buy eggs", "- [x] Buy milk\n- [ ] Buy eggs",
+         "- [ ] Buy milk\n- [ ] Buy bread"},
+        {"- [ ] Buy red tea\n- [ ] Buy red jam\n- [ ] Buy old tea\n- [ ] Buy old jam",
+         "- [x] Buy red tea\n- [x] Buy red jam\n- [x] Buy old tea\n- [x] Buy old jam",
+         "- [ ] Buy red tea now\n- [ ] Buy red jam now\n- [ ] Buy old tea now\n- [ ] Buy old jam "
+         "now"},
+    };
+    for (size_t i = 0; i < sizeof(examples) / sizeof(examples[0]); i++)
+        check_changes_of_a_line(examples[i]);
+}
+
 Test(merge_check, words_at_either_end_of_a_deleted_line_are_reported)
 {
     static const char *const changes[] = {"- Tea\n- Jam today\n- Ham\n",

@@ -6,10 +6,12 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/case_fold.h"
 #include "base/ordmap.h"
 #include "base/spans.h"
 #include "base/utf8.h"
 #include "doc/diff/word_boundaries.h"
+#include "rich/merge/merge_task.h"
 
 enum {
     /// A unit is one lookup, or about 50 ns. This is enough for four texts of 1 MB in 20,000 lines.
@@ -19,6 +21,7 @@ enum {
     WORD_BYTES_PER_WORK = 8,  // that are split into words
     /// Nobody can read a change that is nearer than this to where a quote was cut.
     CONTEXT_BYTES = 16,
+    FOLDED_BYTES_MAX = 64, // a longer word is probably data, in which case matters
 };
 
 enum unit { LINE, LETTERS, WORD, PAIR, ROW };
@@ -348,28 +351,44 @@ static struct line *find_line(const struct checker *checker, size_t text, const 
     return low < count_lines(checker, text) ? line_at(checker, text, low) : NULL;
 }
 
-/// How many different words a line has. Punctuation and a task's tick do not count.
+/// How many different words a line has. Case, punctuation and a task's tick do not count.
 struct vocabulary {
     uint32_t count;
     uint32_t shared;           // with the line that was visited before
     bool has_new[MERGE_SIDES]; // it has a word that this side has added
 };
 
+/// Returns the tally of a walk's current word in small letters.
+static struct tally *find_folded(struct checker *checker, const struct walk *walk)
+{
+    uint8_t folded[FOLDED_BYTES_MAX];
+    struct span word = {walk->line.data + walk->start, walk->end - walk->start};
+    if (word.size > sizeof(folded))
+        return tally_at(checker, walk->word);
+    fold_text(folded, word);
+    uint32_t hash = span_hash(SPAN_HASH_START, (struct span){folded, word.size});
+    return tally_at(checker, hash == walk->hash ? walk->word : find_tally(checker, WORD, 0, hash));
+}
+
 static struct vocabulary visit_words(struct checker *checker, const struct line *line)
 {
     struct vocabulary words = {};
     struct span text = line->text;
-    if (span_begins(text, span_of_text("[x] ")) || span_begins(text, span_of_text("[X] ")))
-        text = (struct span){text.data + 4, text.size - 4};
+    if (merge_task_tick(text) == MERGE_TICKED)
+        text = (struct span){text.data + MERGE_TICK_BYTES, text.size - MERGE_TICK_BYTES};
     checker->visits++;
     for (struct walk walk = walk_begin(checker, text); walk_next(checker, &walk);) {
-        struct tally *word = tally_at(checker, walk.word);
-        if (!words_is_at(text, walk.start) || word->visit == checker->visits)
+        if (!words_is_at(text, walk.start))
+            continue;
+        const int32_t *counts = tally_at(checker, walk.word)->counts;
+        for (enum merge_side side = 0; side < MERGE_SIDES; side++)
+            words.has_new[side] |= counts[side] > counts[MERGE_BASE];
+
+        struct tally *word = find_folded(checker, &walk);
+        if (word->visit == checker->visits)
             continue;
         words.count++;
         words.shared += word->visit > 0 && word->visit == checker->visits - 1;
-        for (enum merge_side side = 0; side < MERGE_SIDES; side++)
-            words.has_new[side] |= word->counts[side] > word->counts[MERGE_BASE];
         word->visit = checker->visits;
     }
     return words;
@@ -743,23 +762,39 @@ static void report_overlaps(struct checker *checker)
     }
 }
 
-/// Returns whether a side's line comes from a line of the base that both sides have changed.
-/// @param next The index at which to begin. Lines mostly keep their order, so it follows each find.
-static bool has_shared_origin(struct checker *checker, const struct line *line,
-                              enum merge_side side, uint32_t *next)
+/// What a side has done to a line of the base that both sides have changed.
+enum origin { ORIGIN_NONE, ORIGIN_OTHER_TASK, ORIGIN_EDITED };
+
+/// Returns whether a side has made another task of a line, and has left its tick alone.
+static bool is_other_task(struct checker *checker, struct span old, struct span line)
 {
+    enum merge_tick tick = merge_task_tick(line);
+    return tick != MERGE_NO_TASK && tick == merge_task_tick(old) &&
+           spend(checker, (old.size + line.size) / WORD_BYTES_PER_WORK) &&
+           merge_task_is_another(old, line, &checker->work);
+}
+
+/// Finds out whether a side's line comes from a line of the base that both sides have changed.
+/// @param next The index at which to begin. Lines mostly keep their order, so it follows each find.
+static enum origin find_origin(struct checker *checker, const struct line *line,
+                               enum merge_side side, uint32_t *next)
+{
+    enum origin origin = ORIGIN_NONE;
     uint32_t count = count_lines(checker, MERGE_BASE);
     for (uint32_t i = 0; i < count && spend(checker, 1); i++) {
         uint32_t index = (*next + i) % count;
         const struct line *old = line_at(checker, MERGE_BASE, index);
         const int32_t *n = tally_at(checker, old->tally)->counts;
-        if (n[MERGE_LOCAL] < n[MERGE_BASE] && n[MERGE_REMOTE] < n[MERGE_BASE] &&
-            comes_from(checker, line, side, old)) {
+        if (n[MERGE_LOCAL] >= n[MERGE_BASE] || n[MERGE_REMOTE] >= n[MERGE_BASE] ||
+            !comes_from(checker, line, side, old))
+            continue;
+        if (!is_other_task(checker, old->text, line->text)) {
             *next = index;
-            return true;
+            return ORIGIN_EDITED;
         }
+        origin = ORIGIN_OTHER_TASK; // unless it is an edit of a similar one
     }
-    return false;
+    return origin;
 }
 
 /// Finds the line of the result that nobody wrote and that is most like a side's line, or NULL.
@@ -781,7 +816,7 @@ static struct line *find_unwritten(struct checker *checker, const struct line *l
     return spend(checker, 0) ? found : nullptr;
 }
 
-/// Clause 6, for the lines that a side has written.
+/// Clauses 6 and 7, for the lines that a side has written.
 static void report_strays(struct checker *checker, enum merge_side side)
 {
     uint32_t next = 0;
@@ -791,10 +826,15 @@ static void report_strays(struct checker *checker, enum merge_side side)
             line->text.data[0] == '|')
             continue;
         count_words(checker);
-        if (has_shared_origin(checker, line, side, &next))
+        enum origin origin = find_origin(checker, line, side, &next);
+        if (origin == ORIGIN_EDITED)
             continue;
         struct line *now = find_unwritten(checker, line);
         if (!now || now->is_dropped || now->has_overlap || span_equal(now->text, line->text))
+            continue;
+        enum merge_tick tick = merge_task_tick(now->text);
+        if (origin == ORIGIN_OTHER_TASK &&
+            (tick == MERGE_NO_TASK || tick == merge_task_tick(line->text)))
             continue;
         now->has_overlap = true;
         add_place(checker, MERGE_OVERLAP, MERGE_LOCAL, now->text.data);

@@ -27,7 +27,10 @@
 //   6. neither side has it, and it     [ ] Shop     [x] Shop     [ ] Pay      [x] Pay
 //      comes from a new line that is
 //      like no old one that both have
-//      changed.
+//      changed; or
+//   7. it has one side's tick, and a   [ ] Buy tea  [x] Buy tea  [ ] Buy jam  [x] Buy jam
+//      word that the other side has
+//      replaced (merge_task.h).
 //
 // The merge adds the overlaps that it has met. If both sides have only added lines at one, and
 // each of those is there, whole, its kind is MERGE_ADDED. Clause 4 skips the changed lines around
