@@ -498,6 +498,26 @@ Test(merge_rich, different_changes_of_neighbours_keep_each_block_in_its_box_and_
          {"This is OLD\n\n> *is* *rna*\n"},
          {"This is NEW\n\n> *is* *rna*\n"},
          {"This is NEW\n\n> *is* *rna*\n"}},
+        // Each side deletes another of the first two line breaks.
+        {{"airba\n\nThis is OLD\n"},
+         {"This is OLD\n\n1. oega aseetha ssrntia\n1. isea ifa\n1. aca staada\n"},
+         {"This is NEW\n\n1. oega aseetha ssrntia\n1. isea ifa\n1. aca staada\n"},
+         {"This is NEW\n\n1. oega aseetha ssrntia\n1. isea ifa\n1. aca staada\n"}},
+        // Both add a link before one to the same address.
+        {{"OLD\n\n1. [a](x) [b](x) c\n"},
+         {"NEW\n\n1. [new](x) [a](x) [b](x) c\n"},
+         {"OLD\n\n1. [new](x) [a](x) [b](x) c\n"},
+         {"NEW\n\n1. [new](x) [a](x) [b](x) c\n"}},
+        // Punctuation goes with its block, wherever that is.
+        {{"Keep the key.\n\nLock up\n"},
+         {"Lock up\n"},
+         {"Keep the key!\n\nLock up\n"},
+         {"Lock up\n"}},
+        {{"Go\n\nKeep the key.\n\nLock up\n"},
+         {"Go\n\nLock up\n"},
+         {"Go\n\nKeep the key!\n\nLock up\n"},
+         {"Go\n\nLock up\n"}},
+        {{"- Go\n- Keep it\n"}, {"- Go\n"}, {"- Go\n- Keep it!\n"}, {"- Go\n"}},
     };
     struct property p = property_start("examples", 1);
     for (size_t i = 0; i < 2 * sizeof(examples) / sizeof(examples[0]); i++) {

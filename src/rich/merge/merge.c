@@ -11,6 +11,7 @@
 #include "doc/diff/word_boundaries.h"
 #include "rich/merge/merge_heading.h"
 #include "rich/merge/merge_moves.h"
+#include "rich/merge/merge_slide.h"
 
 enum {
     /// Two conflicts with at most this much text between them are one, so that each side's phrase
@@ -507,6 +508,17 @@ static bool put_insertions(struct merger *merger, struct edits edits[MERGE_SIDES
     }
 }
 
+/// Returns whether an edit is inside a group. A line of rich text has no "\n" at its end.
+static bool is_inside(const struct merger *merger, const struct group *group,
+                      const struct diff_box *edit, struct span inserted)
+{
+    struct span base = merger->input->base;
+    return edit->old_start > group->start &&
+           ((group->overlaps && edit->old_end < group->end) ||
+            (merger->input->is_rich && base.data[group->start] == '\n' &&
+             tokens_ends_line(base, group->end) && !has_break(inserted)));
+}
+
 /// Writes what one side has inserted into text that the other side has deleted. If whole lines were
 /// deleted, it gets a line of its own.
 static void put_rest(struct merger *merger, const struct group *group, struct edits edits)
@@ -520,8 +532,8 @@ static void put_rest(struct merger *merger, const struct group *group, struct ed
     for (const struct diff_box *edit = edits.all; edit < edits.all + edits.count; edit++) {
         struct part part = inserted_by(edit, edits.side);
         struct span inserted = text_of(merger, part);
-        if (inserted.size == 0 || (group->overlaps && !words_any(inserted) &&
-                                   edit->old_start > group->start && edit->old_end < group->end))
+        if (inserted.size == 0 ||
+            (!words_any(inserted) && is_inside(merger, group, edit, inserted)))
             continue; // punctuation for words that are gone
         if (text->size == before && whole.data[0] == '\n' && inserted.data[0] != '\n' &&
             !tokens_starts_line(base, group->start) && tokens_ends_line(base, group->end)) {
@@ -686,45 +698,6 @@ static struct tokens_texts texts_of(const struct merger *merger, enum merge_side
                                  &merger->result->work};
 }
 
-/// Moves an insertion over a space or a line break, if the other side's edit there has its words
-/// too: "a [new ]b" becomes "a[ new] b". They are then in one group.
-static void slide_to(const struct merger *merger, enum merge_side side, size_t index,
-                     const struct diff_box *target)
-{
-    const struct weft_buffer *edits = &merger->words[side];
-    struct diff_box *edit = tokens_box(edits, index);
-    int32_t step = target->old_end < edit->old_start ? -1 : 1;
-    int32_t at = edit->old_start + step;
-    if (!is_insertion(edit) || at != (step < 0 ? target->old_end : target->old_start) ||
-        (index > 0 && edit[-1].old_end >= at) ||
-        (index + 1 < tokens_count(edits) && edit[1].old_start <= at))
-        return;
-    uint8_t gap = merger->input->base.data[step < 0 ? at : at - 1];
-    struct span text = text_of(merger, inserted_by(edit, side));
-    struct span theirs = text_of(merger, inserted_by(target, other(side)));
-    if (!is_space(gap) || text.data[step < 0 ? text.size - 1 : 0] != gap)
-        return;
-    text = (struct span){text.data + (step > 0), text.size - 1};
-    if (words_any(text) && (step < 0 ? span_ends(theirs, text) : span_begins(theirs, text)))
-        *edit = (struct diff_box){at, at, edit->new_start + step, edit->new_end + step};
-}
-
-static void slide_insertions(const struct merger *merger, enum merge_side side)
-{
-    const struct weft_buffer *others = &merger->words[other(side)];
-    for (size_t i = 0, j = 0; i < tokens_count(&merger->words[side]); i++) {
-        int32_t at = tokens_box(&merger->words[side], i)->old_start;
-        while (j < tokens_count(others) && tokens_box(others, j)->old_end < at)
-            j++;
-        if (j < tokens_count(others) && tokens_box(others, j)->old_start <= at)
-            continue;
-        if (j > 0)
-            slide_to(merger, side, i, tokens_box(others, j - 1));
-        if (j < tokens_count(others))
-            slide_to(merger, side, i, tokens_box(others, j));
-    }
-}
-
 static bool is_blank(const struct merger *merger, int32_t start, int32_t end)
 {
     return !words_any(tokens_part(merger->input->base, start, end));
@@ -828,8 +801,7 @@ static void put_lines(struct merger *merger, const struct group *lines, bool is_
         group.parts[side].end = lines->parts[side].start;
         find_words(merger, lines, side, is_shared);
     }
-    for (enum merge_side side = 0; side < MERGE_SIDES && is_shared; side++)
-        slide_insertions(merger, side);
+    merge_slide_insertions(merger->words, merger->input, is_shared);
     while (!merger->failed && next_group(&group, merger->words, false)) {
         bool is_phrase = extend_to_phrase(merger, &group);
         if (!has_edits(&group, MERGE_LOCAL))
