@@ -47,6 +47,44 @@ async function enterActsAtTheEndOfALineWhileSomebodyTypesThere(page) {
   }
 }
 
+// Ben presses Enter at the end of Ada's line, while some of her keys are still on their way, and she types on.
+async function enterTakesNoKeyOfAColleagueIntoTheNewLine(page) {
+  const keys = "  We post it", wrong = [];
+  for (const trims of [false, true]) {
+    for (let seen = 1; seen < keys.length - 2; seen++) {
+      for (const late of [0, 2]) {
+        await page.evaluate(() => make(["patient", "patient"]));
+        await page.evaluate(async ([early, unseen, isMarkdown]) => {
+          const [{ view: ben }, { view: ada }] = editors;
+          globalThis.type = (text) => [...text].forEach((key) => ada.dispatch(ada.state.replaceSelection(key)));
+          globalThis.isShown = () => editors.every(({ shown }, i) => shown() === docs[i].text.toString());
+          if (isMarkdown) editors[0].extend(trimmingEnter);
+          ben.focus();
+          type(early);
+          exchange(docs);
+          while (!isShown()) await new Promise(requestAnimationFrame);
+          editors[0].select(early.length, early.length);
+          type(unseen);
+        }, [keys.slice(0, seen), keys.slice(seen, seen + late), trims]);
+        await page.keyboard.type("\nAsk");
+        await page.evaluate(() => exchange(docs));
+        await page.waitForFunction(() => isShown());
+        const text = await page.evaluate((rest) => (type(rest), docs[1].text.toString()), keys.slice(seen + late));
+        if (!/^ {2}We post it\n *Ask$/.test(text)) wrong.push(text);
+      }
+    }
+  }
+  expect(wrong.length === 0, JSON.stringify(wrong));
+}
+
+async function enterRemovesTheUsersOwnIndentationFromAnEmptyLine(page) {
+  await page.evaluate(() => make(["codemirror", "plain"]));
+  await page.evaluate(() => editors[0].focus());
+  await page.keyboard.type("  \nb");
+  const text = await page.evaluate(() => editors[0].shown());
+  expect(text === "\n  b", JSON.stringify(text));
+}
+
 // The view measures itself after each.
 async function aBurstOfRemoteEditsIsShownInFewUpdates(page) {
   await page.evaluate(() => make(["patient", "plain"]));
@@ -456,6 +494,7 @@ await testBinding("bindings_codemirror_page.js", [
   namesBesideTheTextAreLevelWithTheirCarets,
   aCaretIsResentWhenOthersTypeAtIt,
   enterActsAtTheEndOfALineWhileSomebodyTypesThere,
+  enterTakesNoKeyOfAColleagueIntoTheNewLine, enterRemovesTheUsersOwnIndentationFromAnEmptyLine,
   pastedTextHasUniformLineEndingsAndNoLoneSurrogates,
   function aCancelledDragHasNoEffectOnALaterDrop(page) {
     return forgetsACancelledDrag(page, "codemirror");

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The page for bindings_codemirror.mjs.
 import { defaultKeymap } from "@codemirror/commands";
-import { Compartment, EditorState } from "@codemirror/state";
+import { Compartment, EditorState, Prec } from "@codemirror/state";
 import { EditorView, ViewPlugin, keymap } from "@codemirror/view";
 import { weft } from "../../src/web/bindings/codemirror.js";
 import { serve } from "./support/bindings_page.js";
@@ -24,7 +24,17 @@ function codemirror(doc, options = { apart: 0 }) {
   };
 }
 
-Object.assign(globalThis, { EditorState, EditorView, ViewPlugin, weft });
+// Enter as in @codemirror/lang-markdown, which removes the spaces before the caret.
+const trimmingEnter = Prec.high(keymap.of([{
+  key: "Enter",
+  run({ state, dispatch }) {
+    const to = state.selection.main.head, from = state.sliceDoc(0, to).replace(/ +$/, "").length;
+    dispatch({ changes: { from, to, insert: "\n" }, selection: { anchor: from + 1 }, userEvent: "input" });
+    return true;
+  },
+}]));
+
+Object.assign(globalThis, { EditorState, EditorView, ViewPlugin, trimmingEnter, weft });
 serve({
   codemirror: (doc) => codemirror(doc),
   heard(doc) {
