@@ -362,6 +362,21 @@ const undoingAllEditsInARowThatCameBackRemovesIt = () => Scene.play([table("a", 
   await scene.shows(table("b"));
 });
 
+const aProgramRefillsARowThatCameBack = () => Scene.play([table("a|b", "c|d", "e|f")], async (scene, ada, ben) => {
+  deleteRow(ada.at("d|").view.state, ada.view.dispatch);
+  ben.at("|d|").type("9");
+  await scene.sync();
+  const text = await scene.read("text/plain");
+  const putText = (body) => fetch(scene.url, { method: "PUT", headers: { "Content-Type": "text/plain" }, body });
+
+  await putText(text.replace("9", ""));
+  await scene.shows(table("a|b", "e|f"));
+  await putText(text.replace("9", "10"));
+  await scene.shows(table("a|b", "|10", "e|f"));
+  await scene.put(JSON_TYPE, JSON.stringify(make("doc")(table("a|b", "|", "e|f"))));
+  await scene.shows(table("a|b", "|", "e|f"));
+});
+
 const aDeletedItemThatComesBackIsReported = () => Scene.play([list(item("a"), item("b"))], async (scene, ada, ben) => {
   ada.change((tr) => tr.delete(1, 6));
   ben.at("|a|").type("tea");
@@ -502,6 +517,7 @@ await run([
   aProgramTypesIntoAnEmptyCellBesideANewOne, aLineThatAProgramDeletesFromThePlainTextKeepsLateText,
   aDeletedRowOrColumnThatComesBackIsReportedOnce, aDeletedItemThatComesBackIsReported,
   aRowOrColumnThatCameBackStaysWhenItIsEmptied, undoingAllEditsInARowThatCameBackRemovesIt,
+  aProgramRefillsARowThatCameBack,
   writingAroundADeletedRowIsNoConflict, aSavedCursorCanFollowAMove,
   aProgramDeletesTheRowThatWasMoved, aDeletedEmptyCellIsNotMovedIntoAHole,
   aProgramsTextStaysOutOfABlockThatWasAddedSinceItsBase,
