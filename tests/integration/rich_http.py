@@ -516,8 +516,8 @@ def edits_beside_a_suggested_paragraph():
     new = text("Or by tram.", {"type": "insertion", "attrs": {"id": "a"}})
     first, last = "We leave early in the morning.", "Everybody is back in time for dinner."
     changes = [([], ["Call Ben"]), (["Call Ada"], []), (["Call Ada now"], ["Call Ben"]), (["Call Ada!"], []),
-               (["Call Ada"], ["New", "Call Ben"]), (["Call Ada now"], ["New", "Call Ben"]), (["Call Eve"], ["Ask Ben"]),
-               (["Tea"], ["Jam"]), (["New", "Call Ada"], ["Now call Ben"])]
+               (["Call Ada"], ["New", "Call Ben"]), (["Call Ada now"], ["New", "Call Ben"]),
+               (["Call Eve"], ["Ask Ben"]), (["Tea"], ["Jam"]), (["New", "Call Ada"], ["Now call Ben"])]
     with Cluster(1).start() as (node,):
         for number, ((above, below), middle, has_base) in enumerate(
                 itertools.product(changes, (suggested(new), suggested()), (False, True))):

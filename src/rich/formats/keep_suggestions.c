@@ -74,7 +74,7 @@ static bool ends_line(const struct weft_buffer *text, const uint8_t *at)
     return at == text->data + text->size || *at == '\n';
 }
 
-/// Returns whether a new text has the words of a suggested paragraph as a line, unlike the accepted.
+/// Returns whether a new text has a line that only a suggested paragraph has.
 static bool has_suggested_line(const struct split *split, struct span text)
 {
     const struct piece *pieces = (const void *)split->pieces.data;
@@ -114,7 +114,7 @@ static bool lacks_only_lines(const struct split *split, const struct weft_buffer
     return split->has_lines;
 }
 
-/// Finds out whether a new text has more lines in common with the accepted text than with the whole.
+/// Finds out whether a new text is closer to the accepted text than to the whole, by lines.
 /// Words would mislead: a new line looks like text in a suggested paragraph, which saves a "\n".
 static enum weft_status compare_lines(bool *is_accepted_out, const struct split *split,
                                       struct span text)

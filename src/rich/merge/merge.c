@@ -6,6 +6,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include <weft/rich.h>
+
 #include "base/spans.h"
 #include "doc/diff/diff_tokens.h"
 #include "doc/diff/word_boundaries.h"
@@ -508,7 +510,8 @@ static bool put_insertions(struct merger *merger, struct edits edits[MERGE_SIDES
     }
 }
 
-/// Returns whether an edit is inside a group. A line of rich text has no "\n" at its end.
+/// Returns whether an edit is inside a group. A line of rich text has no "\n" at its end, so
+/// there its end counts too, except for new lines and embeds, which can stand alone.
 static bool is_inside(const struct merger *merger, const struct group *group,
                       const struct diff_box *edit, struct span inserted)
 {
@@ -516,7 +519,8 @@ static bool is_inside(const struct merger *merger, const struct group *group,
     return edit->old_start > group->start &&
            ((group->overlaps && edit->old_end < group->end) ||
             (merger->input->is_rich && base.data[group->start] == '\n' &&
-             tokens_ends_line(base, group->end) && !has_break(inserted)));
+             tokens_ends_line(base, group->end) && !has_break(inserted) &&
+             !memmem(inserted.data, inserted.size, WEFT_RICH_EMBED, strlen(WEFT_RICH_EMBED))));
 }
 
 /// Writes what one side has inserted into text that the other side has deleted. If whole lines were

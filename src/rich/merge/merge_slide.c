@@ -45,7 +45,7 @@ static void slide_over_space(const struct slide *slide)
         move_to(slide, at);
 }
 
-/// Returns whether the target is an insertion that gives the same text, within one line of the base.
+/// Returns whether the target is an insertion in the same line that gives the same text.
 static bool is_same_insertion(const struct slide *slide)
 {
     const struct diff_box *edit = tokens_box(slide->edits, slide->index);

@@ -13,7 +13,7 @@
 
 /// Moves insertions to the other side's edits. Each side's edits still give its text.
 /// @param edits struct diff_box each, from the base to each side.
-/// @param is_shared Whether both sides have changed the same lines or neighbours, in different ways.
+/// @param is_shared Whether both sides have made different changes to these lines.
 /// Cost: O(edits + the size of the text between them).
 void merge_slide_insertions(const struct weft_buffer edits[MERGE_SIDES],
                             const struct merge_input *input, bool is_shared);
