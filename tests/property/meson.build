@@ -10,7 +10,8 @@ foreach name : ['merge_moves', 'merge_rich', 'merge_tables']
     dependencies: [test_support_dep, format_dep, message_dep])}
 endforeach
 properties += {'merge_check':
-  executable('test_property_merge_check', 'test_merge_check.c', dependencies: [test_support_dep, node_dep])}
+  executable('test_property_merge_check', 'test_merge_check.c', 'merge_reports.c',
+    dependencies: [test_support_dep, node_dep])}
 properties += {'canonical_order': executable('test_property_canonical_order', 'test_canonical_order.c',
   '../../src/programs/cli/canonical_order.c', dependencies: test_support_dep)}
 # The same properties, with small tree nodes and short text pages.
