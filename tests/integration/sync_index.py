@@ -211,5 +211,27 @@ def dry_restore() -> None:
         same(ada.sync("--dry-run").splitlines()[-1], "dry run: " + ada.sync().splitlines()[-1])
 
 
+def missing_files() -> None:
+    """a file that comes back is named, and so are those that only --delete-many would delete"""
+    with two_folders() as (_, ada, _):
+        fill(ada, 4)
+        ada.sync()
+        for number in range(3):
+            (ada.root / f"{number}.md").unlink()
+        same(ada.sync("--delete", "--dry-run", code=4).count("would have its document deleted by --delete-many"), 3)
+        same(ada.sync().count("is back; with --delete"), 3)
+
+
+def images_of_waiting_files() -> None:
+    """the image of a file that waits for --rename does not count as unused"""
+    with two_folders() as (_, ada, _):
+        ada.write("a/note.md", text := "A picture of the new oven: ![](i.png)\n")
+        ada.write("a/i.png", PNG)
+        ada.sync()
+        (ada.root / "a").rename(ada.root / "b")
+        ada.write("b/note.md", text + "More.\n")
+        same("left out" in ada.sync(code=1), False)
+
+
 run(idle_runs, unchanged_pages, quiet_changes, bad_indexes, random_work, kills_in_a_large_run, notices, authors,
-    dry_restore)
+    dry_restore, missing_files, images_of_waiting_files)

@@ -243,7 +243,7 @@ def records_of_the_last_release():
         same(ada.sync("--dry-run").splitlines()[-1], "dry run: 3 uploaded, 2 downloaded, 0 deleted")
         same(own_files(ada), before)
         ada.sync("--prefix", "wrong", code=4)
-        same((own_files(ada), json.loads(binding.read_text())["cluster"]), (["records"], "this folder needs weft 1.6.0"))
+        same((own_files(ada), "needs weft 1.6.0" in json.loads(binding.read_text())["cluster"]), (["records"], True))
         ada.sync()
         same(([node.text(name) for name in names], own_files(ada)), (["zero\none\ntwo\n"] * 3, ["records"]))
 

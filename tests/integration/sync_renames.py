@@ -208,7 +208,7 @@ def renamed_and_edited():
         team.agree(ada, ben)
         ada.sync("--rename", "c", code=2)
         ada.sync("--rename", "c", "--to", "b.md", code=1)
-        same("--rename needs a synced path" in ada.sync("--rename", "no.md", "--to", "such.md", code=1), True)
+        same("--rename needs a synced file" in ada.sync("--rename", "no.md", "--to", "such.md", code=1), True)
 
 
 def repaired_images():
