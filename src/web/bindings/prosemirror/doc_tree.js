@@ -189,7 +189,7 @@ export class DocTree {
   }
 
   /**
-   * Takes over the result of writeText() without reading it back, if it changes nothing but plain pieces of its line.
+   * Takes over the result of writeSteps() without reading it back, if it changes nothing but plain pieces of its line.
    * Returns whether it did.
    */
   takeOver({ line, offset, text, marks }) {

@@ -4,6 +4,9 @@
 // `deletion`, or attributes with these names for the break before a block.
 import { LINE, rangesOf } from "./match_blocks.js";
 
+/** @type {(mark: import("prosemirror-model").Mark) => boolean} */
+export const isSuggestion = ({ type }) => type.name === "insertion" || type.name === "deletion";
+
 // The attributes of the suggestion of one kind that a token belongs to; undefined if there is none.
 const suggestionOf = ({ text, node, item }, kind) =>
   (text === LINE ? item.node.attrs[kind] : node?.marks.find(({ type }) => type.name === kind)?.attrs) ?? undefined;

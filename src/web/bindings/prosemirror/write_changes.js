@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Writes a change in the editor to the document.
+// Writes any change in the editor to the document. write_steps.js has a shorter way for the most common ones.
 //
 //   1. Pair what the transaction kept (match_blocks.js), and delete the rest of the old text.
 //   2. Walk the new blocks: find or create each box, insert the new text, and set the values that differ.
@@ -9,60 +9,33 @@
 // A type or parent is written only if the user changed what they saw, because they may have seen a stand-in
 // (fit_schema.js).
 import { Mark } from "prosemirror-model";
-import { ReplaceStep } from "prosemirror-transform";
 import { sameValue } from "./diff.js";
 import { recordDecisions } from "./suggestion_decisions.js";
 import { markKey, markValue, writeMarks } from "./write_marks.js";
 import { EMBED, END_TYPE, NO_VALUES, startOf } from "./doc_tree.js";
 import { END, LINE, open, pair, rangesOf, withoutRuns } from "./match_blocks.js";
-import { indexAt, isInsidePair, shadowAt } from "./positions.js";
 import { hideTable, isGrid, keepShown, writeTable } from "./write_tables.js";
 
-/** @import { Node } from "prosemirror-model" */
+/** @import { Node, Schema } from "prosemirror-model" */
 /** @import { Mapping } from "prosemirror-transform" */
 /** @import { Notes } from "../../client/rich/binding_api.js" */
 /** @import { Shadow } from "./fit_schema.js" */
 
+/**
+ * A range of the text and the marks that the editor shows there; null for a "\n".
+ * @typedef {{ from: number, to: number, marks: readonly Mark[] | null }} Span
+ */
+/** @typedef {{ spans: Span[], isKey: boolean }} Written what writeMarks() needs once everything else is written */
+
 const FILLER = "filler"; // stands for the id of a wrapper that is not stored
 const LONE_SURROGATE = /[\ud800-\udfff]/gu; // with the u flag, a whole pair does not match
 
-const wellFormed = (text) => text.replace(LONE_SURROGATE, "\ufffd");
+/** @type {(text: string) => string} */
+export const wellFormed = (text) => text.replace(LONE_SURROGATE, "\ufffd");
 const CHARACTERS = new Map([
   [LINE, "\n"],
   [END, EMBED],
 ]);
-
-/**
- * Writes a step that only edits the text of one stored line, such as a key. Returns false for any other step.
- * If the step only inserts text, and that needed no marks of its own, it returns { line, offset, text, marks }, with
- * the stored marks. Otherwise it returns true.
- */
-export function writeText(notes, shadow, step) {
-  const { slice } = step;
-  const doc = shadow.node;
-  if (!(step instanceof ReplaceStep) || slice.openStart > 0 || slice.content.childCount > 1) return false;
-  const $from = doc.resolve(step.from);
-  const $to = doc.resolve(step.to);
-  const node = slice.content.firstChild;
-  if (!$from.sameParent($to) || (node && !node.isText)) return false;
-  const line = $from.parent.inlineContent && shadowAt(shadow, $from, $from.depth)?.source;
-  if (!line || line.id === null || line.gone || (node?.text.includes("\n") && line.values.$shape !== "pre"))
-    return false;
-  if (isInsidePair($from) || isInsidePair($to)) return false;
-  const index = indexAt(notes, shadow, $from);
-  const end = step.to > step.from ? indexAt(notes, shadow, $to) : index;
-  if (index === null || end === null) return false;
-  if (end > index) notes.delete(index, end - index);
-  if (!node && end - index === line.length) keepShown(notes, line);
-  if (!node) return true;
-  const text = wellFormed(node.text);
-  notes.insert(index, text);
-  const isKey = node.text.length <= 2 && [...node.text].length === 1;
-  const span = { from: index, to: index + node.nodeSize, marks: node.marks };
-  const stretches = writeMarks(notes, doc.type.schema, [span], isKey);
-  if (end > index || stretches?.length !== 1 || text !== node.text) return true;
-  return { line, offset: $from.parentOffset, text, marks: stretches[0].marks };
-}
 
 /**
  * Writes the change from the document of `shadow` to `doc`.
@@ -72,16 +45,28 @@ export function writeText(notes, shadow, step) {
  * @param {Mapping} mapping of the steps between them
  */
 export function write(notes, shadow, doc, mapping) {
-  let written = { spans: /** @type {unknown[]} */ ([]), isKey: false };
-  try {
-    notes.edit(() => (written = writeContent(notes, shadow, doc, mapping)));
-  } finally {
-    // How far the stored marks reach depends on the lines, so their notes come first. One may have been refused.
-    notes.edit(() => writeMarks(notes, doc.type.schema, written.spans, written.isKey));
-  }
+  writeWithMarks(notes, doc.type.schema, () => writeContent(notes, shadow, doc, mapping));
 }
 
-// Writes everything but the marks, and returns what writeMarks() needs.
+/**
+ * Calls a function that writes everything but the marks, and then writes those. Returns the result of writeMarks().
+ * @param {Notes} notes
+ * @param {Schema} schema
+ * @param {() => Written} call
+ */
+export function writeWithMarks(notes, schema, call) {
+  /** @type {Written} */
+  let written = { spans: [], isKey: false };
+  let stretches;
+  try {
+    notes.edit(() => (written = call()));
+  } finally {
+    // How far the stored marks reach depends on the lines, so their notes come first. One may have been refused.
+    stretches = notes.edit(() => writeMarks(notes, schema, written.spans, written.isKey));
+  }
+  return stretches;
+}
+
 function writeContent(notes, shadow, doc, mapping) {
   const { root, olds, boxes } = pair(notes, shadow, doc, mapping);
   const writer = new Writer(notes, shadow);
@@ -96,7 +81,7 @@ function writeContent(notes, shadow, doc, mapping) {
   } of boxes)
     if (source?.values.$shape === "table" && !writer.used.has(source.id)) hideTable(notes, source.id);
   if (!doc.sameMarkup(shadow.node)) notes.set("root", attrChanges(notes.values("root"), doc, shadow.node));
-  return { spans: writer.spans(), isKey: writer.inserted === 1 };
+  return writer.finish();
 }
 
 // The attributes to store. Defaults are stored too, because nodes have no schema, but null is not unless it has to be.
@@ -134,6 +119,9 @@ function changes(stored, node, shown, reserved) {
   return differing;
 }
 
+/** The values of a new line or box. */
+export const newValues = (node, reserved) => changes(NO_VALUES, node, null, reserved);
+
 // The id of the box around an old item, as the editor showed it.
 const shownParent = ({ parent }) => (parent.parent ? (parent.shadow.source?.id ?? FILLER) : undefined);
 
@@ -154,7 +142,7 @@ function edgeOf({ source, children }, direction, tables = false) {
   return null;
 }
 
-class Writer {
+export class Writer {
   /** @type {Notes} */
   notes;
   used = new Set(); // the boxes that have been given to a node
@@ -291,7 +279,7 @@ class Writer {
   }
 
   createBox({ node }, path, $shape, reserved) {
-    return this.notes.create(changes(NO_VALUES, node, null, { $shape, $parent: path.at(-1), ...reserved }));
+    return this.notes.create(newValues(node, { $shape, $parent: path.at(-1), ...reserved }));
   }
 
   #isShownTwice(id) {
@@ -422,7 +410,7 @@ class Writer {
       tokens[0].partner = null;
     }
     if (lead || !item.anchor) {
-      this.#added.push({ item, values: changes(NO_VALUES, node, null, { ...reserved, $gone: false }) });
+      this.#added.push({ item, values: newValues(node, { ...reserved, $gone: false }) });
       return;
     }
     this.#writeTokens(tokens);
@@ -440,8 +428,12 @@ class Writer {
     this.#lines.push({ tokens: tokens.slice(1), type: node.type, start: () => start });
   }
 
-  /** The spans of the written lines whose marks may differ from the editor's, for writeMarks(). */
-  spans() {
+  /**
+   * Writes what is left. Returns the spans of the written lines whose marks may differ from the editor's.
+   * @returns {Written}
+   */
+  finish() {
+    this.flush();
     const spans = [];
     for (const { tokens, type, start } of this.#lines) {
       let index = start();
@@ -457,6 +449,6 @@ class Writer {
         else spans.push({ from, to: index, marks });
       }
     }
-    return spans;
+    return { spans, isKey: this.inserted === 1 };
   }
 }

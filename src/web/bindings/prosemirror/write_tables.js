@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Writes the rows, columns and cells of a table that follows the conventions of prosemirror-tables.
 import { differences, forEachCommon } from "./diff.js";
-import { withoutRuns } from "./match_blocks.js";
+import { newItem, withoutRuns } from "./match_blocks.js";
 import { shadowAt } from "./positions.js";
 
 const MOVES_MAX = 64; // of rows or columns, that are told apart from those that stay
@@ -9,6 +9,7 @@ const NEIGHBOUR_STEP = 2 ** -16; // the part of a gap that a row takes next to a
 
 const roleOf = (node) => node.type.spec.tableRole;
 const isCell = (node) => (roleOf(node) === "cell" || roleOf(node) === "header_cell") && !node.inlineContent;
+const hasNoSpan = ({ attrs: { colspan = 1, rowspan = 1 } }) => colspan === 1 && rowspan === 1;
 
 /** Whether a node is stored as a grid. Other tables, such as those whose cells hold text directly, are plain boxes. */
 export const isGrid = (node) =>
@@ -196,8 +197,7 @@ function unchangedColumns(writer, table) {
   const model = rows.find(isStored)?.partner.shadow;
   if (!model || table.partner.shadow.source?.id !== table.id || !rows.every((row) => isStored(row) || isNew(row)))
     return null;
-  const isPlain = ({ attrs: { colspan = 1, rowspan = 1 } }) => colspan === 1 && rowspan === 1;
-  const isFull = ({ node }) => node.childCount === model.node.childCount && node.content.content.every(isPlain);
+  const isFull = ({ node }) => node.childCount === model.node.childCount && node.content.content.every(hasNoSpan);
   const columns = model.children.map(({ source }) => source?.values.$column);
   const isShown = (id) => id && writer.notes.values(id).$shown === true;
   return rows.every(isFull) &&
@@ -205,6 +205,35 @@ function unchangedColumns(writer, table) {
     columns.every(isShown)
     ? columns
     : null;
+}
+
+/**
+ * Returns a function that adds a row at an index of a table's shadow, with the Writer that it is given. Returns null
+ * unless the row above has a cell of its own in each column, and no other row needs a note.
+ */
+export function planRow(notes, table, y, node) {
+  const { id, values, fitted, children: rows } = table?.source ?? {};
+  if (values?.$shape !== "table" || !fitted || y === 0 || roleOf(node) !== "row") return null;
+  let previous = 0;
+  for (const { values: row } of rows) {
+    if (row.$shown !== true || typeof row.$order !== "number" || row.$order <= previous) return null;
+    previous = row.$order;
+  }
+  const above = table.children[y - 1];
+  const columns = notes.axis(id, "column").filter((column) => notes.values(column).$shown === true);
+  const isFull = ({ content: { content: cells } }) =>
+    cells.length === columns.length && cells.every((cell) => isCell(cell) && hasNoSpan(cell));
+  const isStored = ({ source }, x) => source?.id && source.values.$column === columns[x];
+  if (!isFull(node) || !isFull(above.node) || !above.children.every(isStored)) return null;
+
+  return (writer) => {
+    const row = newItem(node);
+    const laneOf = (box) => box && { id: box.id, order: box.values.$order };
+    row.id = writer.createBox(row, [id], "row", { $order: orderBetween(notes, laneOf(rows[y - 1]), laneOf(rows[y])) });
+    notes.set(row.id, { $shown: true });
+    writer.skip({ closed: true, partner: { shadow: above } });
+    row.children.forEach((cell, x) => writer.writeCell(cell, [id, row.id], columns[x]));
+  };
 }
 
 /** Writes the content of a table whose own box has been written. path: the boxes down to the table. */
