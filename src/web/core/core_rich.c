@@ -1,21 +1,40 @@
 // SPDX-License-Identifier: MIT
 // The complete module's exports for rich text: weft/rich.h, in UTF-16 units. rich.js calls them.
 //
+// What they read is answered as JSON: an array with one record for each thing. Engines parse that
+// much faster than JavaScript can decode bytes, above all before it has been compiled.
+//
+//   id       "AGENT.SEQ" with the agent in hex, or "root"
+//   values   an object; a value of the wrong type for its key is left out
+//   entries  [[key, its JSON as a string, or null], ...]
+//
+// Values to write arrive as bytes:
+//
 //   id       u64 agent | u64 seq
 //   string   u32 size | UTF-8
 //   values   u32 count | count x (string key | u32 enum weft_rich_type | nothing, id or string)
+#include <stdarg.h>
 #include <string.h>
 
 #include <weft/history.h>
 #include <weft/rich.h>
 
+#include "base/json_scan.h"
+#include "base/spans.h"
+#include "crdt/payload_refs.h"
 #include "rich/rich_conflicts.h"
+#include "rich/rich_values.h"
 #include "web/core/core.h"
 
 // ------------------------------------------------------------------------------------------ output
 
 // A few notes can repeat a large value or a long path very often, and JavaScript parses each copy.
 #define OUTPUT_BYTES_MAX (48U << 20)
+
+enum {
+    NUMBER_BYTES_MAX = 20,
+    ID_BYTES_MAX = 2 + 16 + 1 + NUMBER_BYTES_MAX,
+};
 
 // A visitor's output. An error ends the visit.
 struct output {
@@ -24,53 +43,173 @@ struct output {
     enum weft_status status;
 };
 
-static struct output output_begin(const struct weft_doc *doc)
-{
-    return (struct output){doc, core_part(0), WEFT_OK};
-}
-
-static enum weft_status output_end(const struct output *out, enum weft_status status)
-{
-    return core_give(status == WEFT_OK ? out->status : status);
-}
-
-static void put_bytes(struct output *out, const void *bytes, size_t size)
+// Returns whether there is room for more bytes.
+static bool reserve(struct output *out, size_t size)
 {
     if (out->status == WEFT_OK && out->buffer->size > OUTPUT_BYTES_MAX)
         out->status = WEFT_LIMIT;
-    if (out->status == WEFT_OK)
-        out->status = weft_buffer_append(out->buffer, bytes, size);
+    if (out->status == WEFT_OK && size > out->buffer->capacity - out->buffer->size)
+        out->status = weft_buffer_reserve(out->buffer, size);
+    return out->status == WEFT_OK;
 }
 
-static void put_u32(struct output *out, uint64_t value)
+static void put_byte(struct output *out, uint8_t byte)
 {
-    uint32_t number = (uint32_t)value;
-    put_bytes(out, &number, sizeof(number));
+    if (reserve(out, 1))
+        out->buffer->data[out->buffer->size++] = byte;
+}
+
+// Each element is followed by a comma. This replaces the last one with a bracket or a brace.
+static void put_end(struct output *out, uint8_t end)
+{
+    if (out->status == WEFT_OK && out->buffer->data[out->buffer->size - 1] == ',')
+        out->buffer->size--;
+    put_byte(out, end);
+    put_byte(out, ',');
+}
+
+static struct output output_begin(const struct weft_doc *doc)
+{
+    struct output out = {doc, core_part(0), WEFT_OK};
+    put_byte(&out, '[');
+    return out;
+}
+
+static enum weft_status output_end(struct output *out, enum weft_status status)
+{
+    put_end(out, ']');
+    out->buffer->size -= out->status == WEFT_OK;
+    return core_give(status == WEFT_OK ? out->status : status);
+}
+
+// Writes a number in decimal. Returns the place after it.
+static uint8_t *format_number(uint8_t *at, uint64_t number)
+{
+    for (uint64_t rest = number; rest >= 10; rest /= 10)
+        at++;
+    uint8_t *end = at + 1;
+    do
+        *at-- = (uint8_t)('0' + number % 10);
+    while (number /= 10);
+    return end;
+}
+
+static void put_number(struct output *out, uint32_t number)
+{
+    if (!reserve(out, NUMBER_BYTES_MAX + 1))
+        return;
+    uint8_t *at = format_number(out->buffer->data + out->buffer->size, number);
+    *at++ = ',';
+    out->buffer->size = (size_t)(at - out->buffer->data);
+}
+
+static void put_json(struct output *out, struct span json)
+{
+    if (!reserve(out, json.size + 1))
+        return;
+    memcpy(out->buffer->data + out->buffer->size, json.data, json.size);
+    out->buffer->size += json.size;
+    out->buffer->data[out->buffer->size++] = ',';
 }
 
 static void put_id(struct output *out, struct weft_id id)
 {
-    put_bytes(out, &id, sizeof(id));
+    if (payload_refs_equal(id, WEFT_ID_ROOT)) {
+        put_json(out, span_of_text("\"root\""));
+        return;
+    }
+    if (!reserve(out, ID_BYTES_MAX + 1))
+        return;
+    uint8_t *at = out->buffer->data + out->buffer->size;
+    *at++ = '"';
+    for (int shift = (63 - __builtin_clzll(id.agent | 1)) & ~3; shift >= 0; shift -= 4)
+        *at++ = (uint8_t)"0123456789abcdef"[id.agent >> shift & 15];
+    *at++ = '.';
+    at = format_number(at, id.seq);
+    *at++ = '"';
+    *at++ = ',';
+    out->buffer->size = (size_t)(at - out->buffer->data);
 }
 
-static void put_string(struct output *out, const uint8_t *text, size_t size)
+// @param next The byte that follows the string.
+static void put_string(struct output *out, struct span text, uint8_t next)
 {
-    put_u32(out, size);
-    put_bytes(out, text, size);
+    if (out->status == WEFT_OK)
+        out->status = json_scan_quote(out->buffer, text);
+    put_byte(out, next);
+}
+
+// Only the keys of REFERENCES in rich.js hold ids, and a $type is a string.
+static bool has_right_type(const struct weft_rich_value *value)
+{
+    struct span key = rich_values_key(value);
+    if (key.size == 0 || key.data[0] != '$')
+        return value->type == WEFT_RICH_JSON;
+    if (span_is(key, "$parent") || span_is(key, "$column") || span_is(key, "$from") ||
+        span_is(key, "$to"))
+        return value->type == WEFT_RICH_REF;
+    return value->type == WEFT_RICH_JSON && (value->json[0] == '"' || !span_is(key, "$type"));
 }
 
 static void put_values(struct output *out, struct weft_rich_values values)
 {
-    put_u32(out, values.count);
+    put_byte(out, '{');
     for (size_t i = 0; i < values.count; i++) {
         const struct weft_rich_value *value = &values.all[i];
-        put_string(out, value->key, value->key_size);
-        put_u32(out, value->type);
+        if (!has_right_type(value))
+            continue;
+        put_string(out, rich_values_key(value), ':');
         if (value->type == WEFT_RICH_REF)
             put_id(out, value->ref);
-        else if (value->type == WEFT_RICH_JSON)
-            put_string(out, value->json, value->json_size);
+        else
+            put_json(out, rich_values_json(value));
     }
+    put_end(out, '}');
+}
+
+static void put_entries(struct output *out, struct weft_rich_values values)
+{
+    put_byte(out, '[');
+    for (size_t i = 0; i < values.count; i++) {
+        put_byte(out, '[');
+        put_string(out, rich_values_key(&values.all[i]), ',');
+        if (values.all[i].type == WEFT_RICH_JSON)
+            put_string(out, rich_values_json(&values.all[i]), ',');
+        else
+            put_json(out, span_of_text("null"));
+        put_end(out, ']');
+    }
+    put_end(out, ']');
+}
+
+// Appends a record, as an array. Returns whether the visit may go on.
+// @param fields A letter for each further argument: n for a number below 2^32 as uint64_t, i for an
+// id, v for values, and e for values that are wanted as entries. p is a pointer to a path.
+static bool put_record(struct output *out, const char *fields, ...)
+{
+    va_list arguments;
+    va_start(arguments, fields);
+    put_byte(out, '[');
+    for (; *fields; fields++) {
+        if (*fields == 'n') {
+            put_number(out, (uint32_t)va_arg(arguments, uint64_t));
+        } else if (*fields == 'i') {
+            put_id(out, va_arg(arguments, struct weft_id));
+        } else if (*fields == 'v') {
+            put_values(out, va_arg(arguments, struct weft_rich_values));
+        } else if (*fields == 'e') {
+            put_entries(out, va_arg(arguments, struct weft_rich_values));
+        } else {
+            const struct weft_rich_path *path = va_arg(arguments, struct weft_rich_path *);
+            put_byte(out, '[');
+            for (size_t i = 0; i < path->count; i++)
+                put_id(out, path->boxes[i]);
+            put_end(out, ']');
+        }
+    }
+    put_end(out, ']');
+    va_end(arguments);
+    return out->status == WEFT_OK;
 }
 
 // ----------------------------------------------------------------------------------------- reading
@@ -85,28 +224,24 @@ enum weft_status rich_is_rich(const struct weft_doc *doc)
     return status;
 }
 
-/// Answer: the values of a subject.
-enum weft_status CORE_EXPORT(rich_get)(const struct weft_doc *doc, uint64_t agent, uint64_t seq);
-enum weft_status rich_get(const struct weft_doc *doc, uint64_t agent, uint64_t seq)
+/// Answer: the values of a subject, or its entries.
+enum weft_status CORE_EXPORT(rich_get)(const struct weft_doc *doc, uint64_t agent, uint64_t seq,
+                                       bool as_entries);
+enum weft_status rich_get(const struct weft_doc *doc, uint64_t agent, uint64_t seq, bool as_entries)
 {
     struct output out = output_begin(doc);
     struct weft_buffer *found = core_part(1);
     enum weft_status status = weft_rich_get(found, doc, (struct weft_id){agent, seq});
-    put_values(&out, (struct weft_rich_values){(const void *)found->data,
-                                               found->size / sizeof(struct weft_rich_value)});
+    (as_entries ? put_entries : put_values)(&out, rich_values_of(found));
     return output_end(&out, status);
 }
 
 static bool put_stretch(void *context, const struct weft_rich_stretch *stretch)
 {
-    struct output *out = context;
-    put_u32(out, stretch->index);
-    put_u32(out, stretch->length);
-    put_values(out, stretch->marks);
-    return out->status == WEFT_OK;
+    return put_record(context, "nnv", stretch->index, stretch->length, stretch->marks);
 }
 
-/// Answer: for each stretch, u32 index | u32 length | values.
+/// Answer: for each stretch, [index, length, values].
 enum weft_status CORE_EXPORT(rich_marks)(const struct weft_doc *doc, uint32_t index,
                                          uint32_t length);
 enum weft_status rich_marks(const struct weft_doc *doc, uint32_t index, uint32_t length)
@@ -119,21 +254,16 @@ static bool put_line(void *context, const struct weft_rich_line *line)
 {
     struct output *out = context;
     struct weft_rich_path path;
-    out->status = weft_rich_path(&path, out->doc, line->parent);
-    if (out->status != WEFT_OK)
-        return false;
-    put_u32(out, line->start);
-    put_u32(out, line->gone);
-    put_id(out, line->id);
-    put_u32(out, line->index);
-    put_u32(out, line->length);
-    put_u32(out, path.count);
-    put_bytes(out, path.boxes, path.count * sizeof(path.boxes[0]));
-    return out->status == WEFT_OK;
+    enum weft_status status = weft_rich_path(&path, out->doc, line->parent);
+    if (status != WEFT_OK)
+        out->status = status;
+    return status == WEFT_OK &&
+           put_record(out, "nninnp", (uint64_t)line->start, (uint64_t)line->gone, line->id,
+                      line->index, line->length, &path);
 }
 
-/// Answer: for each line, u32 enum weft_rich_start, gone | id | u32 index, length, depth | its
-/// path. The range may end inside a surrogate pair.
+/// Answer: for each line, [enum weft_rich_start, gone, id, index, length, path]. The range may end
+/// inside a surrogate pair.
 enum weft_status CORE_EXPORT(rich_lines)(const struct weft_doc *doc, uint32_t index,
                                          uint32_t length);
 enum weft_status rich_lines(const struct weft_doc *doc, uint32_t index, uint32_t length)
@@ -148,21 +278,14 @@ enum weft_status rich_lines(const struct weft_doc *doc, uint32_t index, uint32_t
 static enum weft_status put_block(void *context, const struct weft_rich_node *node)
 {
     struct output *out = context;
-    if (node->kind != WEFT_NODE_BOX && node->kind != WEFT_NODE_LINE)
-        return WEFT_OK;
-    put_u32(out, node->depth);
-    put_u32(out, node->kind);
-    put_id(out, node->id);
     if (node->kind == WEFT_NODE_LINE)
-        put_u32(out, node->index);
-    else
-        put_values(out,
-                   node->shape == WEFT_SHAPE_CELL ? node->values : (struct weft_rich_values){0});
+        put_record(out, "nivn", (uint64_t)node->depth, node->id, node->values, node->index);
+    else if (node->kind == WEFT_NODE_BOX)
+        put_record(out, "niv", (uint64_t)node->depth, node->id, node->values);
     return out->status;
 }
 
-/// Answer: for each box and line of the tree, u32 depth | u32 enum weft_rich_node_kind | id, and
-/// then u32 index for a line, or values for a box. Only cells come with their values.
+/// Answer: for each box of the tree [depth, id, values], and for each line also its index.
 enum weft_status CORE_EXPORT(rich_structure)(const struct weft_doc *doc);
 enum weft_status rich_structure(const struct weft_doc *doc)
 {
@@ -176,22 +299,25 @@ enum weft_status CORE_EXPORT(rich_axis)(const struct weft_doc *doc, uint64_t age
                                         bool rows);
 enum weft_status rich_axis(const struct weft_doc *doc, uint64_t agent, uint64_t seq, bool rows)
 {
-    return core_give(weft_rich_axis(core_part(0), doc, (struct weft_id){agent, seq},
-                                    rows ? WEFT_SHAPE_ROW : WEFT_SHAPE_COLUMN));
+    struct output out = output_begin(doc);
+    struct weft_buffer *found = core_part(1);
+    enum weft_status status = weft_rich_axis(found, doc, (struct weft_id){agent, seq},
+                                             rows ? WEFT_SHAPE_ROW : WEFT_SHAPE_COLUMN);
+    const struct weft_id *ids = (const void *)found->data;
+    for (size_t i = 0; i < found->size / sizeof(*ids); i++)
+        put_id(&out, ids[i]);
+    return output_end(&out, status);
 }
 
 static void put_change(void *context, const struct weft_rich_change *change)
 {
-    struct output *out = context;
-    put_u32(out, change->kind);
-    put_id(out, change->id);
-    put_u32(out, change->index);
-    put_u32(out, change->length);
-    put_values(out, (struct weft_rich_values){&change->value, change->kind == WEFT_CHANGED_ROOT});
+    put_record(context, change->kind == WEFT_CHANGED_ROOT ? "ninne" : "ninn", (uint64_t)change->kind,
+               change->id, change->index, change->length,
+               (struct weft_rich_values){&change->value, 1});
 }
 
-/// Answer: for each change since the last call, u32 enum weft_rich_change_kind | id | u32 index,
-/// length | values, which only the root has.
+/// Answer: for each change since the last call, [enum weft_rich_change_kind, id, index, length],
+/// and for the root also its entry.
 /// @param discard Whether to forget the changes instead.
 enum weft_status CORE_EXPORT(rich_changes)(struct weft_doc *doc, bool discard);
 enum weft_status rich_changes(struct weft_doc *doc, bool discard)
@@ -230,10 +356,8 @@ static struct weft_id note_of(struct weft_rich_values values, const char *key)
 
 static bool put_suggesting_notes(void *context, const struct weft_rich_stretch *stretch)
 {
-    struct output *out = context;
-    put_id(out, note_of(stretch->marks, "insertion"));
-    put_id(out, note_of(stretch->marks, "deletion"));
-    return out->status == WEFT_OK;
+    return put_record(context, "ii", note_of(stretch->marks, "insertion"),
+                      note_of(stretch->marks, "deletion"));
 }
 
 /// Answer: for each stretch of a range, the ids of the notes that set `insertion` and `deletion`,
@@ -253,28 +377,20 @@ enum weft_status rich_suggesting_notes(const struct weft_doc *doc, uint32_t inde
     enum weft_status status = weft_doc_id_at(&id, doc, WEFT_UTF16, index);
     if (status == WEFT_OK)
         status = weft_rich_get(found, doc, id);
-    struct weft_rich_stretch line = {
-        .marks = {(const void *)found->data, found->size / sizeof(struct weft_rich_value)}};
+    struct weft_rich_stretch line = {.marks = rich_values_of(found)};
     put_suggesting_notes(&out, &line);
     return output_end(&out, status);
 }
 
 static bool put_comment(void *context, const struct weft_rich_comment *comment)
 {
-    struct output *out = context;
-    put_id(out, comment->id);
-    put_id(out, comment->thread);
-    put_u32(out, comment->index);
-    put_u32(out, comment->length);
-    put_u32(out, comment->resolved);
-    put_values(out, comment->values);
-    put_id(out, note_of(comment->values, "body"));
-    put_id(out, note_of(comment->values, "resolved"));
-    return out->status == WEFT_OK;
+    return put_record(context, "iinnnvii", comment->id, comment->thread, comment->index,
+                      comment->length, (uint64_t)comment->resolved, comment->values,
+                      note_of(comment->values, "body"), note_of(comment->values, "resolved"));
 }
 
-/// Answer: for each comment and reply, id | id of its thread | u32 index, length, resolved |
-/// values | ids of the notes that set `body` and `resolved`.
+/// Answer: for each comment and reply, [id, id of its thread, index, length, resolved, values, ids
+/// of the notes that set `body` and `resolved`].
 enum weft_status CORE_EXPORT(rich_comments)(const struct weft_doc *doc);
 enum weft_status rich_comments(const struct weft_doc *doc)
 {
@@ -329,14 +445,12 @@ static bool put_note(void *context, const struct weft_rich_note *note)
 {
     struct naming *naming = context;
     if (note->in_force && note->form == WEFT_NOTE_SET &&
-        note->from.id.agent == naming->first.agent && note->from.id.seq == naming->first.seq) {
-        put_id(&naming->out, note->id);
-        put_values(&naming->out, note->values);
-    }
+        note->from.id.agent == naming->first.agent && note->from.id.seq == naming->first.seq)
+        put_record(&naming->out, "iv", note->id, note->values);
     return true;
 }
 
-/// Answer: for each SET in force with this subject: id | values.
+/// Answer: for each SET in force with this subject, [id, values].
 enum weft_status CORE_EXPORT(rich_notes)(const struct weft_doc *doc, uint64_t agent, uint64_t seq);
 enum weft_status rich_notes(const struct weft_doc *doc, uint64_t agent, uint64_t seq)
 {
@@ -351,16 +465,15 @@ static bool put_delete(void *context, const struct weft_run *run)
     if (run->kind == WEFT_RUN_UNDELETE ||
         (run->kind == WEFT_RUN_DELETE && run->target.agent == deletes->first.agent &&
          first < deletes->end && first + run->length > deletes->first.seq)) {
-        put_u32(&deletes->out, run->kind + run->backward * 2);
-        put_u32(&deletes->out, run->length);
-        put_id(&deletes->out, (struct weft_id){run->agent, run->seq});
-        put_id(&deletes->out, (struct weft_id){run->target.agent, first});
+        put_record(&deletes->out, "nnii", (uint64_t)(run->kind + run->backward * 2),
+                   (uint64_t)run->length, (struct weft_id){run->agent, run->seq},
+                   (struct weft_id){run->target.agent, first});
     }
     return true;
 }
 
-/// Answer: for all undeletes, and the deletes that touch an agent's elements [first, end): u32 1
-/// for a delete, 2 for an undelete, 3 for a delete backward | u32 length | id | its least target.
+/// Answer: for all undeletes, and the deletes that touch an agent's elements [first, end): [1 for
+/// a delete or 2 for an undelete or 3 for a delete backward, length, id, its least target].
 enum weft_status CORE_EXPORT(rich_deletes)(const struct weft_doc *doc, uint64_t agent,
                                            uint64_t first, uint64_t end);
 enum weft_status rich_deletes(const struct weft_doc *doc, uint64_t agent, uint64_t first,

@@ -7,7 +7,7 @@
 import { sameHead, sameValue } from "./diff.js";
 
 /** @import { Changes, Notes } from "../../client/rich/binding_api.js" */
-/** @import { Block, Values } from "../../core/rich.js" */
+/** @import { Values } from "../../core/rich.js" */
 
 /**
  * @typedef {object} Line
@@ -103,8 +103,8 @@ function detach(line) {
 }
 
 // Reads the text, marks and embeds of consecutive lines. A piece is { text, marks, embed }, where `embed` has the
-// values of a U+FFFC.
-function readContent(notes, found) {
+// values of a U+FFFC. Without `withValues`, the caller has to set the values of typed lines.
+function readContent(notes, found, withValues = true) {
   if (found.length === 0) return [];
   const first = found[0].start;
   const last = found.at(-1).end;
@@ -123,7 +123,8 @@ function readContent(notes, found) {
         at += part.length;
       }
     }
-    const values = id === null || bare ? NO_VALUES : notes.values(id);
+    let values = id === null || bare ? NO_VALUES : null;
+    if (withValues) values ??= notes.values(id);
     return {
       id,
       after,
@@ -235,10 +236,11 @@ export class DocTree {
     const found = this.#flat
       ? [{ id: null, after: null, offset, path: [], start: offset, end: length }]
       : notes.lines(0, length);
-    const lines = readContent(notes, found);
+    const lines = readContent(notes, found, false);
     this.#lines.clear();
     this.gone.clear();
     this.#boxes.clear();
+    for (const { id, values, isLine } of structure) if (!isLine && id !== null) this.#boxes.set(id, values);
     this.#link(this.#head, lines, null);
     if (this.#flat) this.root = makeBox("root", notes.values("root"), lines);
     else this.#regroup(structure);
@@ -264,23 +266,23 @@ export class DocTree {
   // Builds all boxes anew from the core's structure. The lines and their shadows stay.
   #regroup(structure = this.#notes.structure()) {
     const fragile = (this.#fragile = new Set());
-    /** @type {(block: Block, parent: string | null) => Source} */
-    const build = ({ id, after, cell, children }, parent) => {
-      if (!children) return this.#lines.get(keyOf({ id, after }));
-      const values = id === null ? NO_VALUES : this.#valuesOf(id);
-      const row = values.$shape === "row" ? values : null;
-      const axis = cell?.$column ? this.#valuesOf(cell.$column) : row;
-      if (axis && axis.$shown !== true) fragile.add(cell ? axis.$parent : parent);
-      return makeBox(
-        id,
-        cell ?? values,
-        children.map((child) => build(child, id)),
-      );
-    };
     for (let line = this.#head.next; line; line = line.next) line.parent = null;
-    const children = structure.map((child) => build(child, null));
-    this.root = makeBox("root", this.#notes.values("root"), children);
+    const open = [makeBox("root", this.#notes.values("root"), [])];
+    for (const block of structure) {
+      const { depth, id, values, isLine } = block;
+      const parent = open[depth - 1];
+      const node = isLine ? this.#lines.get(keyOf(block)) : (open[depth] = makeBox(id, values, []));
+      node.values ??= values;
+      node.parent = parent;
+      parent.children.push(node);
+      if (isLine) continue;
+      const isCell = values.$shape === "cell";
+      const axis = isCell ? this.#valuesOf(values.$column) : values.$shape === "row" && values;
+      if (axis && axis.$shown !== true) fragile.add(isCell ? axis.$parent : parent.id);
+    }
+    this.root = open[0];
     for (let line = this.#head.next; line; line = line.next) {
+      line.values ??= this.#notes.values(line.id); // it is not shown
       let node = line.parent;
       let depth = line.path.length;
       while (depth > 0 && node?.id === line.path[depth - 1]) [node, depth] = [node.parent, depth - 1];
