@@ -67,7 +67,7 @@ const hasContent = (line) => line.length > 0 || line.values.$shape === "leaf";
 function invalidate(node) {
   for (; node; node = node.parent) {
     node.shadow = node.refused = node.parts = null;
-    node.parent?.fitted?.changed.add(node);
+    if (node.parent?.fitted) (node.parent.fitted.changed ??= new Set()).add(node);
   }
 }
 
@@ -141,6 +141,8 @@ function readContent(notes, found, withValues = true) {
       shadow: null,
       refused: null,
       parts: null,
+      atoms: undefined,
+      isAdapted: false,
     };
   });
 }

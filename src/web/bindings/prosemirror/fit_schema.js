@@ -49,12 +49,26 @@ function canDraw(type, attrs) {
   }
 }
 
+// Throws if the type refuses its own defaults.
+function hasOnlyDefaults({ attrs, defaultAttrs }, values) {
+  for (const name in defaultAttrs) {
+    if (values !== null && Object.hasOwn(values, name) && values[name] !== defaultAttrs[name]) return false;
+    attrs[name].validate?.(defaultAttrs[name]);
+  }
+  return true;
+}
+
+// Nodes share their default attributes only if they are created without any. That saves memory and comparing.
+const createNode = (type, attrs, content, marks) =>
+  type.create(attrs === type.defaultAttrs ? null : attrs, content, marks);
+
 /** The attributes that a node type or mark type takes from stored values; null if it refuses them. */
 export function attrsOf(type, values) {
-  if (type.defaultAttrs && isEmpty(type.attrs)) return type.defaultAttrs;
-  const attrs = Object.create(null);
+  let attrs;
   let isUnusual = false;
   try {
+    if (type.defaultAttrs && hasOnlyDefaults(type, values)) return type.defaultAttrs;
+    attrs = Object.create(null);
     for (const [name, attr] of Object.entries(type.attrs)) {
       const stored = values !== null && Object.hasOwn(values, name);
       const fallback = attr.hasDefault ? attr.default : null; // null is not stored
@@ -120,6 +134,9 @@ function findEnds(pieces) {
 function inlineContent(lineType, line) {
   const { schema } = lineType;
   const { pieces } = line;
+  line.isAdapted = false;
+  line.atoms = [];
+  if (pieces.length === 1 && !pieces[0].embed && isEmpty(pieces[0].marks)) return Fragment.from(schema.text(pieces[0].text));
   const ends = pieces.length > 1 ? findEnds(pieces) : null;
   const build = (parent, from, to, start, atoms) => {
     const nodes = [];
@@ -149,8 +166,7 @@ function inlineContent(lineType, line) {
     return Fragment.fromArray(nodes);
   };
   const refused = new Set();
-  line.isAdapted = false;
-  return build(lineType, 0, pieces.length, 0, (line.atoms = []));
+  return build(lineType, 0, pieces.length, 0, line.atoms);
 }
 
 // Splits a line at the embeds that are blocks in a schema, as images are in Tiptap. Returns null if it has none.
@@ -199,6 +215,15 @@ function makeShadow(node, source, children) {
 }
 
 const nodesOf = (shadows) => Fragment.fromArray(shadows.map(({ node }) => node));
+
+// Replaces some blocks of a fragment with those of shadows. Fragment.fromArray() would ask all others for their sizes.
+function spliced(fragment, from, count, shadows) {
+  const nodes = fragment.content.slice();
+  let { size } = fragment;
+  for (const { nodeSize } of nodes.splice(from, count, ...shadows.map(({ node }) => node))) size -= nodeSize;
+  for (const { node } of shadows) size += node.nodeSize;
+  return Reflect.construct(Fragment, [nodes, size]); // its types hide the constructor
+}
 
 // Returns whether a table has valid spans, and no more holes than the core allows in a grid.
 function isCompact(rows) {
@@ -284,13 +309,13 @@ export class Fitter {
       idKeyOf(source),
       isTop,
     );
-    const shadow = (complete || isTop) && makeShadow(type.create(attrs, nodesOf(children), marks), source, children);
+    const shadow = (complete || isTop) && makeShadow(createNode(type, attrs, nodesOf(children), marks), source, children);
     const isExact =
       shadow &&
       children.length === sources.length &&
       children.every((child, i) => child.source === sources[i] && child.within === type);
     this.hasAdapted ||= !isExact && sources.length > 0;
-    source.fitted = isExact ? { shadow, matches, sources: sources.slice(), changed: new Set() } : null;
+    source.fitted = isExact ? { shadow, matches, sources: sources.slice(), changed: null } : null;
     return { shadow, rest };
   }
 
@@ -300,12 +325,13 @@ export class Fitter {
     const { fitted, children } = source;
     if (fitted?.shadow.node.type !== type) return null;
     source.fitted = null;
-    const { shadow, matches, sources, changed } = fitted;
+    const { shadow, matches, sources } = fitted;
+    const changed = [...(fitted.changed ?? [])];
     const shorter = Math.min(sources.length, children.length);
     let from = sameHead(sources, children);
     let tail = from === children.length && from === sources.length ? from : sameTail(sources, children, 0);
-    if (changed.size > REFITTED_MAX) return null;
-    for (const index of [...changed].map((child) => children.indexOf(child)).filter((index) => index >= 0))
+    if (changed.length > REFITTED_MAX) return null;
+    for (const index of changed.map((child) => children.indexOf(child)).filter((index) => index >= 0))
       [from, tail] = [Math.min(from, index), Math.min(tail, children.length - 1 - index)];
     tail = Math.min(tail, shorter - from);
     const middle = children.slice(from, children.length - tail);
@@ -326,14 +352,8 @@ export class Fitter {
     shadow.children.splice(from, count, ...shadows);
     sources.splice(from, count, ...middle);
     matches.splice(from + 1, count, ...states);
-    changed.clear();
-    shadow.node = type.create(
-      attrs,
-      count !== shadows.length
-        ? nodesOf(shadow.children)
-        : shadows.reduce((content, { node }, i) => content.replaceChild(from + i, node), shadow.node.content),
-      marks,
-    );
+    fitted.changed = null;
+    shadow.node = createNode(type, attrs, spliced(shadow.node.content, from, count, shadows), marks);
     source.fitted = fitted;
     return shadow;
   }
@@ -408,7 +428,7 @@ export class Fitter {
     }
     const end = match.fillBefore(Fragment.empty, true);
     return {
-      children: end ? children.concat(this.#fillers(end, `in-${key}`)) : children,
+      children: end?.size ? children.concat(this.#fillers(end, `in-${key}`)) : children,
       matches,
       complete: end !== null,
       rest: spilled.concat(stack.reverse()),
@@ -437,7 +457,7 @@ export class Fitter {
       }
       source.shadow = own;
       own.within = type === types[0] && outer === own && rest.length === 0 ? parent : null;
-      return { shadows: [...this.#fillers(before ?? Fragment.empty, `before-${key}`), outer], rest };
+      return { shadows: before?.size ? [...this.#fillers(before, `before-${key}`), outer] : [outer], rest };
     }
     source.fitted = null; // its children go elsewhere
     return null;
@@ -447,7 +467,7 @@ export class Fitter {
     if (type.isTextblock) {
       const content = inlineContent(type, source);
       this.hasAdapted ||= source.isAdapted;
-      const node = type.validContent(content) && type.create(attrs, content, marks);
+      const node = type.validContent(content) && createNode(type, attrs, content, marks);
       return { shadow: node && makeShadow(node, source, null), rest: [] };
     }
     const shadow = source.children && this.#refit(source, type, attrs, marks);

@@ -84,6 +84,9 @@ function writeContent(notes, shadow, doc, mapping) {
   return writer.finish();
 }
 
+const storedAttr = ({ attrs, type }, name) =>
+  attrs[name] === null && (type.attrs[name].default ?? null) === null ? undefined : attrs[name];
+
 // The attributes to store. Defaults are stored too, because nodes have no schema, but null is not unless it has to be.
 // Attributes that this schema doesn't know stay as they are. shown: what the user saw, if it had the same type.
 function attrChanges(stored, node, shown) {
@@ -95,7 +98,7 @@ function attrChanges(stored, node, shown) {
     if (name.startsWith("$")) continue;
     if (shown && sameValue(shown.attrs[name], value) && name !== "colspan" && name !== "rowspan") continue;
     if (shown && !(name in stored) && sameValue(fallback, value)) continue;
-    values[name] = value === null && fallback === null ? undefined : value;
+    values[name] = storedAttr(node, name);
   }
   return values;
 }
@@ -120,7 +123,17 @@ function changes(stored, node, shown, reserved) {
 }
 
 /** The values of a new line or box. */
-export const newValues = (node, reserved) => changes(NO_VALUES, node, null, reserved);
+export function newValues(node, reserved) {
+  if (node.marks.length > 0) return changes(NO_VALUES, node, null, reserved);
+  /** @type {Record<string, unknown>} */
+  const values = { $type: node.type.name };
+  for (const key in reserved) if (reserved[key] !== undefined) values[key] = reserved[key];
+  for (const name in node.attrs) {
+    const value = storedAttr(node, name);
+    if (value !== undefined && !name.startsWith("$")) values[name] = value;
+  }
+  return values;
+}
 
 // The id of the box around an old item, as the editor showed it.
 const shownParent = ({ parent }) => (parent.parent ? (parent.shadow.source?.id ?? FILLER) : undefined);

@@ -181,13 +181,14 @@ function writeLineEdits(notes, edits) {
   let starts = edits.map(({ line }) => startOf(notes, line));
   const cuts = [];
   let inserted = "";
-  edits.forEach(({ gaps }, i) => {
+  edits.forEach(({ line, gaps }, i) => {
     for (const { from, to, text } of gaps) {
-      if (from < to) cuts.push({ index: starts[i] + from, length: to - from });
+      if (from < to) cuts.push({ index: starts[i] + from, length: to - from, isAll: to - from === line.length });
       inserted += text;
     }
   });
-  for (const { index, length } of cuts.sort((a, b) => b.index - a.index)) notes.delete(index, length);
+  for (const { index, length, isAll } of cuts.sort((a, b) => b.index - a.index))
+    notes.deleteInLine(index, length, isAll);
 
   const isShifted = edits.length > 1 && (cuts.length > 0 || inserted !== "");
   edits.forEach(({ line, gaps }, i) => {
