@@ -15,7 +15,8 @@ import { diagnostic, run } from "../browser/support/tap.mjs";
 import { modules, seeded } from "./support.mjs";
 
 const load = (name) => import(`../../src/web/node_modules/${name}/dist/index.js`);
-const { Schema } = await load("prosemirror-model"), { EditorState, TextSelection } = await load("prosemirror-state");
+const { Fragment, Schema, Slice } = await load("prosemirror-model");
+const { EditorState, TextSelection } = await load("prosemirror-state");
 const { Mapping, StepMap } = await load("prosemirror-transform");
 const { joinBackward, splitBlock } = await load("prosemirror-commands");
 const { addListNodes, splitListItem } = await load("prosemirror-schema-list");
@@ -63,6 +64,7 @@ class Dice {
 }
 
 const wholeAt = (doc, pos) => (/^[\udc00-\udfff]/.test(doc.resolve(pos).nodeAfter?.text ?? "") ? pos + 1 : pos);
+const hasFillers = ({ source, children }) => !source || Boolean(children?.some(hasFillers));
 const lettersOf = (doc) => doc.textContent.match(/[\u4e00-\u9fff]/g) ?? [];
 
 function firstContent({ text }) {
@@ -101,6 +103,10 @@ const MOVES = {
   }),
   split: (dice) => command(dice, (...args) => splitListItem(schema.nodes.list_item)(...args) || splitBlock(...args)),
   row: (dice) => command(dice, dice.pick([addRowAfter, addRowBefore])),
+  paste: (dice) => ({ tr }) => {
+    const blocks = Fragment.from(firstContent(dice).filter(() => dice.below(3) === 0)), from = dice.place(tr.doc);
+    return tr.replace(from, from, dice.pick([new Slice(blocks, 0, 0), Slice.maxOpen(blocks, false)]));
+  },
   other: (dice) => command(dice, dice.pick([joinBackward, joinBackward, deleteRow])),
 };
 
@@ -171,13 +177,14 @@ async function play(seed, counts) {
     if (author === direct) matching.notes.mend();
     if (!tr.docChanged) continue;
     record(tr);
-    const wasDirect = author.write(tr, true);
+    // Matching also stores the fillers beside a changed box. Steps leave them alone, as typing does.
+    const isComparable = !hasFillers(author.shadow), wasDirect = author.write(tr, true);
     if (author === direct) {
-      matching.write(tr, false);
+      matching.write(tr, !isComparable);
       assert.deepEqual(direct.doc.deltaSince(), matching.doc.deltaSince(), `${name}: other operations`);
-      counts[name] += Number(wasDirect);
+      counts[name] += Number(wasDirect && isComparable);
     }
-    if (wasDirect) assert.deepEqual(author.shadow.node.toJSON(), tr.doc.toJSON(), `${name}: another document`);
+    assert.deepEqual(author.shadow.node.toJSON(), tr.doc.toJSON(), `${name}: another document`);
     if (dice.below(6) === 0) exchange();
   }
 
@@ -196,7 +203,8 @@ async function stepsAreWrittenAsIfTheirBlocksWereMatched() {
     });
   }
   diagnostic(`written directly: ${JSON.stringify(counts)}`);
-  for (const [name, count] of Object.entries(counts)) assert(count > 0 || name === "other", `${name} was only matched`);
+  for (const name of ["key", "replace", "delete", "move", "format", "split", "row"])
+    assert(counts[name] > 0, `${name} was only matched`);
 }
 
 function keptRangesAgreeWithTheMapping() {

@@ -309,21 +309,50 @@ enum weft_status rich_axis(const struct weft_doc *doc, uint64_t agent, uint64_t 
     return output_end(&out, status);
 }
 
-static void put_change(void *context, const struct weft_rich_change *change)
+// Changes of the text's notes that follow each other this closely are reported as one.
+enum { CHANGES_GAP_MAX = 256 };
+
+struct changes {
+    struct output out;
+    struct weft_rich_change open; // it may still grow; its length is 0 if there is none
+};
+
+static void put_change(struct output *out, const struct weft_rich_change *change)
 {
-    put_record(context, change->kind == WEFT_CHANGED_ROOT ? "ninne" : "ninn", (uint64_t)change->kind,
+    put_record(out, change->kind == WEFT_CHANGED_ROOT ? "ninne" : "ninn", (uint64_t)change->kind,
                change->id, change->index, change->length,
                (struct weft_rich_values){&change->value, 1});
 }
 
+static void add_change(void *context, const struct weft_rich_change *change)
+{
+    struct changes *changes = context;
+    struct weft_rich_change *open = &changes->open;
+    uint64_t end = open->index + open->length;
+    if (change->length == 0) {
+        put_change(&changes->out, change);
+    } else if (open->length > 0 && open->kind == change->kind && change->index >= end &&
+               change->index - end <= CHANGES_GAP_MAX) {
+        open->length = change->index + change->length - open->index;
+    } else {
+        if (open->length > 0)
+            put_change(&changes->out, open);
+        *open = *change;
+    }
+}
+
 /// Answer: for each change since the last call, [enum weft_rich_change_kind, id, index, length],
-/// and for the root also its entry.
+/// and for the root also its entry. One with a length may stand for several.
 /// @param discard Whether to forget the changes instead.
 enum weft_status CORE_EXPORT(rich_changes)(struct weft_doc *doc, bool discard);
 enum weft_status rich_changes(struct weft_doc *doc, bool discard)
 {
-    struct output out = output_begin(doc);
-    return output_end(&out, weft_rich_changes(doc, WEFT_UTF16, discard ? NULL : put_change, &out));
+    struct changes changes = {.out = output_begin(doc)};
+    enum weft_status status =
+        weft_rich_changes(doc, WEFT_UTF16, discard ? NULL : add_change, &changes);
+    if (changes.open.length > 0)
+        put_change(&changes.out, &changes.open);
+    return output_end(&changes.out, status);
 }
 
 /// Answer: the document as ProseMirror's JSON.

@@ -163,7 +163,7 @@ export class Writer {
   /** @type {Shadow} */
   #shadow;
   #added = []; // whole new lines that wait to be inserted at once: { item, values }
-  #lines = []; // the items of the lines that were written
+  #lines = []; // the tokens that were written, for each kept line and each run of new ones
   #at = 0; // where the next line goes, unless it has a place of its own
   #passed = []; // the closed items and the written tables since #at was set
   /** @type {Map<string, number> | null} */
@@ -199,7 +199,7 @@ export class Writer {
       return !source && (i + 1 === children.length ? olds?.at(-1) !== partner : !follows(children[i], children[i + 1]));
     });
     for (const child of opened) open(this.notes, child);
-    for (const child of children) if (!child.closed) this.prepare(child);
+    for (const child of children) if (!child.closed && !child.isNew) this.prepare(child);
   }
 
   #anchor(item) {
@@ -222,6 +222,7 @@ export class Writer {
 
   /** The first old line or closed block that is kept in an item. */
   firstKept(item) {
+    if (item.isNew) return null;
     if (item.closed) return edgeOf(item.partner.shadow, 1) && item.partner;
     if (item.tokens) return item.tokens.find(({ partner }) => partner)?.partner.item;
     for (const child of item.children) {
@@ -319,6 +320,7 @@ export class Writer {
   }
 
   #startOfKept(item) {
+    if (item.isNew) return null;
     if (item.closed || item.anchor) this.flush();
     if (item.closed) {
       const line = edgeOf(item.partner.shadow, 1);
@@ -368,19 +370,15 @@ export class Writer {
     const { notes } = this;
     const added = this.#added.splice(0);
     if (added.length === 0) return;
-    const tokens = added.flatMap(({ item }) => item.tokens);
+    const tokens = [];
+    for (const { item } of added) for (const token of item.tokens) tokens.push(token);
     this.#writeTokens(tokens);
-    for (const { item, values } of added) {
-      const id = notes.idAt(item.tokens[0].index);
-      const size = item.tokens.reduce((sum, token) => sum + token.size, 0);
-      notes.set(id, values);
-      this.#noteLine(item, id, size - 1);
-    }
-  }
-
-  #noteLine(item, id, length) {
-    item.written = { id, length };
-    this.#lines.push({ tokens: item.tokens, type: item.node.type, start: () => this.notes.indexOf(id) });
+    added.forEach(({ item, values }, i) => {
+      const { index } = item.tokens[0];
+      item.written = { id: notes.idAt(index), length: (added[i + 1]?.item.tokens[0].index ?? this.#at) - index - 1 };
+      notes.set(item.written.id, values);
+    });
+    this.#lines.push({ tokens, type: null, start: () => notes.indexOf(added[0].item.written.id) });
   }
 
   // Inserts the new tokens at #at, and sets the values of embeds.
@@ -430,7 +428,8 @@ export class Writer {
     const id = notes.idAt(tokens[0].index);
     const stored = tokens[0].partner ? notes.values(id) : NO_VALUES;
     notes.set(id, changes(stored, node, tokens[0].partner?.item.node, reserved));
-    this.#noteLine(item, id, this.#at - tokens[0].index - 1);
+    item.written = { id, length: this.#at - tokens[0].index - 1 };
+    this.#lines.push({ tokens, type: node.type, start: () => notes.indexOf(id) });
   }
 
   /** Writes a top node that holds text. Its line has no "\n", so people who start it at once don't get two. */

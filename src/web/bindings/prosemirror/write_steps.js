@@ -5,8 +5,9 @@
 //     a split                                    of a line, and of the boxes that end with it, such as a list item
 //     a new row                                  below a row without spans
 //
-// Each is first checked without writing anything. Whatever is unusual about it, such as a filler beside it, is left to
-// write() in write_changes.js. For these steps, both give the same operations.
+// Each is first checked without writing anything. Whatever is unusual, such as a line that is not stored, is left to
+// write() in write_changes.js. Both give the same operations, except that write() also stores the fillers and types the
+// lines that it passes.
 import { Mark } from "prosemirror-model";
 import { ReplaceStep } from "prosemirror-transform";
 import { sameHead, sameTail } from "./diff.js";
