@@ -65,6 +65,8 @@ class Dice {
 
 const wholeAt = (doc, pos) => (/^[\udc00-\udfff]/.test(doc.resolve(pos).nodeAfter?.text ?? "") ? pos + 1 : pos);
 const hasFillers = ({ source, children }) => !source || Boolean(children?.some(hasFillers));
+const hasDeletedRows = ({ source: { values }, children }) =>
+  (values.$shape === "row" && values.$shown !== true) || Boolean(children?.some(hasDeletedRows));
 const lettersOf = (doc) => doc.textContent.match(/[\u4e00-\u9fff]/g) ?? [];
 
 function firstContent({ text }) {
@@ -177,8 +179,10 @@ async function play(seed, counts) {
     if (author === direct) matching.notes.mend();
     if (!tr.docChanged) continue;
     record(tr);
-    // Matching also stores the fillers beside a changed box. Steps leave them alone, as typing does.
-    const isComparable = !hasFillers(author.shadow), wasDirect = author.write(tr, true);
+    // These are the two exceptions that write_steps.js names.
+    const mayEmpty = name === "delete" || name === "move";
+    const isComparable = !hasFillers(author.shadow) && !(mayEmpty && hasDeletedRows(author.shadow));
+    const wasDirect = author.write(tr, true);
     if (author === direct) {
       matching.write(tr, !isComparable);
       assert.deepEqual(direct.doc.deltaSince(), matching.doc.deltaSince(), `${name}: other operations`);

@@ -136,7 +136,8 @@ function inlineContent(lineType, line) {
   const { pieces } = line;
   line.isAdapted = false;
   line.atoms = [];
-  if (pieces.length === 1 && !pieces[0].embed && isEmpty(pieces[0].marks)) return Fragment.from(schema.text(pieces[0].text));
+  if (pieces.length === 1 && !pieces[0].embed && isEmpty(pieces[0].marks))
+    return Fragment.from(schema.text(pieces[0].text));
   const ends = pieces.length > 1 ? findEnds(pieces) : null;
   const build = (parent, from, to, start, atoms) => {
     const nodes = [];
@@ -309,7 +310,8 @@ export class Fitter {
       idKeyOf(source),
       isTop,
     );
-    const shadow = (complete || isTop) && makeShadow(createNode(type, attrs, nodesOf(children), marks), source, children);
+    const shadow =
+      (complete || isTop) && makeShadow(createNode(type, attrs, nodesOf(children), marks), source, children);
     const isExact =
       shadow &&
       children.length === sources.length &&

@@ -6,8 +6,8 @@
 //     a new row                                  below a row without spans
 //
 // Each is first checked without writing anything. Whatever is unusual, such as a line that is not stored, is left to
-// write() in write_changes.js. Both give the same operations, except that write() also stores the fillers and types the
-// lines that it passes.
+// write() in write_changes.js. Both give the same operations, with two exceptions. write() also stores the fillers and
+// types the lines that it passes. And it keeps a deleted row only if a whole cell is emptied, not just one line of it.
 import { Mark } from "prosemirror-model";
 import { ReplaceStep } from "prosemirror-transform";
 import { sameHead, sameTail } from "./diff.js";
@@ -241,7 +241,9 @@ function planSplit(notes, root, { from, slice }, doc) {
   }
 
   return () => {
-    if (line.length === 0) keepShown(notes, line);
+    let cell = shadow;
+    while (cell && cell.source?.values.$shape !== "cell") cell = cell.parent;
+    if (line.length === 0 && cell?.node.textContent === "") keepShown(notes, line);
     let $parent = line.path[depth - levels - 1];
     for (let level = depth - levels + 1; level < depth; level++)
       $parent = notes.create(newValues($new.node(level), { $parent }));
