@@ -284,7 +284,7 @@ export class DocTree {
     }
     this.root = open[0];
     for (let line = this.#head.next; line; line = line.next) {
-      line.values ??= this.#notes.values(line.id); // it is not shown
+      if (line.id !== null) line.values ??= this.#notes.values(line.id); // it is not shown
       let node = line.parent;
       let depth = line.path.length;
       while (depth > 0 && node?.id === line.path[depth - 1]) [node, depth] = [node.parent, depth - 1];

@@ -14,7 +14,7 @@ import { recordDecisions } from "./suggestion_decisions.js";
 import { markKey, markValue, writeMarks } from "./write_marks.js";
 import { EMBED, END_TYPE, NO_VALUES, startOf } from "./doc_tree.js";
 import { END, LINE, open, pair, rangesOf, withoutRuns } from "./match_blocks.js";
-import { hideTable, isGrid, keepShown, writeTable } from "./write_tables.js";
+import { hideTable, isGrid, writeTable } from "./write_tables.js";
 
 /** @import { Node, Schema } from "prosemirror-model" */
 /** @import { Mapping } from "prosemirror-transform" */
@@ -62,7 +62,7 @@ export function writeWithMarks(notes, schema, call) {
     notes.edit(() => (written = call()));
   } finally {
     // How far the stored marks reach depends on the lines, so their notes come first. One may have been refused.
-    stretches = notes.edit(() => writeMarks(notes, schema, written.spans, written.isKey));
+    stretches = writeMarks(notes, schema, written.spans, written.isKey);
   }
   return stretches;
 }

@@ -61,7 +61,7 @@ function readerOf(notes, spans) {
 }
 
 /**
- * Gives spans of the text their marks.
+ * Gives spans of the text their marks, in an edit of its own.
  *
  * @param spans [{ from, to, marks }] in the editor's order. `marks` is null for a "\n", which any mark may cross.
  * @param typed whether the spans are one typed key. Its marks always grow, or each further key would need a note.
@@ -86,16 +86,19 @@ export function writeMarks(notes, schema, spans, typed) {
       }
     }
   }
-  for (const { key, type, mark, from, to } of runs) {
-    const tight = type.spec.inclusive === false;
-    notes.mark(
-      key,
-      mark ? markValue(mark) : undefined,
-      from,
-      tight && !mark ? "after" : "before",
-      to,
-      tight && mark && !typed ? "after" : "before",
-    );
-  }
-  return runs.length === 0 ? stretches : null;
+  if (runs.length === 0) return stretches;
+  notes.edit(() => {
+    for (const { key, type, mark, from, to } of runs) {
+      const tight = type.spec.inclusive === false;
+      notes.mark(
+        key,
+        mark ? markValue(mark) : undefined,
+        from,
+        tight && !mark ? "after" : "before",
+        to,
+        tight && mark && !typed ? "after" : "before",
+      );
+    }
+  });
+  return null;
 }

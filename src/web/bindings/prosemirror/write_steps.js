@@ -62,7 +62,8 @@ export function writeSteps(notes, shadow, steps, doc, mayAddBlocks) {
     return Boolean(write);
   }
 
-  const edits = findLineEdits(shadow, steps, doc);
+  const edits =
+    steps.length === 1 && step instanceof ReplaceStep ? findTyping(shadow, step) : findLineEdits(shadow, steps, doc);
   if (edits === null) return false;
   const stretches = writeWithMarks(notes, doc.type.schema, () => writeLineEdits(notes, edits));
   const [gap] = edits[0]?.gaps ?? [];
@@ -72,6 +73,41 @@ export function writeSteps(notes, shadow, steps, doc, mayAddBlocks) {
 }
 
 // ------------------------------------------------------------------------------------------------------- inside lines
+
+/**
+ * The line of a shadow, if its positions are indexes and it can take text as it is; otherwise null.
+ * @param {Shadow | undefined} shadow
+ */
+function editableLine(shadow) {
+  const line = /** @type {Line | null | undefined} */ (shadow?.source);
+  return line?.id && !line.gone && line.values.$shape !== "leaf" && !line.atoms?.length ? line : null;
+}
+
+/** @type {(line: Line, text: string) => boolean} */
+const wouldSplit = (line, text) => line.values.$shape !== "pre" && text.includes("\n");
+
+/**
+ * Like findLineEdits(), for one step such as a key. It has its range and its text, so nothing needs to be compared.
+ * @param {Shadow} root
+ * @param {ReplaceStep} step
+ * @returns {LineEdit[] | null}
+ */
+function findTyping(root, step) {
+  const $from = root.node.resolve(step.from);
+  const $to = root.node.resolve(step.to);
+  const line = $from.parent.inlineContent && $from.sameParent($to) && editableLine(shadowAt(root, $from, $from.depth));
+  if (!line || isInsidePair($from) || isInsidePair($to)) return null;
+  const from = $from.parentOffset;
+  const gap = { from, to: $to.parentOffset, newFrom: from, newTo: from, text: "" };
+  /** @type {Span[]} */
+  const spans = [];
+  for (const { text, marks } of step.slice.content.content) {
+    if (text === undefined || wouldSplit(line, text)) return null;
+    gap.text += wellFormed(text);
+    spans.push({ from: gap.newTo, to: (gap.newTo += text.length), marks });
+  }
+  return [{ line, gaps: [gap], spans }];
+}
 
 /**
  * Returns the lines that have changed, in the editor's order; null if anything else has.
@@ -86,9 +122,10 @@ function findLineEdits(root, steps, doc) {
   let next = 0; // the range that the next gap follows
 
   /** @type {(shadow: Shadow, node: Node, start: number) => boolean} */
-  const visitLine = ({ node: old, source }, node, start) => {
-    const line = /** @type {Line | null} */ (source);
-    if (!line?.id || line.gone || line.values.$shape === "leaf" || line.atoms?.length) return false;
+  const visitLine = (shadow, node, start) => {
+    const old = shadow.node;
+    const line = editableLine(shadow);
+    if (line === null) return false;
     const end = start + old.content.size;
     const newStart = start + kept[next].shift;
     /** @type {Gap[]} */
@@ -101,7 +138,7 @@ function findLineEdits(root, steps, doc) {
       gaps.push({ from: from - start, to: to - start, newFrom, newTo, text: "" });
     }
     const spans = newStart + node.content.size === end + kept[next].shift && compareLine(old, node, gaps);
-    if (!spans || (line.values.$shape !== "pre" && gaps.some(({ text }) => text.includes("\n")))) return false;
+    if (!spans || gaps.some(({ text }) => wouldSplit(line, text))) return false;
     edits.push({ line, gaps, spans });
     return true;
   };
@@ -114,8 +151,10 @@ function findLineEdits(root, steps, doc) {
     const olds = old.content.content;
     const news = node.content.content;
     if (olds.length !== news.length) return false;
-    const end = olds.length - sameTail(olds, news, sameHead(olds, news));
-    for (let i = 0, pos = start; i < end; pos += olds[i++].nodeSize)
+    const head = sameHead(olds, news);
+    const end = olds.length - sameTail(olds, news, head);
+    // Positions serve only to find the gaps, so the blocks before are measured only if there are any.
+    for (let i = kept.length > 1 ? 0 : head, pos = start; i < end; pos += olds[i++].nodeSize)
       if (olds[i] !== news[i] && !visit(children[i], news[i], pos + 1)) return false;
     return true;
   };
@@ -206,7 +245,7 @@ function writeLineEdits(notes, edits) {
     if (i > 0) spans.push({ from: starts[i] - 1, to: starts[i], marks: null });
     for (const { from, to, marks } of edit.spans) spans.push({ from: starts[i] + from, to: starts[i] + to, marks });
   });
-  return { spans, isKey: inserted.length <= 2 && [...inserted].length === 1 };
+  return { spans, isKey: inserted.length === 1 || (inserted.length === 2 && [...inserted].length === 1) };
 }
 
 // --------------------------------------------------------------------------------------------------------- new blocks
@@ -247,7 +286,7 @@ function planSplit(notes, root, { from, slice }, doc) {
     let $parent = line.path[depth - levels - 1];
     for (let level = depth - levels + 1; level < depth; level++)
       $parent = notes.create(newValues($new.node(level), { $parent }));
-    const index = indexAt(notes, root, $old);
+    const index = /** @type {number} */ (indexAt(notes, root, $old));
     notes.insert(index, "\n");
     notes.set(notes.idAt(index), newValues($new.parent, rest.length > 0 ? { $parent } : { $parent, $gone: false }));
 
