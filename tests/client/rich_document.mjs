@@ -225,6 +225,20 @@ async function formattingThatCannotBeWrittenAgainIsInTheRecoveryCopy() {
   const { recovery } = await ended;
   assert.deepEqual([contentOf(ada), ada.rich.jsonOf(recovery).content], [italic, BOLD]);
 }
+async function valuesAreReadBackWhateverTheirKeysAndInheritNone() {
+  const { notes } = (await open("odd-keys", "Ada")).rich;
+  const odd = Object.fromEntries(['"', "\\", "\n\0", "é😀", "__proto__", "a,"].map((key) => [key, { [key]: [key] }]));
+  notes.edit(() => {
+    notes.insert(0, "\nx");
+    notes.set(notes.idAt(0), { ...odd, $type: "paragraph", $parent: notes.create({ $type: 7, $order: 1 }) });
+  });
+  const [box, line] = notes.structure();
+  for (const values of [line.values, notes.values(line.id)]) {
+    assert.deepEqual({ ...values }, { ...odd, $type: "paragraph", $parent: box.id });
+    assert.equal(values.toString, undefined);
+  }
+  assert.deepEqual({ ...box.values }, { $order: 1 }); // a type that is no string is left out
+}
 
 await run([
   theRichPartsLoadOnDemandAndKeepTheEditsSoFar, theRichPartsCanLoadWhileOfflineEditsAreSent,
@@ -233,7 +247,7 @@ await run([
   renewingADocumentWithoutTextDoesNotDeleteIt,
   theHistoryShowsAndRestoresFormatting, notesWrittenOfflineSurviveAReload,
   notesThatCameTooLateForARenewalAreWrittenAgain, formattingThatCannotBeWrittenAgainIsInTheRecoveryCopy,
-  aBlockThatWasMovedTooLateForARenewalKeepsItsComment,
+  aBlockThatWasMovedTooLateForARenewalKeepsItsComment, valuesAreReadBackWhateverTheirKeysAndInheritNone,
 ], { eachMs: 60000 });
 for (const each of devices) await each.stop();
 await cluster.stop();

@@ -22,17 +22,26 @@ const { joinBackward, splitBlock } = await load("prosemirror-commands");
 const { addListNodes, splitListItem } = await load("prosemirror-schema-list");
 const { addRowAfter, addRowBefore, deleteRow, tableNodes } = await load("prosemirror-tables");
 
-const ROUNDS = Number(process.env.WEFT_ROUNDS ?? 30), SEED = Number(process.env.WEFT_SEED ?? 1), STEPS = 60;
+const ROUNDS = Number(process.env.WEFT_ROUNDS ?? 30);
+const SEED = Number(process.env.WEFT_SEED ?? 1);
+const STEPS = 60;
 
-const base = new Schema({ nodes: {
-  doc: { content: "block+" }, paragraph: { content: "inline*", group: "block" }, text: { group: "inline" },
-  heading: { content: "inline*", group: "block", attrs: { level: { default: 1 } } },
-  code: { content: "text*", group: "block", marks: "", code: true },
-  image: { group: "inline", inline: true, attrs: { src: {} } } } });
+const base = new Schema({
+  nodes: {
+    doc: { content: "block+" },
+    paragraph: { content: "inline*", group: "block" },
+    text: { group: "inline" },
+    heading: { content: "inline*", group: "block", attrs: { level: { default: 1 } } },
+    code: { content: "text*", group: "block", marks: "", code: true },
+    image: { group: "inline", inline: true, attrs: { src: {} } },
+  },
+});
 const schema = new Schema({
   marks: { bold: {}, link: { inclusive: false, attrs: { href: {} } }, tag: { excludes: "", attrs: { title: {} } } },
-  nodes: addListNodes(base.spec.nodes, "paragraph block*", "block")
-    .append(tableNodes({ tableGroup: "block", cellContent: "block+" })) });
+  nodes: addListNodes(base.spec.nodes, "paragraph block*", "block").append(
+    tableNodes({ tableGroup: "block", cellContent: "block+" }),
+  ),
+});
 
 class Dice {
   #next = 0x4e00;
@@ -44,8 +53,12 @@ class Dice {
   below = (count) => Math.floor(this.random() * count);
   pick = (choices) => choices[this.below(choices.length)];
   text = (length = 4) => String.fromCharCode(...Array.from({ length }, () => this.#next++));
-  mark = () => this.pick([schema.mark("bold"), schema.mark("link", { href: this.pick(["a", "b"]) }),
-    schema.mark("tag", { title: "a" })]);
+  mark = () =>
+    this.pick([
+      schema.mark("bold"),
+      schema.mark("link", { href: this.pick(["a", "b"]) }),
+      schema.mark("tag", { title: "a" }),
+    ]);
 
   // A position in a line, often at one of its ends, and never inside a surrogate pair.
   place(doc) {
@@ -74,8 +87,14 @@ function firstContent({ text }) {
   const line = (type = "paragraph") => node(type, schema.text(text()));
   const row = () => node("table_row", node("table_cell", line()), node("table_cell", line()));
   const item = (...rest) => node("list_item", line(), ...rest);
-  return [line("heading"), node("paragraph", schema.text(`${text()}😀`), schema.node("image", { src: "x" })),
-    node("bullet_list", item(node("ordered_list", item())), item()), node("table", row(), row()), line("code"), line()];
+  return [
+    line("heading"),
+    node("paragraph", schema.text(`${text()}😀`), schema.node("image", { src: "x" })),
+    node("bullet_list", item(node("ordered_list", item())), item()),
+    node("table", row(), row()),
+    line("code"),
+    line(),
+  ];
 }
 
 const times = (dice, change) => (state) => {
@@ -91,38 +110,54 @@ const command = (dice, call) => (state) => {
 
 // Each returns a function from a state to a transaction.
 const MOVES = {
-  key: (dice) => ({ tr }) => tr.insertText(dice.pick([dice.text(1), "😀"]), dice.place(tr.doc)),
+  key:
+    (dice) =>
+    ({ tr }) =>
+      tr.insertText(dice.pick([dice.text(1), "😀"]), dice.place(tr.doc)),
   replace: (dice) => times(dice, (tr) => tr.insertText(dice.text(1 + dice.below(3)), ...dice.range(tr.doc))),
   delete: (dice) => times(dice, (tr) => tr.delete(...dice.range(tr.doc))),
-  move: (dice) => ({ tr }) => {
-    const [from, to] = dice.range(tr.doc), text = tr.doc.textBetween(from, to);
-    return text ? tr.delete(from, to).insertText(text, dice.place(tr.doc)) : tr;
-  },
-  format: (dice) => times(dice, (tr) => {
-    const ends = dice.pick([dice.range(tr.doc), [dice.place(tr.doc), dice.place(tr.doc)].sort((a, b) => a - b)]);
-    tr[dice.pick(["addMark", "addMark", "removeMark"])](...ends, dice.mark());
-    if (dice.below(4) === 0) tr.insertText(dice.text(2), ...dice.range(tr.doc));
-  }),
+  move:
+    (dice) =>
+    ({ tr }) => {
+      const [from, to] = dice.range(tr.doc);
+      const text = tr.doc.textBetween(from, to);
+      return text ? tr.delete(from, to).insertText(text, dice.place(tr.doc)) : tr;
+    },
+  format: (dice) =>
+    times(dice, (tr) => {
+      const ends = dice.pick([dice.range(tr.doc), [dice.place(tr.doc), dice.place(tr.doc)].sort((a, b) => a - b)]);
+      tr[dice.pick(["addMark", "addMark", "removeMark"])](...ends, dice.mark());
+      if (dice.below(4) === 0) tr.insertText(dice.text(2), ...dice.range(tr.doc));
+    }),
   split: (dice) => command(dice, (...args) => splitListItem(schema.nodes.list_item)(...args) || splitBlock(...args)),
   row: (dice) => command(dice, dice.pick([addRowAfter, addRowBefore])),
-  paste: (dice) => ({ tr }) => {
-    const blocks = Fragment.from(firstContent(dice).filter(() => dice.below(3) === 0)), from = dice.place(tr.doc);
-    return tr.replace(from, from, dice.pick([new Slice(blocks, 0, 0), Slice.maxOpen(blocks, false)]));
-  },
+  paste:
+    (dice) =>
+    ({ tr }) => {
+      const blocks = Fragment.from(firstContent(dice).filter(() => dice.below(3) === 0));
+      const from = dice.place(tr.doc);
+      return tr.replace(from, from, dice.pick([new Slice(blocks, 0, 0), Slice.maxOpen(blocks, false)]));
+    },
   other: (dice) => command(dice, dice.pick([joinBackward, joinBackward, deleteRow])),
 };
 
 class Replica {
   static async open(agent) {
     const drawing = mock.method(crypto, "getRandomValues", (array) =>
-      array.fill(array instanceof BigUint64Array ? 0x1111111111111111n * BigInt(agent) : agent));
+      array.fill(array instanceof BigUint64Array ? 0x1111111111111111n * BigInt(agent) : agent),
+    );
     const options = { rich: true, connect: false, storage: false, tabs: false, WebSocket: class {}, modules };
     const doc = connect("http://localhost", "steps", options);
     await doc.ready;
     drawing.mock.restore();
     const { notes } = doc.rich;
-    return Object.assign(new Replica(),
-      { doc, notes, watcher: notes.watch(), tree: new DocTree(notes, false), fitter: new Fitter(schema) });
+    return Object.assign(new Replica(), {
+      doc,
+      notes,
+      watcher: notes.watch(),
+      tree: new DocTree(notes, false),
+      fitter: new Fitter(schema),
+    });
   }
 
   get shadow() {
@@ -143,8 +178,9 @@ class Replica {
     notes.mend();
     const { shadow } = this;
     assert(adopt(shadow, before));
-    const wasDirect = this.doc.transact(() =>
-      (isDirect && writeSteps(notes, shadow, steps, doc, true)) || write(notes, shadow, doc, mapping));
+    const wasDirect = this.doc.transact(
+      () => (isDirect && writeSteps(notes, shadow, steps, doc, true)) || write(notes, shadow, doc, mapping),
+    );
     return Boolean(wasDirect);
   }
 
@@ -155,9 +191,12 @@ class Replica {
 }
 
 async function play(seed, counts) {
-  const dice = new Dice(seed), replicas = [];
+  const dice = new Dice(seed);
+  const replicas = [];
   for (const agent of [2, 2, dice.pick([1, 3])]) replicas.push(await Replica.open(agent));
-  const [direct, matching, colleague] = replicas, alive = new Set(), deleted = new Set();
+  const [direct, matching, colleague] = replicas;
+  const alive = new Set();
+  const deleted = new Set();
   const exchange = () => {
     direct.receive(colleague);
     matching.receive(colleague);
@@ -174,7 +213,8 @@ async function play(seed, counts) {
   exchange();
 
   for (let step = 0; step < STEPS; step++) {
-    const author = dice.pick([direct, direct, colleague]), name = dice.pick(Object.keys(MOVES));
+    const author = dice.pick([direct, direct, colleague]);
+    const name = dice.pick(Object.keys(MOVES));
     const tr = MOVES[name](dice)(author.state);
     if (author === direct) matching.notes.mend();
     if (!tr.docChanged) continue;
@@ -195,7 +235,11 @@ async function play(seed, counts) {
   exchange();
   assert.deepEqual(colleague.shadow.node.toJSON(), direct.shadow.node.toJSON());
   const shown = new Set(lettersOf(direct.shadow.node));
-  assert.deepEqual([...alive].filter((letter) => !deleted.has(letter) && !shown.has(letter)), [], "text was lost");
+  assert.deepEqual(
+    [...alive].filter((letter) => !deleted.has(letter) && !shown.has(letter)),
+    [],
+    "text was lost",
+  );
   for (const { doc } of replicas) await doc.destroy();
 }
 
@@ -214,8 +258,10 @@ async function stepsAreWrittenAsIfTheirBlocksWereMatched() {
 function keptRangesAgreeWithTheMapping() {
   for (let seed = SEED; seed < SEED + 20 * ROUNDS; seed++) {
     const { below } = new Dice(seed);
-    const maps = Array.from({ length: below(12) }, () =>
-      new StepMap([below(20), below(4), below(4), 24 + below(20), below(4), below(4)].slice(0, 3 * below(3))));
+    const maps = Array.from(
+      { length: below(12) },
+      () => new StepMap([below(20), below(4), below(4), 24 + below(20), below(4), below(4)].slice(0, 3 * below(3))),
+    );
     const ranges = keptRanges(maps);
     for (let pos = 0; pos < 80; pos++) {
       const range = ranges.find(({ from, to }) => from <= pos && pos < to);
