@@ -478,63 +478,8 @@ def open_suggestions_count_as_rejected():
         equal(get(node, "plan", JSON), before, "suggestions after the same Markdown")
         put(node, "plan", MARKDOWN, markdown.replace("Next", "Next week"))
         equal(get(node, "plan", JSON).replace("Next week", "Next"), before, "after a change")
-        equal(weft("cat", node.url, "plan").stdout.decode(), "\nIt wäs here\nNext week\nmilk", "the text")
         put(node, "unset", JSON, block("doc", line("a"), line("b", insertion=None)))
         equal(get(node, "unset", MARKDOWN), "a\n\nb\n", "null is no suggestion")
-
-
-def people_read_no_suggested_breaks():
-    """weft cat lacks suggested line breaks wherever Markdown does, and sending such a text back keeps them"""
-    def split(*content):
-        return {**paragraph(*content), "attrs": {"insertion": {"id": "a"}}}
-
-    new = text("Or by tram.", {"type": "insertion", "attrs": {"id": "a"}})
-    row = block("tableRow", block("tableCell", line("a"), split(text("b"))), block("tableCell", split(text("c"))))
-    cases = [([line("We gö by bus."), split(new), line("On Monday.")], "\nWe gö by bus.\nOn Monday."),
-             ([line("We gö"), split(text(" on Monday.")), split()], "\nWe gö on Monday."),
-             ([split(text("Monday")), block("codeBlock", text("x")), split(text("y"))], "\nMonday\nx\ny"),
-             ([block("table", row), split(text("Monday"))], "\nab\nc\nMonday"),
-             ([line("On"), line("Monday", insertion=None)], "\nOn\nMonday")]
-    with Cluster(1).start() as (node,):
-        for number, (blocks, read) in enumerate(cases):
-            put(node, name := f"trip{number}", JSON, block("doc", *blocks))
-            before = get(node, name, JSON)
-            for place in node.url, node.data:
-                equal(weft("cat", place, name).stdout.decode(), read, f"weft cat {place} {name}")
-            base = call(node, "GET", name)[1]["X-Weft-Version"]
-            put(node, name, "text/plain", read, "")
-            equal(get(node, name, JSON), before, f"after sending {read!r} back")
-            put(node, name, "text/plain", read.replace("Monday", "Friday"), f"?base={base}")
-            equal(get(node, name, JSON), before.replace("Monday", "Friday"), f"after an edit of {read!r}")
-
-
-def edits_beside_a_suggested_paragraph():
-    """a suggested paragraph stays as it is if the lines beside it change in a text that was read without it"""
-    def suggested(*content):
-        return {**paragraph(*content), "attrs": {"insertion": {"id": "a"}}}
-
-    new = text("Or by tram.", {"type": "insertion", "attrs": {"id": "a"}})
-    first, last = "We leave early in the morning.", "Everybody is back in time for dinner."
-    changes = [([], ["Call Ben"]), (["Call Ada"], []), (["Call Ada now"], ["Call Ben"]), (["Call Ada!"], []),
-               (["Call Ada"], ["New", "Call Ben"]), (["Call Ada now"], ["New", "Call Ben"]),
-               (["Call Eve"], ["Ask Ben"]), (["Tea"], ["Jam"]), (["New", "Call Ada"], ["Now call Ben"])]
-    with Cluster(1).start() as (node,):
-        for number, ((above, below), middle, has_base) in enumerate(
-                itertools.product(changes, (suggested(new), suggested()), (False, True))):
-            def content(above, below):
-                return block("doc", *map(line, [first, *above]), middle, *map(line, [*below, last]))
-
-            put(node, name := f"trip{number}", JSON, content(["Call Ada"], ["Call Ben"]))
-            base = call(node, "GET", name)[1]["X-Weft-Version"]
-            sent = "\n".join(["", first, *above, *below, last])
-            put(node, name, "text/plain", sent, f"?base={base}" if has_base else "")
-            put(node, "wanted", JSON, content(above, below))
-            equal(get(node, name, JSON), get(node, "wanted", JSON), f"{above}, {middle}, {below}, base: {has_base}")
-            equal(weft("cat", node.url, name).stdout.decode(), sent, "the text")
-
-        put(node, "split", JSON, block("doc", line("apples"), suggested(text("pears"))))
-        for place in node.url, node.data:
-            wait_until(lambda: b"split" in weft("search", place, "pears", check=False).stdout, 20, "a word behind it")
 
 
 def moved_images_keep_comments_and_widths():
@@ -852,7 +797,7 @@ def the_page_begins_with_html():
 
 
 run(the_page_begins_with_html, open_suggestions_count_as_rejected, people_read_no_suggested_text,
-    people_read_no_suggested_breaks, edits_beside_a_suggested_paragraph, moved_images_keep_comments_and_widths,
+    moved_images_keep_comments_and_widths,
     markdown_comes_back_as_it_was_written, boxes_end_outside,
     a_change_counts_once, references_to_noncharacters, headings_have_addresses, saved_files_can_be_put_back,
     markdown_survives_other_nodes_and_the_command_line, commands_show_notes,

@@ -64,41 +64,25 @@ WEFT_MUST_USE enum weft_status format_reject_suggestions(struct weft_doc **copy_
                                                          uint64_t work_max,
                                                          const struct weft_allocator *allocator);
 
-/// A piece of the text that is only suggested, or not at all.
-struct format_part {
-    uint64_t index, length;
-    bool is_suggested;
-};
-
-/// Visits the first `length` units of the text in order, until `visit` returns false. A line break
-/// is suggested only if its lines can be joined, as in Markdown.
-/// @return As rich_work_marks(). Cost: as that and weft_rich_lines().
-WEFT_MUST_USE enum weft_status
-format_visit_parts(const struct weft_doc *doc, enum weft_unit unit, uint64_t length,
-                   uint64_t work_max, bool (*visit)(void *context, struct format_part part),
-                   void *context);
-
-/// Returns whether some text or line break is only suggested; also true if there are too many marks
-/// to tell, or if memory runs out.
-/// Cost: as format_visit_parts(), if the document ever had a suggestion.
+/// Returns whether some text is only suggested; also true if there are too many marks to tell, or
+/// if memory runs out.
+/// Cost: O(marks x log n).
 bool format_has_suggested_text(const struct weft_doc *doc);
-/// Appends the first `length` scalars of the text, without the text and the line breaks that are
-/// only suggested.
+/// Appends the first `length` scalars of the text, without those that are only suggested. Suggested
+/// line breaks stay.
 /// @param work_max See rich/rich_work.h. Beyond it, nothing is appended.
-/// @return WEFT_OK, WEFT_RANGE, WEFT_LIMIT or WEFT_NO_MEMORY. Cost: as format_visit_parts().
+/// @return WEFT_OK, WEFT_RANGE, WEFT_LIMIT or WEFT_NO_MEMORY. Cost: O(length + its marks x log n).
 WEFT_MUST_USE enum weft_status format_write_accepted(struct weft_buffer *out,
                                                      const struct weft_doc *doc, uint64_t length,
                                                      uint64_t work_max);
 
-/// Like format_write_accepted(), but suggested line breaks stay, so that they keep words apart.
-/// The addresses of links to other sites follow. Each of those
+/// Like format_write_accepted(), followed by the addresses of links to other sites. Each of those
 /// begins with a form feed. They end after 1 MiB, and are left out if they exceed `work_max`.
 WEFT_MUST_USE enum weft_status format_write_searched(struct weft_buffer *out,
                                                      const struct weft_doc *doc, uint64_t length,
                                                      uint64_t work_max);
 
-/// Like format_write_accepted(), for any range of scalars. Suggested line breaks stay, because
-/// finding them would read the whole lines around each range.
+/// Like format_write_accepted(), for any range of scalars.
 /// @param work See rich/rich_work.h. Reduced by what it took.
 WEFT_MUST_USE enum weft_status format_write_accepted_range(struct weft_buffer *out,
                                                            const struct weft_doc *doc,

@@ -9,7 +9,6 @@
 
 #include "base/spans.h"
 #include "rich/formats/format.h"
-#include "rich/rich_index.h"
 #include "rich/rich_values.h"
 
 #define SCRATCH_AGENT 1U // nobody ever sees the operations of the copy
@@ -197,114 +196,19 @@ static bool may_have_suggested_text(const struct weft_doc *doc)
     return weft_rich_may_have_key(doc, "insertion");
 }
 
-struct break_search {
-    struct rich_index *index;
-    struct weft_buffer *found;
-    struct weft_buffer values;
-    struct weft_rich_line previous;
-    enum weft_status status;
-};
-
-/// Returns the innermost cell around a line, or RICH_NONE.
-static uint32_t find_cell(struct rich_index *index, const struct weft_rich_line *line)
-{
-    uint32_t path[WEFT_RICH_DEPTH_MAX];
-    uint32_t box = rich_index_box(index, rich_index_atom(index->rga, line->parent), false);
-    for (uint32_t count = rich_lines_path(path, index, box); count > 0; count--)
-        if (rich_lines_box_shape(index, path[count - 1]) == WEFT_SHAPE_CELL)
-            return path[count - 1];
-    return RICH_NONE;
-}
-
-static bool find_break(void *context, const struct weft_rich_line *line)
-{
-    struct break_search *search = context;
-    struct rich_index *index = search->index;
-    struct weft_rich_line previous = search->previous;
-    search->previous = *line;
-    if (line->start != WEFT_LINE_TYPED || line->gone || line->shape != WEFT_SHAPE_PLAIN ||
-        previous.shape != WEFT_SHAPE_PLAIN)
-        return true;
-    search->values.size = 0;
-    search->status =
-        rich_index_values(&search->values, nullptr, index, rich_index_atom(index->rga, line->id));
-    if (search->status == WEFT_OK && is_set(rich_values_of(&search->values), "insertion") &&
-        find_cell(index, line) == find_cell(index, &previous))
-        search->status =
-            weft_buffer_append(search->found, &(uint64_t){line->index - 1}, sizeof(uint64_t));
-    return search->status == WEFT_OK;
-}
-
-/// Appends the indexes of the suggested line breaks, as uint64_t.
-static enum weft_status find_breaks(struct weft_buffer *out, const struct weft_doc *doc,
-                                    enum weft_unit unit, uint64_t length)
-{
-    // The first line has nothing to join, like one behind a leaf.
-    struct break_search search = {.found = out, .previous.shape = WEFT_SHAPE_LEAF};
-    weft_buffer_init(&search.values, &out->allocator);
-    enum weft_status status = rich_index_open(&search.index, doc);
-    if (status == WEFT_OK)
-        status = weft_rich_lines(doc, unit, 0, length, find_break, &search);
-    weft_buffer_finish(&search.values);
-    return status ? status : search.status;
-}
-
-struct parts {
-    bool (*visit)(void *context, struct format_part part);
-    void *context;
-    struct weft_buffer breaks; // from find_breaks()
-    size_t breaks_passed;
-};
-
-static bool visit_stretch(void *context, const struct weft_rich_stretch *stretch)
-{
-    struct parts *parts = context;
-    const uint64_t *breaks = (const void *)parts->breaks.data;
-    bool is_marked = weft_rich_values_find(stretch->marks, "insertion") != nullptr;
-    for (uint64_t at = stretch->index, end = at + stretch->length; at < end;) {
-        bool has_break = parts->breaks_passed < parts->breaks.size / sizeof(*breaks);
-        uint64_t next = has_break ? breaks[parts->breaks_passed] : end;
-        struct format_part part = {at, (next < end ? next : end) - at, is_marked};
-        if (next == at) {
-            part = (struct format_part){at, 1, true};
-            parts->breaks_passed++;
-        }
-        if (!parts->visit(parts->context, part))
-            return false;
-        at += part.length;
-    }
-    return true;
-}
-
-enum weft_status format_visit_parts(const struct weft_doc *doc, enum weft_unit unit,
-                                    uint64_t length, uint64_t work_max,
-                                    bool (*visit)(void *context, struct format_part part),
-                                    void *context)
-{
-    struct parts parts = {.visit = visit, .context = context};
-    struct rich_work_range range = {unit, 0, length, "insertion"};
-    weft_buffer_init(&parts.breaks, &doc_rga(doc)->allocator);
-    enum weft_status status = find_breaks(&parts.breaks, doc, unit, length);
-    if (status == WEFT_OK)
-        status = rich_work_marks(&work_max, doc, range, visit_stretch, &parts);
-    weft_buffer_finish(&parts.breaks);
-    return status;
-}
-
-static bool find_suggested(void *context, struct format_part part)
+static bool find_suggested(void *context, const struct weft_rich_stretch *stretch)
 {
     bool *found = context;
-    *found = part.is_suggested;
+    *found = weft_rich_values_find(stretch->marks, "insertion") != NULL;
     return !*found;
 }
 
 bool format_has_suggested_text(const struct weft_doc *doc)
 {
-    uint64_t length = weft_doc_length(doc, WEFT_SCALARS);
+    struct rich_work_range all = {WEFT_SCALARS, 0, weft_doc_length(doc, WEFT_SCALARS), "insertion"};
     bool found = false;
     return may_have_suggested_text(doc) &&
-           (format_visit_parts(doc, WEFT_SCALARS, length, RICH_WORK_EDIT_MAX, find_suggested,
-                               &found) ||
+           (rich_work_marks(&(uint64_t){RICH_WORK_EDIT_MAX}, doc, all, find_suggested, &found) ||
             found);
 }
 
@@ -320,11 +224,12 @@ static void read_piece(void *context, const uint8_t *text, size_t size)
     reading->failed |= weft_buffer_append(reading->out, text, size) != WEFT_OK;
 }
 
-static bool read_part(void *context, struct format_part part)
+static bool read_stretch(void *context, const struct weft_rich_stretch *stretch)
 {
     struct reading *reading = context;
-    if (!part.is_suggested &&
-        weft_doc_read(reading->doc, WEFT_SCALARS, part.index, part.length, read_piece, reading))
+    if (!weft_rich_values_find(stretch->marks, "insertion") &&
+        weft_doc_read(reading->doc, WEFT_SCALARS, stretch->index, stretch->length, read_piece,
+                      reading))
         reading->failed = true;
     return !reading->failed;
 }
@@ -333,11 +238,10 @@ enum weft_status format_write_accepted_range(struct weft_buffer *out, const stru
                                              uint64_t index, uint64_t length, uint64_t *work)
 {
     struct reading reading = {doc, out, false};
-    struct parts parts = {.visit = read_part, .context = &reading};
     struct rich_work_range range = {WEFT_SCALARS, index, length, "insertion"};
     enum weft_status status =
         may_have_suggested_text(doc)
-            ? rich_work_marks(work, doc, range, visit_stretch, &parts)
+            ? rich_work_marks(work, doc, range, read_stretch, &reading)
             : weft_doc_read(doc, WEFT_SCALARS, index, length, read_piece, &reading);
     return reading.failed ? WEFT_NO_MEMORY : status;
 }
@@ -345,10 +249,5 @@ enum weft_status format_write_accepted_range(struct weft_buffer *out, const stru
 enum weft_status format_write_accepted(struct weft_buffer *out, const struct weft_doc *doc,
                                        uint64_t length, uint64_t work_max)
 {
-    struct reading reading = {doc, out, false};
-    enum weft_status status =
-        may_have_suggested_text(doc)
-            ? format_visit_parts(doc, WEFT_SCALARS, length, work_max, read_part, &reading)
-            : weft_doc_read(doc, WEFT_SCALARS, 0, length, read_piece, &reading);
-    return reading.failed ? WEFT_NO_MEMORY : status;
+    return format_write_accepted_range(out, doc, 0, length, &work_max);
 }

@@ -17,8 +17,6 @@ enum {
     WORD_BYTES_MAX = 64,
     /// Replaced text whose marks change more often than this loses them.
     RUNS_MAX = 32,
-    /// Each comparison of words has a budget of its own, so only this many runs of lines get one.
-    CHANGED_PARTS_MAX = 64,
 };
 
 enum weft_status merge_doc_apply(struct weft_doc *doc, struct span old_text, struct span new_text,
@@ -253,36 +251,6 @@ static enum weft_status apply_rich(struct weft_doc *doc, struct span old_text, s
     return status;
 }
 
-/// Like diff_words_rich(), but lines that have not changed stay, even empty ones. A smaller
-/// difference might keep another "\n" in place of theirs, which would decide a suggested break.
-static enum weft_status diff_changed_lines(struct weft_buffer *edits, struct span old_text,
-                                           struct span new_text)
-{
-    struct tokens_texts texts = {old_text, new_text, true, &(int64_t){TOKENS_WORK_MAX}};
-    struct weft_buffer lines;
-    struct weft_buffer some;
-    weft_buffer_init(&lines, &edits->allocator);
-    weft_buffer_init(&some, &edits->allocator);
-    enum weft_status status = tokens_diff_lines(&lines, &texts);
-    bool is_coarse = tokens_count(&lines) > CHANGED_PARTS_MAX;
-    if (status == WEFT_OK && is_coarse)
-        status = diff_words_rich(edits, old_text, new_text);
-
-    for (size_t i = tokens_count(&lines); i-- > 0 && status == WEFT_OK && !is_coarse;) {
-        const struct diff_box *box = tokens_box(&lines, i);
-        struct span old = tokens_part(old_text, box->old_start, box->old_end);
-        struct span new = tokens_part(new_text, box->new_start, box->new_end);
-        old.data = old_text.data + box->old_start; // an empty part has a place too
-        some.size = 0;
-        status = diff_words_rich(&some, old, new);
-        if (status == WEFT_OK)
-            status = weft_buffer_append(edits, some.data, some.size);
-    }
-    weft_buffer_finish(&lines);
-    weft_buffer_finish(&some);
-    return status;
-}
-
 enum weft_status merge_doc_correct_rich(struct weft_doc *doc, struct span text)
 {
     struct weft_buffer old;
@@ -292,11 +260,8 @@ enum weft_status merge_doc_correct_rich(struct weft_doc *doc, struct span text)
     weft_buffer_init(&old, &doc_rga(doc)->allocator);
     weft_buffer_init(&list, &old.allocator);
     enum weft_status status = weft_doc_text(&old, doc);
-    bool by_lines = weft_rich_may_have_key(doc, "insertion") && old.size > 0 && text.size > 0 &&
-                    old.size <= MERGE_TEXT_BYTES_MAX && text.size <= MERGE_TEXT_BYTES_MAX;
     if (status == WEFT_OK)
-        status = by_lines ? diff_changed_lines(&list, span_of_buffer(&old), text)
-                          : diff_words_rich(&list, span_of_buffer(&old), text);
+        status = diff_words_rich(&list, span_of_buffer(&old), text);
     const struct diff_words_edit *edits = (const void *)list.data;
     for (size_t i = 0; i < list.size / sizeof(*edits) && status == WEFT_OK; i++) {
         const struct diff_words_edit *edit = &edits[i];
