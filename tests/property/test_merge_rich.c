@@ -533,6 +533,26 @@ Test(merge_rich, different_changes_of_neighbours_keep_each_block_in_its_box_and_
     }
 }
 
+Test(merge_rich, words_added_to_a_removed_first_block_stay_in_it_and_are_a_conflict)
+{
+    static const struct markdown texts[] = {{"# Trip\n\nGo early.\n"},
+                                            {"# Trip to Rome\n\nGo early.\n"},
+                                            {"Go early.\n"},
+                                            {"# &#32;to Rome\n\nGo early.\n"}};
+    struct property p = property_start("examples", 1);
+    for (size_t first = 1; first <= 2; first++) {
+        struct round round = {&p, .base = texts[0]};
+        CHECK_OK(&p, weft_doc_create(&round.doc, nullptr));
+        CHECK_OK(&p, weft_doc_set_agent(round.doc, 100));
+        put_markdown(&p, round.doc, &round.base);
+        struct weft_doc *doc = edited(&p, round.doc, 2, &texts[first]);
+        uint32_t conflicts = merge_sent(&round, doc, edited(&p, round.doc, 3, &texts[3 - first]));
+        CHECK(&p, conflicts > 0, "side %zu", first);
+        check_content(&round, doc, &texts[3]);
+        weft_doc_destroy(round.doc);
+    }
+}
+
 // -------------------------------------------------------------------------- things that look alike
 
 enum { ITEMS = 9, NEW_ITEM = 50 };

@@ -533,6 +533,7 @@ static void put_rest(struct merger *merger, const struct group *group, struct ed
     size_t before = text->size;
     bool has_words = false;
     bool has_own_line = false; // it belonged to a line that is gone
+    bool is_first_block = merger->input->is_rich && group->start == 0;
     for (const struct diff_box *edit = edits.all; edit < edits.all + edits.count; edit++) {
         struct part part = inserted_by(edit, edits.side);
         struct span inserted = text_of(merger, part);
@@ -540,7 +541,8 @@ static void put_rest(struct merger *merger, const struct group *group, struct ed
             (!words_any(inserted) && is_inside(merger, group, edit, inserted)))
             continue; // punctuation for words that are gone
         if (text->size == before && whole.data[0] == '\n' && inserted.data[0] != '\n' &&
-            !tokens_starts_line(base, group->start) && tokens_ends_line(base, group->end)) {
+            (is_first_block || !tokens_starts_line(base, group->start)) &&
+            tokens_ends_line(base, group->end)) {
             put_separator(merger, "\n");
             has_own_line = true;
         }
