@@ -91,7 +91,8 @@ def kills_in_bulk():
 def bulk_is_like_one_by_one():
     """a folder that downloads in bulk ends like one that gets a few documents at a time, also from a restarted node"""
     dice = random.Random(SEED)
-    pieces = ["word ", "\n", "\r\n", '"', "\\", "\\\\\"", "é", "😀", "\t", "\x7f", "\x85", "\u2028", "[a](b.md)", "\x01"]
+    pieces = ["word ", "\n", "\r\n", '"', "\\", "\\\\\"", "é", "😀", "\t", "\x7f", "\x85", "\u2028", "[a](b.md)",
+              "\x01"]
     with two_folders() as (node, ada, ben):
         for number in range(3 * MANY):
             put(node, f"{number % 5}/{number}.md", f"{number} " + "".join(dice.choices(pieces, k=dice.randrange(60))))

@@ -59,8 +59,9 @@ static bool is_same_insertion(const struct slide *slide)
     int32_t before = step < 0 ? -step : 0;
     int32_t after = step > 0 ? step : 0;
     struct span gap = tokens_part(slide->base, edit->old_start - before, edit->old_start + after);
-    if (edit->new_start < before || (size_t)(edit->new_end + after) > slide->text.size ||
-        target->new_start < after || (size_t)(target->new_end + before) > slide->other_text.size)
+    if (edit->new_start < before || (size_t)edit->new_end + (size_t)after > slide->text.size ||
+        target->new_start < after ||
+        (size_t)target->new_end + (size_t)before > slide->other_text.size)
         return false;
     struct span own = tokens_part(slide->text, edit->new_start - before, edit->new_end + after);
     return span_equal(own, tokens_part(slide->other_text, target->new_start - after,
