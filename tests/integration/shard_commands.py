@@ -12,6 +12,7 @@ import time
 import zlib
 
 from support.cluster import BINARY, Cluster, Failed, environment, slots_in, wait_until, weft
+from support.folder import read_records, write_old_record
 from support.tap import run, slow
 
 
@@ -193,9 +194,8 @@ def long_lists_and_folders():
             return (404, {}, b"") if "/v1/docs/" in request.path else forward(a, request, body)
 
         with server(a.address, without_route) as url:
-            record = next(path for path in (folder / ".weft").glob("*.json") if HIGH[0] in path.read_text())
-            fields = json.loads(record.read_text())
-            record.write_text(json.dumps({key: fields[key] for key in ("name", "path", "text")}))  # as for a viewer
+            record = read_records(folder)[HIGH[0]]
+            write_old_record(folder, {key: record[key] for key in ("name", "path", "text")})  # as for a viewer
             says("sync", url, folder, "--delete", code=4, words="not a weft node")
         b.kill()
         for name in (LOW[0], HIGH[1]):

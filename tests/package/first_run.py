@@ -203,8 +203,8 @@ def bench_lists_all():
 def bench_installs_on_demand():
     """./dev bench installs the other servers only for runs that measure them"""
     dry_run = ("source bench/commands.sh; "
-               'for step in build build_tests exec modules need ninja_in prepare_peers; do eval "$step() { '
-               'echo $step \\$*; }"; done; ')
+               'for step in build build_tests exec modules need ninja_in packagecache portable_build prepare_peers; do '
+               'eval "$step() { echo $step \\$*; }"; done; ')
     for command, installs in {
         "morning": True, "morning --people 360": True, "morning baseline --nice=0 overload_ws": True,
         "morning overload": False, "morning --people 360 baseline failover": False, "morning typo": False,
