@@ -105,11 +105,6 @@ def busy_percent():
     return percent
 
 
-def compiler():
-    found = json.loads(read(f"{BUILD}/meson-info/intro-compilers.json"))["host"]["c"]
-    return f"{found['id']} {found['version'].split('.')[0]}"
-
-
 def optimization():
     options = json.loads(read("build/meson-info/intro-buildoptions.json"))
     return next(option["value"] for option in options if option["name"] == "optimization")
@@ -121,7 +116,7 @@ def origin():
     changed = subprocess.getoutput("git status --porcelain -- src include bench ':!bench/results'")
     model = re.search(r"model name\s*: (.*)", read("/proc/cpuinfo"))
     return {"date": datetime.date.today().isoformat(), "commit": commit + ("+changes" if changed else ""),
-            "machine": f"{os.cpu_count()} cores of {model[1] if model else os.uname().machine}, {compiler()}"}
+            "machine": f"{os.cpu_count()} cores of {model[1] if model else os.uname().machine}, the packages' build"}
 
 
 def execute(command, limit_s):
