@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <xxhash.h>
@@ -369,8 +370,11 @@ int sync_log_settle(struct sync_log *log)
         return 0;
     log->has_changed = false;
 
-    // On a full disk there is no room for a copy.
-    if ((size_t)log->end - live_size > WASTE_BYTES_MIN + live_size / 2 && rewrite(log, false) == 0)
+    // A copy must not fill the disk, even for a moment. Holes free the room without one.
+    struct statvfs disk;
+    if ((size_t)log->end - live_size > WASTE_BYTES_MIN + live_size / 2 &&
+        fstatvfs(log->fd, &disk) == 0 && disk.f_bavail * disk.f_frsize / 2 > live_size &&
+        rewrite(log, false) == 0)
         return open_file(log, O_RDWR);
     int error = sync_log_flush(log, nullptr); // the old values may go only once the new ones stay
     if (error || old_size == 0)
