@@ -34,6 +34,7 @@ bool rga_build_fits(const struct rga *rga, const struct rga_need *need)
 
 static void finish(struct rga *rga, struct rga_build *build)
 {
+    rga->build = NULL;
     memory_free(&rga->allocator, build->links,
                 build->links ? (size_t)build->rows_max * sizeof(build->links[0]) : 0);
     memory_free(&rga->allocator, build->deleted, build->deleted ? build->deleted_size : 0);
@@ -51,21 +52,17 @@ bool rga_build_begin(struct rga *rga, struct rga_build *build, const struct rga_
         .rows_max = rows,
         .deleted_size = bits_size(need->elements),
     };
-    if (rows > SIZE_MAX / sizeof(build->links[0]) || !btree_load_reserve(&rga->tree, slots) ||
-        !ordmap_reserve(&rga->tree.ranges, slots))
-        return false;
-    build->links = memory_alloc(&rga->allocator, (size_t)rows * sizeof(build->links[0]));
-    build->deleted = memory_alloc(&rga->allocator, build->deleted_size);
-    if (!build->links || !build->deleted) {
-        finish(rga, build);
-        return false;
+    rga->build = build;
+    if (rows <= SIZE_MAX / sizeof(build->links[0]) && rga_reserve(rga, need) &&
+        btree_load_reserve(&rga->tree, slots) && ordmap_reserve(&rga->tree.ranges, slots)) {
+        build->links = memory_alloc(&rga->allocator, (size_t)rows * sizeof(build->links[0]));
+        build->deleted = memory_alloc(&rga->allocator, build->deleted_size);
     }
-    if (!oplog_hints_begin(&rga->log, rows, atoms)) {
+    if (!build->links || !build->deleted || !oplog_hints_begin(&rga->log, rows, atoms)) {
         finish(rga, build);
         return false;
     }
     memset(build->deleted, 0, build->deleted_size);
-    rga->build = build;
     return true;
 }
 
@@ -323,7 +320,6 @@ void rga_build_end(struct rga *rga)
         walk(rga);
         btree_load_finish(&rga->tree);
     }
-    rga->build = NULL;
     oplog_hints_end(&rga->log);
     finish(rga, build);
     const struct op *last = oplog_last(&rga->log);

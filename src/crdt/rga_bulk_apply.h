@@ -28,8 +28,7 @@ struct rga_build {
 /// Returns whether building is worthwhile: enough runs, an empty sequence, and no observer.
 bool rga_build_fits(const struct rga *rga, const struct rga_need *need);
 
-/// Makes rga_apply() leave out the tree from now on.
-/// @param need What was reserved.
+/// Reserves memory in place of rga_reserve(), and makes rga_apply() leave out the tree from now on.
 /// @param atoms Atoms of all runs.
 /// @return false if memory runs out; nothing has changed then.
 bool rga_build_begin(struct rga *rga, struct rga_build *build, const struct rga_need *need,

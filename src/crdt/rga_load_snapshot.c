@@ -41,6 +41,7 @@ void rga_load_finish(struct rga_load *load)
     memory_free(allocator, load->scratch, load->scratch_size);
     memory_free(allocator, load->late, load->late_capacity * sizeof(load->late[0]));
     rga_load_finish_slots(load);
+    text_trim(&load->rga->text);
 }
 
 // -------------------------------------------------------------------------------------------- rows

@@ -30,6 +30,17 @@ void text_finish(struct text *text)
     text_init(text, &text->allocator);
 }
 
+static bool page_resize(struct text *text, struct text_page *page, uint32_t capacity)
+{
+    uint8_t *data =
+        text->allocator.resize(text->allocator.context, page->data, page->capacity, capacity);
+    if (!data)
+        return false;
+    page->data = data;
+    page->capacity = capacity;
+    return true;
+}
+
 // Reserves space for `bytes` in total. A page that is almost full gets only what it needs. Every
 // page after the first gets its full size as soon as it grows: copying it again and again would
 // make some edits of a large document many times slower than others.
@@ -46,13 +57,7 @@ static bool page_reserve(struct text *text, struct text_page *page, uint32_t byt
         wanted = TEXT_PAGE_ELEMENTS;
     if (wanted < bytes)
         wanted = bytes;
-    uint8_t *data =
-        text->allocator.resize(text->allocator.context, page->data, page->capacity, wanted);
-    if (!data)
-        return false;
-    page->data = data;
-    page->capacity = wanted;
-    return true;
+    return page_resize(text, page, wanted);
 }
 
 // Adds samples to a page whose text so far is ASCII.
@@ -97,6 +102,15 @@ bool text_grow(struct text *text, uint64_t elements, uint64_t bytes)
         room = TEXT_PAGE_ELEMENTS;
     }
     return true;
+}
+
+void text_trim(struct text *text)
+{
+    for (uint32_t i = 0; i < text->length >> TEXT_PAGE_SHIFT; i++) {
+        struct text_page *page = &text->pages[i];
+        if (page->capacity > page->size)
+            (void)page_resize(text, page, page->size); // a failure only wastes memory
+    }
 }
 
 void text_take_ascii(struct text *text, uint32_t elements)

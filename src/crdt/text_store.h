@@ -75,6 +75,9 @@ void text_take_ascii(struct text *text, uint32_t elements);
 
 /// text_reserve() for cases in which memory may be missing.
 bool text_grow(struct text *text, uint64_t elements, uint64_t bytes);
+/// Frees the unused ends of full pages. A reservation cannot know which pages get the characters
+/// of several bytes, so it makes room for them in each.
+void text_trim(struct text *text);
 /// Notes the positions of elements that are being added to the last page.
 void text_index(struct text *text, uint32_t elements, uint32_t size);
 /// text_weigh() for a page that is not all ASCII.
@@ -136,15 +139,13 @@ static inline void text_append(struct text *text, struct span utf8, uint32_t ele
 {
     struct text_page *page = text_page(text, text->length);
     assert(utf8.size <= page->capacity - page->size);
-    if (utf8.size == 1)
-        page->data[page->size] = utf8.data[0];
-    else if (utf8.data != page->data + page->size)
-        memcpy(page->data + page->size, utf8.data, utf8.size);
+    if (utf8.data != page->data + page->size)
+        bytes_copy(page->data + page->size, utf8.data, utf8.size);
     text_take(text, elements, (uint32_t)utf8.size);
 }
 
 /// Returns the bytes of [iv, iv + length), which must be in one page. Borrowed until the next
-/// append.
+/// append or trim.
 struct span text_view(const struct text *text, uint32_t iv, uint32_t length);
 
 /// Returns the length of [iv, iv + length) in all units. They must be in one page.

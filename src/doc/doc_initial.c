@@ -71,6 +71,7 @@ static enum weft_status add(struct weft_doc *doc, struct weft_id last, uint64_t 
     }
     struct weft_apply_result result = {0};
     doc_unpark(doc, &result);
+    text_trim(&rga->text);
     return WEFT_OK;
 }
 

@@ -30,7 +30,7 @@ static inline void append_text(struct weft_buffer *out, const struct text *text,
         return;
     }
     struct span view = text_view(text, iv, length);
-    memcpy(to, view.data, view.size);
+    bytes_copy(to, view.data, view.size);
     out->size += view.size;
 }
 

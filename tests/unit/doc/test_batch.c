@@ -46,3 +46,38 @@ Test(batch, one_delta_can_split_a_document_at_every_position)
     weft_doc_destroy(ann);
     weft_doc_destroy(ben);
 }
+
+static void check_memory_and_destroy(struct weft_doc *doc, const uint8_t *text, size_t size)
+{
+    struct weft_buffer read;
+    weft_buffer_init(&read, NULL);
+    cr_assert_eq(weft_doc_text(&read, doc), WEFT_OK);
+    cr_assert_eq(read.size, size);
+    cr_assert_arr_eq(read.data, text, size);
+    cr_expect_lt(weft_doc_stats(doc).memory, size + size / 4);
+    weft_buffer_finish(&read);
+    weft_doc_destroy(doc);
+}
+
+Test(batch, a_long_text_with_accents_takes_little_more_memory_than_its_bytes)
+{
+    static const char phrase[] = "Gr\xc3\xbc\xc3\x9f Gott aus M\xc3\xbcnchen. ";
+    static uint8_t text[(sizeof(phrase) - 1) * 30000];
+    for (size_t i = 0; i < sizeof(text); i++)
+        text[i] = (uint8_t)phrase[i % (sizeof(phrase) - 1)];
+    struct weft_doc *created = make(1), *received = make(2), *loaded;
+    cr_assert_eq(weft_doc_insert_initial(created, text, sizeof(text)), WEFT_OK);
+    struct weft_buffer parts[3];
+    for (int i = 0; i < 3; i++)
+        weft_buffer_init(&parts[i], NULL);
+    pull(received, created);
+    cr_assert_eq(weft_doc_snapshot(&parts[0], &parts[1], &parts[2], created), WEFT_OK);
+    struct weft_snapshot snapshot = {parts[0].data, parts[0].size, parts[1].data,
+                                     parts[1].size, parts[2].data, parts[2].size};
+    cr_assert_eq(weft_doc_load(&loaded, &snapshot, NULL), WEFT_OK);
+    check_memory_and_destroy(created, text, sizeof(text));
+    check_memory_and_destroy(received, text, sizeof(text));
+    check_memory_and_destroy(loaded, text, sizeof(text));
+    for (int i = 0; i < 3; i++)
+        weft_buffer_finish(&parts[i]);
+}
