@@ -4,7 +4,7 @@
 // measure.mjs PEER TRACE SECONDS BYTES.
 //
 //   local     apply each edit of a single-author trace to an empty document, as a separate transaction
-//   encode    encode the whole document, with its history if the library keeps it
+//   encode    encode the whole document after a keystroke, with its history if the library keeps it
 //   load      turn these bytes into a document, get its text, and apply a first key that another replica typed
 //   first     the same once in a new process, before the compiler has warmed up
 //   memory    the cost of each additional document loaded from them: JavaScript heap plus wasm memories
@@ -143,10 +143,11 @@ if (trace.sequential) {
 }
 right(doc);
 
-const encode = repeat(() => peer.encode(doc), () => {});
-const bytes = peer.encode(doc);
+const type = () => peer.transaction(doc, [{ at: 0, at16: 0, deleted: 0, deleted16: 0, text: "x" }]);
+const bytes = peer.encode(doc), key = type();
+// Each run follows a keystroke, because Loro reuses its last result if nothing has changed.
+const encode = repeat(() => peer.encode(doc), type);
 report("encode", { ...encode, bytes: bytes.length, deflated_bytes: deflateRawSync(bytes).length });
-const key = peer.transaction(doc, [{ at: 0, at16: 0, deleted: 0, deleted16: 0, text: "x" }]);
 peer.free(doc);
 doc = null;
 
