@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""Times weft's commands at the usual size and at ten times that, beside git doing the same job.
+"""Times weft's commands, HTTP API and client at the usual size and at ten times that, beside git where it does the job.
 
 The part `folder` has 500 and 5,000 notes. The part `history` has 100 versions of 8 kB and 1,000 versions of 80 kB, as
-a plain and as a rich document. Each figure is the processor time of a command and its node together, in ms.
+a plain and as a rich document. Each figure is the processor time of a command and its node together, in ms. That
+includes starting curl for HTTP, and Node.js for the client.
 The exit code is 1 if weft takes over twice git's time and over 50 ms, or if a time grows over twice as fast as its
 input.
 """
@@ -15,6 +16,7 @@ import os
 import pathlib
 import random
 import resource
+import shlex
 import shutil
 import socket
 import string
@@ -28,6 +30,8 @@ SCALES = (1, 10)
 NOTICEABLE_MS = 50  # below this, nobody minds that git is faster
 REPEATS = 3  # the fastest run counts
 LINE_FORMS = ("## {}\n", "{}.\n", "{}.\n", "- {}\n", "See [this](https://example.org/) and **{}**.\n")
+CURL = "curl -sS --fail-with-body"
+CLIENT = f'node {shlex.quote(str(pathlib.Path(__file__).resolve().with_name("sweep_client.mjs")))} "$package" $url'
 GIT_ENVIRONMENT = {
     "GIT_CONFIG_GLOBAL": os.devnull,
     "GIT_AUTHOR_NAME": "A",
@@ -39,7 +43,10 @@ GIT_ENVIRONMENT = {
 
 @dataclasses.dataclass
 class Row:
-    """One job, as shell commands. They find the program in $weft, the node in $url and its directory in $data."""
+    """One job, as shell commands.
+
+    They find the program in $weft, the node in $url, its directory in $data, and the client's package in $package.
+    """
 
     name: str
     weft: str
@@ -96,6 +103,7 @@ class Workplace:
             "weft": str(binary),
             "url": f"http://127.0.0.1:{self.port}",
             "data": str(folder / "data"),
+            "package": str(binary.parent / "src/web/weft-client"),
         }
         with (folder / "node.log").open("wb") as log:
             self.node = subprocess.Popen(
@@ -173,6 +181,8 @@ def folder_rows(place: Workplace, writer: Writer, scale: int) -> Iterator[Row]:
     yield Row("check", '"$weft" check "$data"')
     yield Row("dump", '"$weft" dump "$data"')
     yield Row("copy to an archive", '"$weft" copy $url --prefix 1 some.weft', repeats=1)
+    yield Row("HTTP: latest 30", f"{CURL} $url/v1/docs'?sort=changed&limit=30'")
+    yield Row("HTTP: folders", f"{CURL} $url/v1/folders")
 
 
 def write_history(place: Workplace, writer: Writer, count: int) -> None:
@@ -207,6 +217,31 @@ def history_rows(place: Workplace, writer: Writer, scale: int) -> Iterator[Row]:
         yield Row(f"{name}: dump", f'"$weft" dump "$data" {name}')
         yield Row(f"{name}: put one more line", f'echo more >>page; "$weft" put $url {name} page {form}',
                   "cd r; echo more >>page; git commit -qam.")
+        for job in ("open", "type", "moments", "diff", "blame"):
+            yield Row(f"{name}: client, {job}", f"{CLIENT} {name} {job}")
+        yield from http_rows(name)
+
+
+def http_rows(name: str) -> Iterator[Row]:
+    """The last rows discard the document's history."""
+    address = f"$url/v1/docs/{name}"
+    markdown = "text/markdown" if name == "rich" else "text/plain"
+    read = f"base=$({CURL} -H 'Accept: {markdown}' -o mine -w '%header{{x-weft-version}}' {address})"
+    append = f"""{CURL} -X PATCH -H 'Content-Type: application/json' -d '{{"append": " more"}}' {address}"""
+    merge = f"{CURL} -X PUT -H 'Content-Type: {markdown}' --data-binary @mine {address}?base=$base"
+    for job, command in {
+        "HTML": f"{CURL} -H 'Accept: text/html' {address}",
+        "JSON": f"{CURL} -H 'Accept: application/vnd.weft.rich+json' {address}",
+        "history": f"{CURL} -H 'Accept: application/octet-stream' {address}",
+        "times": f"{CURL} {address}/times",
+        "comment": f"""{CURL} -d '{{"from": 11, "to": 14, "body": "Why?"}}' {address}/comments""",
+        "append": append,
+        "read, append, merge": f"{read}; {append}; sed -i '1s/$/ mine/' mine; {merge}",
+    }.items():
+        yield Row(f"{name}: HTTP, {job}", command)
+    yield Row(f"{name}: undo an author", f'"$weft" restore $url {name} --undo-author P3 --since half', repeats=1)
+    yield Row(f"{name}: restore", f'"$weft" restore $url {name} --at half', repeats=1)
+    yield Row(f"{name}: HTTP, renew", f"{CURL} -X POST {address}/renew?force=1", repeats=1)
 
 
 PARTS: dict[str, Callable[[Workplace, Writer, int], Iterator[Row]]] = {"folder": folder_rows, "history": history_rows}
@@ -228,7 +263,7 @@ def sweep(binary: pathlib.Path, parts: list[str], seed: int) -> dict[str, list[R
 
 def print_table(results: dict[str, list[Result]]) -> int:
     """Returns the number of rows that are too slow."""
-    print(f"{'ms':28}{'usual':>8}{'git':>8}{'tenfold':>8}{'git':>8}{'growth':>8}")
+    print(f"{'ms':34}{'usual':>8}{'git':>8}{'tenfold':>8}{'git':>8}{'growth':>8}")
     slow = 0
     for name, (usual, tenfold) in results.items():
         growth = tenfold.weft_ms / usual.weft_ms
@@ -236,7 +271,7 @@ def print_table(results: dict[str, list[Result]]) -> int:
         slow += is_slow
         figures = (usual.weft_ms, usual.git_ms, tenfold.weft_ms, tenfold.git_ms)
         cells = "".join(" " * 8 if ms is None else f"{ms:8.0f}" for ms in figures)
-        print(f"{name:28}{cells}{growth:8.1f}{'  too slow' if is_slow else ''}")
+        print(f"{name:34}{cells}{growth:8.1f}{'  too slow' if is_slow else ''}")
     print(f"{slow} of {len(results)} rows are too slow")
     return slow
 
