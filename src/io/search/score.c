@@ -72,11 +72,10 @@ static int count_word(void *context, int flags, const char *word, int size, int 
     struct span found = {(const uint8_t *)word, (size_t)size};
     uint32_t begun = 0;
     uint32_t whole = 0;
-    (void)flags;
     (void)start;
     (void)end;
     for (uint32_t i = 0; i < query->count; i++) {
-        if (!span_begins(found, query->words[i]))
+        if (!word_begins(found, query->words[i]))
             continue;
         bool is_whole = found.size == query->words[i].size;
         begun |= 1U << i;
@@ -89,7 +88,7 @@ static int count_word(void *context, int flags, const char *word, int size, int 
         (counting->continued << 1 | ~query->joined) & (whole | (begun & query->phrase_ends));
     counting->found |= counting->continued;
     counting->previous = begun;
-    counting->length++;
+    counting->length += 1 + (uint32_t)flags;
     return SQLITE_OK;
 }
 
@@ -97,7 +96,7 @@ int score_text(struct score *score_out, struct words *words, const struct score_
                struct span text)
 {
     struct counting counting = {.query = query};
-    int code = words_visit(words, text, count_word, &counting);
+    int code = words_visit(words, text, &query->list, count_word, &counting);
     if (code)
         return code;
     double length = counting.length > USUAL_WORDS ? counting.length / USUAL_WORDS : 1;

@@ -13,7 +13,7 @@
 
 #include <sqlite3.h>
 
-#include "base/bytes.h"
+#include "base/spans.h"
 
 /// The name under which tables use the tokenizer.
 #define WORDS_TOKENIZER "weft"
@@ -33,8 +33,17 @@ int words_register(struct words *words, sqlite3 *db);
 typedef int word_visitor(void *context, int flags, const char *word, int size, int start, int end);
 
 /// Visits the words of a text until `visit` returns anything but SQLITE_OK.
+/// @param wanted NULL, or a list from words_split(). Then a run of words that begin with none of
+/// these may be visited as the single word " ", whose `flags` say how many more it stands for.
 /// @return An SQLite result code.
-int words_visit(struct words *words, struct span text, word_visitor *visit, void *context);
+int words_visit(struct words *words, struct span text, const struct weft_buffer *wanted,
+                word_visitor *visit, void *context);
+
+/// Returns whether a word begins with a word of a query. Neither may be empty.
+static inline bool word_begins(struct span word, struct span wanted)
+{
+    return word.data[0] == wanted.data[0] && span_begins(word, wanted); // most need no memcmp()
+}
 
 /// Shortens a text so that it has about `count_max` different words at most. A word counts once
 /// more for every 64 bytes that it has when it is folded.

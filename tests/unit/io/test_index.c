@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // io/search/index.h: lists of tags, and how many of SQLite's instructions they take. How much of a
-// long text is indexed, and with how much memory.
+// long text is indexed, and with how much memory. Long pages of matches, and skipped words.
 #include "io/search/index.h"
 
 #include <stdio.h>
@@ -10,6 +10,7 @@
 #include <criterion/criterion.h>
 
 #include "base/spans.h"
+#include "io/search/words.h"
 
 static char directory[] = "/tmp/weft-index-XXXXXX";
 static struct index *opened;
@@ -248,4 +249,111 @@ Test(index, only_a_search_that_covers_a_truncated_text_is_incomplete)
     cr_expect(finds_in("a*", "a0") && !is_truncated);
     put_long(10, write_new_word);
     cr_expect(finds("a0") && !is_truncated);
+}
+
+/// Adds documents that all have the same text.
+static void put_copies(uint32_t count, const char *text)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        char name[32];
+        snprintf(name, sizeof(name), "n%u", i);
+        struct search_document document = {.name = span_of_text(name),
+                                           .label = span_of_text(name),
+                                           .text = span_of_text(text),
+                                           .words_max = UINT32_MAX,
+                                           .changed_ms = 1};
+        cr_assert_eq(index_put(opened, &document), SQLITE_OK);
+    }
+    cr_assert_eq(index_commit(opened, 1), SQLITE_OK);
+}
+
+/// Asks for a page of up to 1,000 rows, and sets `steps`.
+/// @param after Moved to the next page.
+/// @return How many rows have an excerpt.
+static uint32_t count_excerpts(const char *words, uint64_t *after)
+{
+    struct weft_buffer patterns;
+    struct weft_buffer hits;
+    uint32_t count = 0;
+    weft_buffer_init(&patterns, NULL);
+    weft_buffer_init(&hits, NULL);
+    cr_assert_eq(span_push(&patterns, span_of_text("*")), WEFT_OK);
+    struct search_query query = {.words = span_of_text(words),
+                                 .patterns = &patterns,
+                                 .with_others = true,
+                                 .after = *after,
+                                 .limit = 1000};
+    steps = 0;
+    cr_assert_eq(index_query(&hits, after, &is_truncated, opened, &query), SQLITE_OK);
+    for (size_t at = 0, item = 0; at < hits.size; item++)
+        count += span_next(&hits, &at).size > 0 && item % 4 == 1;
+    weft_buffer_finish(&patterns);
+    weft_buffer_finish(&hits);
+    return count;
+}
+
+Test(index, a_page_after_the_ranked_matches_does_not_rank_them_again)
+{
+    uint64_t after = 0;
+    put_copies(1010, "a needle");
+    cr_assert_eq(count_excerpts("needle", &after), 1000);
+    uint64_t first = steps;
+    cr_expect_eq(count_excerpts("needle", &after), 10);
+    cr_expect_eq(after, 0);
+    cr_expect_lt(steps, first / 10);
+}
+
+Test(index, a_long_page_ends_before_its_rows_lose_their_excerpts)
+{
+    static char text[128 << 10];
+    uint64_t after = 0;
+    memset(stpcpy(text, "needle"), ' ', sizeof(text) - sizeof("needle"));
+    put_copies(140, text);
+    uint32_t count = count_excerpts("needle", &after);
+    cr_assert_neq(after, 0);
+    cr_expect_eq(count + count_excerpts("needle", &after), 140);
+}
+
+/// What a search learns from the words of a text.
+struct tally {
+    struct span wanted;
+    uint64_t count;
+    uint64_t matches; // a hash of their numbers and places
+};
+
+static int tally_word(void *context, int flags, const char *word, int size, int start, int end)
+{
+    struct tally *tally = context;
+    tally->count += 1 + (uint64_t)flags;
+    if (word_begins((struct span){(const uint8_t *)word, (size_t)size}, tally->wanted))
+        tally->matches = (tally->matches * 1009 + tally->count) * 1009 + (uint64_t)(start + end);
+    return SQLITE_OK;
+}
+
+Test(index, skipping_words_changes_neither_their_number_nor_the_matches)
+{
+    static const char *const common[] = {" ", " ", ". ", "the", "Fox", "7", "@", "`", "{"};
+    static const char *const rare[] = {"ha", "HAT", "h", "Hä", "é", "会议", "\xff", "🔴"};
+    static const char *const queries[] = {"ha", "h", "hat", "e", "会", "77"};
+    struct words words;
+    struct weft_buffer list;
+    unsigned seed = 1;
+    words_init(&words);
+    weft_buffer_init(&list, NULL);
+    for (size_t round = 0; round < 3000; round++) {
+        char text[2000] = "";
+        char *end = text;
+        for (int i = rand_r(&seed) % 300; i > 0; i--)
+            end = stpcpy(end,
+                         rand_r(&seed) % 40 ? common[rand_r(&seed) % 9] : rare[rand_r(&seed) % 8]);
+        struct tally all = {.wanted = span_of_text(queries[round % 6])};
+        struct tally some = all;
+        list.size = 0;
+        cr_assert_eq(span_push(&list, all.wanted), WEFT_OK);
+        cr_assert_eq(words_visit(&words, span_of_text(text), NULL, tally_word, &all), SQLITE_OK);
+        cr_assert_eq(words_visit(&words, span_of_text(text), &list, tally_word, &some), SQLITE_OK);
+        cr_assert(all.count == some.count && all.matches == some.matches, "%s", text);
+    }
+    weft_buffer_finish(&list);
+    words_finish(&words);
 }

@@ -98,7 +98,7 @@ static int run_search(const struct arguments *arguments)
     char words[LIST_SEARCH_BYTES_MAX + 2] = "";
     struct remote remote;
     struct output output;
-    struct shards_list list = {.path = "/v1/docs?search=",
+    struct shards_list list = {.path = "/v1/docs?limit=1000&search=",
                                .value = words,
                                .subject = "search",
                                .rows = "documents",
