@@ -6,7 +6,10 @@
 #include <string.h>
 
 #include "base/hex.h"
-#include "node/basics/epoch_hex.h"
+#include "codec/wire.h"
+
+#define BLOCK_BYTES 16U // of a string, that are checked at once
+
 static void append(struct json *json, const void *bytes, size_t size)
 {
     if (!json->failed && weft_buffer_append(json->out, bytes, size))
@@ -18,16 +21,37 @@ void json_raw(struct json *json, const char *text)
     append(json, text, strlen(text));
 }
 
+/// Has no branches, so that compilers can vectorize a loop around it.
+static uint8_t may_need_escape(uint8_t c)
+{
+    return (uint8_t)((c < 0x20) | (c == 0x7f) | (c == 0xc2) | (c == '"') | (c == '\\'));
+}
+
+/// Returns the index of the first byte from `at` on that may need an escape, or the text's size.
+static size_t find_escape(struct span text, size_t at)
+{
+    for (; at + BLOCK_BYTES <= text.size; at += BLOCK_BYTES) {
+        uint8_t found = 0;
+#pragma GCC unroll 1 // GCC does not vectorize it once it is unrolled
+        for (size_t i = 0; i < BLOCK_BYTES; i++)
+            found |= may_need_escape(text.data[at + i]);
+        if (found)
+            break;
+    }
+    while (at < text.size && !may_need_escape(text.data[at]))
+        at++;
+    return at;
+}
+
 void json_put_string(struct json *json, struct span text)
 {
     size_t from = 0;
     append(json, "\"", 1);
-    for (size_t i = 0; i < text.size; i++) {
+    for (size_t i = 0; (i = find_escape(text, i)) < text.size; i++) {
         uint8_t c = text.data[i];
-        bool control = c < 0x20 || c == 0x7f;
         // U+0080 to U+009F are terminal controls too.
         bool late = c == 0xc2 && i + 1 < text.size && text.data[i + 1] < 0xa0;
-        if (!control && !late && c != '"' && c != '\\')
+        if (c == 0xc2 && !late)
             continue;
         char escape[8] = {'\\', c == '\n' ? 'n' : (char)c};
         if (c != '"' && c != '\\' && c != '\n')
@@ -44,9 +68,12 @@ void json_put_string(struct json *json, struct span text)
 
 void json_u64(struct json *json, uint64_t value)
 {
-    char digits[24];
-    snprintf(digits, sizeof(digits), "%llu", (unsigned long long)value);
-    append(json, digits, strlen(digits));
+    char digits[20];
+    size_t start = sizeof(digits);
+    do
+        digits[--start] = (char)('0' + value % 10);
+    while ((value /= 10) > 0);
+    append(json, digits + start, sizeof(digits) - start);
 }
 
 void json_raw_hex(struct json *json, const void *bytes, size_t size)
@@ -68,8 +95,7 @@ void json_hex(struct json *json, const void *bytes, size_t size)
 void json_name(struct json *json, const char *name)
 {
     bool first = json->out->size == 0 || json->out->data[json->out->size - 1] == '{';
-    append(json, ",\"", first ? 0 : 1);
-    append(json, "\"", 1);
+    append(json, first ? "\"" : ",\"", first ? 1 : 2);
     append(json, name, strlen(name));
     append(json, "\":", 2);
 }
@@ -100,9 +126,9 @@ void json_add_hex(struct json *json, const char *name, const void *bytes, size_t
 
 void json_add_epoch(struct json *json, const char *name, const struct weft_epoch *epoch)
 {
-    char hex[2 * WIRE_EPOCH_SIZE + 1];
-    epoch_hex(hex, epoch);
-    json_add_string(json, name, span_of_text(hex));
+    uint8_t bytes[WIRE_EPOCH_SIZE];
+    wire_epoch_encode(bytes, epoch);
+    json_add_hex(json, name, bytes, sizeof(bytes));
 }
 
 // ----------------------------------------------------------------------------------------- reading
