@@ -348,8 +348,8 @@ static enum weft_status write_notes(struct copy *copy)
     if (status != WEFT_OK)
         return status;
     status = rich_marks_visit(&(uint64_t){UINT64_MAX}, copy->from,
-                              (struct rich_work_range){WEFT_UTF8, .length = copy->text.size}, true,
-                              write_stretch, copy);
+                              (struct rich_work_range){WEFT_UTF8, .length = copy->text.size}, NULL,
+                              true, write_stretch, copy);
     if (status != WEFT_OK)
         return status;
     return rich_paint_flush(&copy->paint);

@@ -48,7 +48,7 @@ struct weft_id rich_index_id(const struct rich_index *index, uint64_t atom)
 
 uint32_t rich_index_box(const struct rich_index *index, uint64_t atom, bool comment)
 {
-    uint32_t found = ordmap_find(&index->by_atom, atom);
+    uint32_t found = atom < RICH_NOTHING ? ordmap_find(&index->by_atom, atom) : ORDMAP_NONE;
     if (found == ORDMAP_NONE)
         return RICH_NONE;
     const struct rich_note *note = rich_note_at(index, found);
@@ -364,11 +364,12 @@ static bool link_pair(struct rich_index *index, uint64_t subject, uint32_t at)
 }
 
 // Remembers that a box has had a parent, so that the rows and columns of a table can be found.
-static bool link_child(struct rich_index *index, uint32_t child, const struct rich_pair *pair)
+static bool link_child(struct rich_index *index, uint64_t subject, const struct rich_pair *pair)
 {
-    if (child == RICH_NONE || pair->key != NOTES_PARENT || pair->type != WEFT_RICH_REF)
+    if (pair->key != NOTES_PARENT || pair->type != WEFT_RICH_REF)
         return true;
-    uint64_t parent = rich_index_box(index, pair->ref, false);
+    uint32_t child = rich_index_box(index, subject, false);
+    uint64_t parent = child == RICH_NONE ? RICH_NONE : rich_index_box(index, pair->ref, false);
     if (parent == RICH_NONE)
         return true;
     if (!ordmap_reserve(&index->children, 1))
@@ -480,8 +481,11 @@ struct reading {
     struct notes_reader reader;
     struct weft_buffer names;   // struct run_name each
     struct weft_buffer strings; // struct run_string each
+    uint64_t json_words;        // a bit for each word of the table that has proved to be JSON
     bool sound;                 // nothing is wrong with the current note so far
 };
+
+static_assert(NOTES_TABLE_COUNT <= 64, "json_words has a bit for each");
 
 // Resolves the names of a run. Only atoms that are older than the run count.
 static bool read_names(struct reading *reading, struct payload_refs_reader *names)
@@ -581,7 +585,11 @@ static uint32_t read_key(struct reading *reading, uint32_t at)
 static struct rich_string read_json(struct reading *reading, uint32_t at)
 {
     if (at < NOTES_TABLE_COUNT) {
-        reading->sound &= json_scan_is_valid(notes_word(at), NOTES_JSON_DEPTH_MAX);
+        uint64_t bit = UINT64_C(1) << at;
+        if (!(reading->json_words & bit) &&
+            json_scan_is_valid(notes_word(at), NOTES_JSON_DEPTH_MAX))
+            reading->json_words |= bit;
+        reading->sound &= (reading->json_words & bit) != 0;
         return (struct rich_string){at, RICH_NONE};
     }
     struct run_string *string = string_at(reading, at);
@@ -691,12 +699,11 @@ static bool link_values(struct rich_index *index, uint32_t at)
     const struct rich_pair *gone = rich_index_note_pair(index, at, NOTES_GONE, WEFT_RICH_JSON);
     note->permanent = gone && is_element(index->rga, subject) &&
                       span_equal(rich_index_string(index, gone->json), notes_word(NOTES_FALSE));
-    uint32_t box = rich_index_box(index, subject, false);
     for (uint32_t i = note->first_pair; i < note->first_pair + note->pair_count; i++) {
         const struct rich_pair *pair = rich_pair_at(index, i);
         if (note->comment && !comment_accepts(index, note, pair->key))
             continue;
-        if (!link_pair(index, subject, i) || !link_child(index, box, pair))
+        if (!link_pair(index, subject, i) || !link_child(index, subject, pair))
             return false;
     }
     if (!note->comment || note->form != WEFT_NOTE_NEW)

@@ -37,6 +37,16 @@ uint32_t rich_lines_parent(struct rich_index *index, uint64_t subject)
 
 // --------------------------------------------------------------------------------------- line ends
 
+// Returns how many of the `length` elements of a text are before `end`.
+static size_t count_elements(struct span text, size_t length, const uint8_t *end)
+{
+    size_t count = (size_t)(end - text.data);
+    if (text.size > length) // it is not ASCII
+        for (const uint8_t *byte = text.data; byte < end; byte++)
+            count -= (*byte & 0xc0) == 0x80;
+    return count;
+}
+
 // Moves a place forwards until it is before a visible "\n", or before other text that follows
 // deleted text. Returns false at the end of the text.
 // @param newline_out Whether it is the former.
@@ -57,8 +67,7 @@ static bool seek_forwards(bool *newline_out, const struct rich_index *index, str
             const uint8_t *found = deleted ? text.data : memchr(text.data, '\n', text.size);
             if (!found)
                 continue;
-            for (const uint8_t *byte = text.data; byte < found; byte++)
-                at->offset += (*byte & 0xc0) != 0x80;
+            at->offset += count_elements(text, length - at->offset, found);
             return true;
         }
         *at = (struct btree_at){.leaf = leaf->next};
@@ -83,12 +92,10 @@ static bool seek_backwards(const struct rga *rga, struct btree_at *at, uint32_t 
         const struct btree_leaf *leaf = btree_leaf(&rga->tree, at->leaf);
         if (at->offset > 0) {
             struct span text = text_view(&rga->text, leaf->iv[at->slot], (uint32_t)at->offset);
-            while (text.size > 0) {
-                uint8_t byte = text.data[--text.size];
-                at->offset -= (byte & 0xc0) != 0x80;
-                if (byte == '\n')
-                    return true;
-            }
+            const uint8_t *found = memrchr(text.data, '\n', text.size);
+            at->offset = found ? count_elements(text, at->offset, found) : 0;
+            if (found)
+                return true;
         }
         if (oldest && lamport_at(rga, *at) < *oldest)
             *oldest = lamport_at(rga, *at);

@@ -698,7 +698,8 @@ static enum weft_status visit_marks(const struct replace *replace,
                                     void *context)
 {
     struct rich_work_range all = {WEFT_UTF8, .length = replace->text.size};
-    return rich_marks_visit(&(uint64_t){UINT64_MAX}, replace->doc, all, false, visit, context);
+    return rich_marks_visit(&(uint64_t){UINT64_MAX}, replace->doc, all, NULL, false, visit,
+                            context);
 }
 
 struct mark_count {
@@ -716,13 +717,44 @@ static enum weft_status count_marks(void *context, const struct rich_stretch *st
     return stretch->count < WEFT_RICH_MARKS_MAX && count->work > 0 ? WEFT_OK : WEFT_LIMIT;
 }
 
+// Returns false if count_marks() would reach no limit even if each stretch had the largest value of
+// every key. `scratch` must have RICH_NONE for each key.
+static bool may_have_excess_marks(const struct replace *replace, uint64_t work)
+{
+    const struct rich_index *index = replace->index;
+    uint64_t stretches = 1;
+    uint64_t cost = 0;
+    uint32_t keys = 0;
+    for (uint32_t i = 0; i < index->pairs.count && keys < WEFT_RICH_MARKS_MAX; i++) {
+        const struct rich_pair *pair = rich_pair_at(index, i);
+        if (pair->reg != RICH_NONE)
+            continue; // it is not in a mark
+        struct weft_rich_value mark = rich_index_value(index, i);
+        uint32_t own = (uint32_t)rich_values_cost((struct weft_rich_values){&mark, 1});
+        uint32_t *largest = number_at(&replace->scratch, pair->key);
+        if (*largest == RICH_NONE) {
+            *largest = 0;
+            keys++;
+        }
+        if (own > *largest) {
+            cost += own - *largest;
+            *largest = own;
+        }
+        stretches += pair->key == NOTES_EXACT ? 2 * RICH_EXACT_LENGTH_MAX : 2;
+    }
+    return keys == WEFT_RICH_MARKS_MAX || cost >= work / stretches;
+}
+
 // Removes all marks if comparing them with the tree's is too expensive, or if some may be hidden
 // behind the limit. Those would appear when the ones in front of them are removed.
 static enum weft_status clear_excess_marks(struct replace *replace)
 {
     const struct rich_index *index = replace->index;
     struct mark_count count = {index, rich_edit_work_max(replace->doc, replace->tree)};
-    enum weft_status status = visit_marks(replace, count_marks, &count);
+    enum weft_status status =
+        reset_numbers(&replace->scratch, NOTES_WORD_COUNT + index->keys.count);
+    if (status == WEFT_OK && may_have_excess_marks(replace, count.work))
+        status = visit_marks(replace, count_marks, &count);
     if (status != WEFT_LIMIT)
         return status;
     status = reset_numbers(&replace->scratch, NOTES_WORD_COUNT + index->keys.count);

@@ -10,6 +10,7 @@
 enum {
     PAIR_BYTES_MAX = 7, // two sizes and the type
     REF_BYTES_MAX = 16,
+    INSERTION_SORT_MAX = 8, // values; most nodes have fewer, and qsort() is slow to start
 };
 
 const struct weft_rich_value *weft_rich_values_find(struct weft_rich_values values, const char *key)
@@ -74,8 +75,20 @@ const struct weft_rich_value *rich_values_find_mark(struct weft_rich_values mark
 void rich_values_sort(struct weft_buffer *buffer, size_t start)
 {
     size_t count = (buffer->size - start) / sizeof(struct weft_rich_value);
-    if (count > 1)
-        qsort(buffer->data + start, count, sizeof(struct weft_rich_value), compare_keys);
+    if (count < 2)
+        return;
+    struct weft_rich_value *all = (void *)(buffer->data + start);
+    if (count > INSERTION_SORT_MAX) {
+        qsort(all, count, sizeof(*all), compare_keys);
+        return;
+    }
+    for (size_t i = 1; i < count; i++) {
+        struct weft_rich_value value = all[i];
+        size_t at = i;
+        for (; at > 0 && compare_keys(&all[at - 1], &value) > 0; at--)
+            all[at] = all[at - 1];
+        all[at] = value;
+    }
 }
 
 // The pieces of a marked text borrow the very same bytes, which then need not be read each time.

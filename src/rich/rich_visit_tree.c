@@ -64,6 +64,7 @@ struct visit {
     struct weft_buffer blocks;    // struct block each
     struct weft_buffer placed;    // uint32_t for each note: see placed_at()
     struct weft_buffer text;      // of the document
+    struct weft_buffer lines;     // for rich_marks_visit()
     struct weft_buffer stretches; // struct marked each
     struct weft_buffer pairs;     // uint32_t each
     struct weft_buffer values;    // of the node that is being visited
@@ -228,7 +229,9 @@ static bool place_line(void *context, const struct weft_rich_line *line)
     visit->last_block = at;
     if (at != RICH_NONE)
         at = add_block(visit, at, RICH_NONE);
-    if (at == RICH_NONE)
+    if (at != RICH_NONE && !rich_marks_add_line(&visit->lines, rga, line))
+        visit->status = WEFT_NO_MEMORY;
+    if (visit->status != WEFT_OK)
         return false;
     struct block *block = block_at(visit, at);
     block->kind = WEFT_NODE_LINE;
@@ -700,9 +703,9 @@ static enum weft_status run(struct visit *visit)
     status = build(visit);
     if (status != WEFT_OK)
         return status;
-    status = rich_marks_visit(&visit->work, visit->doc,
-                              (struct rich_work_range){WEFT_UTF8, .length = visit->text.size},
-                              false, save_stretch, visit);
+    struct rich_work_range all = {WEFT_UTF8, .length = visit->text.size};
+    status =
+        rich_marks_visit(&visit->work, visit->doc, all, &visit->lines, false, save_stretch, visit);
     if (status != WEFT_OK)
         return status;
     return visit_block(visit, block_at(visit, ROOT_BLOCK), 0);
@@ -713,8 +716,9 @@ static enum weft_status visit_range(uint64_t *work, const struct weft_doc *doc, 
                                     const struct weft_rich_visitor *visitor)
 {
     struct visit visit = {.doc = doc, .unit = unit, .last = UINT64_MAX, .visitor = visitor};
-    struct weft_buffer *buffers[] = {&visit.blocks, &visit.placed, &visit.text,  &visit.stretches,
-                                     &visit.pairs,  &visit.values, &visit.marks, &visit.numbers};
+    struct weft_buffer *buffers[] = {&visit.blocks,    &visit.placed,  &visit.text,
+                                     &visit.stretches, &visit.pairs,   &visit.values,
+                                     &visit.marks,     &visit.numbers, &visit.lines};
     if (!find_position(&visit.first, &visit, index) ||
         (length != UINT64_MAX &&
          (length > UINT64_MAX - index || !find_position(&visit.last, &visit, index + length))))
