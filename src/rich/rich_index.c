@@ -720,7 +720,8 @@ static bool add_note(struct rich_index *index, const struct rich_note *note)
     if (!pool_reserve(&index->notes, 1) || !ordmap_reserve(&index->by_atom, 1))
         return false;
     *rich_note_at(index, index->notes.count++) = *note;
-    rich_note_at(index, at)->previous = note_up_to(index, note->atom);
+    bool follows = at > 0 && agent_of(rich_note_at(index, at - 1)->atom) == agent_of(note->atom);
+    rich_note_at(index, at)->previous = follows ? at - 1 : note_up_to(index, note->atom);
     ordmap_put(&index->by_atom, note->atom, at);
     index->formatting += is_formatting(index, note);
     if (note->form == WEFT_NOTE_MARK)
