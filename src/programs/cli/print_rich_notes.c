@@ -216,22 +216,15 @@ static enum weft_status add_node(void *context, const struct weft_rich_node *nod
     return formatting->status;
 }
 
-static bool stop_at_note(void *context, const struct weft_rich_note *note)
-{
-    *(bool *)context = note->kind == WEFT_RUN_NOTES;
-    return note->kind != WEFT_RUN_NOTES;
-}
-
 enum weft_status notes_formatting(struct weft_buffer *rows, const struct weft_doc *doc,
                                   const struct weft_buffer *version)
 {
     struct weft_doc *past = NULL;
-    bool has_notes = false;
     weft_buffer_init(rows, NULL);
-    enum weft_status status = weft_rich_notes(doc, stop_at_note, &has_notes);
-    if (status == WEFT_OK && has_notes)
-        status = version_checkout(&past, doc, version);
-    if (status || !has_notes)
+    if (!(weft_doc_stats(doc).payload_kinds & 1U << WEFT_RUN_NOTES))
+        return WEFT_OK;
+    enum weft_status status = version_checkout(&past, doc, version);
+    if (status)
         return status;
 
     struct formatting formatting = {past ? past : doc, rows, .descriptions = json_object()};
