@@ -11,6 +11,8 @@
 #include "rich/rich_data.h"
 #include "rich/rich_values.h"
 
+enum { UNHASHED_KEYS_MAX = 8 }; // the first keys are compared, which costs less than one hash
+
 // --------------------------------------------------------------------------------- atoms and notes
 
 static uint32_t agent_of(uint64_t atom)
@@ -543,6 +545,9 @@ static uint32_t find_key(uint64_t *slot_out, const struct rich_index *index, str
     uint32_t key = notes_find_word(text);
     if (key < NOTES_WORD_COUNT)
         return key;
+    for (uint32_t i = 0; i < index->keys.count && i < UNHASHED_KEYS_MAX; i++)
+        if (span_equal(text, rich_index_key(index, NOTES_WORD_COUNT + i)))
+            return NOTES_WORD_COUNT + i;
     struct hash hash;
     uint8_t bytes[16];
     hash_init(&hash, sizeof(bytes));

@@ -73,6 +73,7 @@ struct visit {
     uint32_t path[WEFT_RICH_DEPTH_MAX];
     uint32_t last_box;   // the parent of the last line that was placed, or RICH_NONE
     uint32_t last_block; // the block that this line went into
+    bool has_embed;      // the line that is being visited
 };
 
 static struct block *block_at(const struct visit *visit, uint32_t at)
@@ -561,6 +562,7 @@ static enum weft_status visit_inline(struct visit *visit, const struct block *li
         } else {
             end = start + RICH_TREE_EMBED_BYTES;
             status = load_values(visit, atom);
+            visit->has_embed = true;
             node.kind = WEFT_NODE_EMBED;
             node.values = rich_values_of(&visit->values);
             node.id = rich_index_id(visit->index, atom);
@@ -677,10 +679,12 @@ static enum weft_status visit_block(struct visit *visit, const struct block *blo
     status = enter(visit, &node);
     if (status != WEFT_OK)
         return status;
+    visit->has_embed = false;
     status = line ? visit_inline(visit, block, &node) : visit_children(visit, block, depth + 1);
     if (status != WEFT_OK || !visit->visitor->leave)
         return status;
-    status = load_block(&node, visit, block);
+    if (!line || visit->has_embed) // otherwise nothing has replaced its values
+        status = load_block(&node, visit, block);
     if (status != WEFT_OK)
         return status;
     return visit->visitor->leave(visit->visitor->context, &node);
