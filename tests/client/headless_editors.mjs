@@ -76,7 +76,7 @@ export class Writer {
     this.doc.on("conflict", ({ ranges }) => {
       for (const { index, length } of ranges) this.told.add(this.doc.text.toString().slice(index, index + length));
     });
-    const plugins = [binding.weft(this.doc, { cursors: false, highlightComments: false })];
+    const plugins = [binding.weft(this.doc, { cursors: false, highlightComments: false, idAttribute: "id" })];
     this.view = new View(EditorState.create({ schema: of, plugins }));
   }
 

@@ -456,7 +456,8 @@ const imagesInMarkdownAreShownByASchemaThatHasThemAsBlocks = () => Scene.play([p
 });
 
 const BLOCK_EDITOR = new Schema({ nodes: {
-  doc: { content: "group" }, group: { content: "block+" }, block: { content: "paragraph group?" },
+  doc: { content: "group" }, group: { content: "block+" },
+  block: { content: "paragraph group?", attrs: { id: { default: null } } },
   paragraph: { content: "text*" }, text: {},
 } });
 
@@ -468,6 +469,44 @@ const aSchemaWithOneTopBoxShowsWhatIsBesideIt = () => Scene.play([], async (scen
   ben.at("Risks|").change((tr) => tr.split(tr.selection.from, 2)).type("More");
   await scene.shows(`group(${["Plan", "Plan", "Risks", "More"].map((text) => `block(${p(text)})`).join(", ")})`);
 }, BLOCK_EDITOR);
+
+const copiesOfABlockHaveDifferentIds = () => Scene.play([], async (scene, ada, ben) => {
+  const { nodes } = BLOCK_EDITOR, line = (text) => nodes.paragraph.create(null, BLOCK_EDITOR.text(text));
+  const blocks = ["one", "two"].map((id) => nodes.block.create({ id }, line(id)));
+  const hasIds = async (...ids) => {
+    await scene.sync();
+    for (const { view } of [ada, ben])
+      assert.deepEqual(view.state.doc.firstChild.children.map(({ attrs }) => attrs.id), ids);
+  };
+  ada.change((tr) => tr.replaceWith(0, tr.doc.content.size, nodes.group.create(null, blocks)));
+  await hasIds("one", "two");
+  for (const writer of [ada, ben]) dragToEnd(writer.at("one|"), 2);
+  await hasIds("two", "one", "one-2");
+  ben.change((tr) => tr.insertText("!", tr.doc.content.size - 3));
+  await hasIds("two", "one", "one-2");
+  assert.doesNotMatch(await scene.read(JSON_TYPE), /one-2/);
+
+  dragToEnd(ada.at("one!|"), 2); // now that id is stored
+  dragToEnd(ada.at("two|"), 2);
+  for (const writer of [ada, ben]) dragToEnd(writer.at("|one"), 2);
+  await scene.sync();
+  const ids = ada.view.state.doc.firstChild.children.map(({ attrs }) => attrs.id);
+  await hasIds(...new Set(ids));
+}, BLOCK_EDITOR);
+
+// An application sorts blocks by replacing all of them.
+async function blocksThatAreReorderedLeaveOtherLinesAlone() {
+  const linesOf = (text) => [...text].map((letter) => (letter === "_" ? p() : p(letter)));
+  for (const [before, hers, his, merged] of [["ab_", "_ba", "b_a", "b_aa"], ["ab_", "ba_", "ba_", "baa_"]]) {
+    await Scene.play(linesOf(before), async (scene, ada, ben) => {
+      for (const [writer, text] of [[ada, hers], [ben, his]])
+        writer.change((tr) => tr.replaceWith(0, tr.doc.content.size, linesOf(text)));
+      await scene.sync();
+      const texts = ada.view.state.doc.children.map(({ textContent }) => textContent || "_");
+      assert.deepEqual(texts.sort(), [...merged].sort());
+    });
+  }
+}
 
 const aPluginThatNamesBlocksWritesNothingIntoAnEmptyDocument = () => Scene.play([], async (scene, ada) => {
   ada.change((tr) => tr.setNodeAttribute(0, "key", "id").setMeta("addToHistory", false));
@@ -517,7 +556,7 @@ await run([
   aProgramTypesIntoAnEmptyCellBesideANewOne, aLineThatAProgramDeletesFromThePlainTextKeepsLateText,
   aDeletedRowOrColumnThatComesBackIsReportedOnce, aDeletedItemThatComesBackIsReported,
   aRowOrColumnThatCameBackStaysWhenItIsEmptied, undoingAllEditsInARowThatCameBackRemovesIt,
-  aProgramRefillsARowThatCameBack,
+  aProgramRefillsARowThatCameBack, copiesOfABlockHaveDifferentIds, blocksThatAreReorderedLeaveOtherLinesAlone,
   writingAroundADeletedRowIsNoConflict, aSavedCursorCanFollowAMove,
   aProgramDeletesTheRowThatWasMoved, aDeletedEmptyCellIsNotMovedIntoAHole,
   aProgramsTextStaysOutOfABlockThatWasAddedSinceItsBase,

@@ -10,6 +10,7 @@
 //     unknown marks and attributes       are not shown
 //     attributes that cannot be drawn    have their defaults
 //     a missing id                       is made up, if the editor needs ids
+//     a repeated id                      gets a number, if the editor needs ids
 //
 // The result is a shadow of the editor's document. Unchanged sources keep their shadows.
 import { Fragment, Mark, MarkType } from "prosemirror-model";
@@ -27,6 +28,7 @@ import { EMBED, END_TYPE, NO_VALUES } from "./doc_tree.js";
  * @property {Shadow[] | null} children null for a textblock
  * @property {Shadow | null} parent
  * @property {NodeType | null} within the type of parent in which it can be used again as it is
+ * @property {{ id: string, of: string } | null} alias the id that it was last shown with, in place of a repeated one
  */
 
 const INLINE_DEPTH_MAX = 16; // WEFT_RICH_INLINE_DEPTH_MAX
@@ -210,7 +212,7 @@ function withinOneBox(top, sources) {
  * @returns {Shadow}
  */
 function makeShadow(node, source, children) {
-  const shadow = { node, source, children, parent: null, within: null };
+  const shadow = { node, source, children, parent: null, within: null, alias: null };
   for (const child of children ?? []) child.parent = shadow;
   return shadow;
 }
@@ -258,6 +260,37 @@ const isBadTable = ({
 // What made-up ids are derived from. It stays the same while a line or box is edited.
 const idKeyOf = ({ id, after }) => id ?? (after ? `after-${after}` : "start");
 
+/**
+ * Numbers the ids that an earlier block has too, such as those of the copies that two movers leave: "a", "a-2", "a-3".
+ * @param {Shadow} shadow
+ * @param {string} name of the attribute
+ * @param {Map<string, number>} counts how often each id has occurred so far
+ * @returns {boolean} whether the shadow has got another node
+ */
+function separateIds(shadow, name, counts) {
+  const { node, alias, children } = shadow;
+  const shown = node.attrs[name];
+  const own = alias && alias.id === shown ? alias.of : shown;
+  let id = own;
+  while (counts.has(id)) {
+    const count = (counts.get(id) ?? 0) + 1;
+    counts.set(id, count);
+    id = `${id}-${count}`;
+  }
+  if (id) counts.set(id, 1);
+  shadow.alias = id === own ? null : { id, of: own };
+
+  let isChanged = id !== shown;
+  for (const child of children ?? []) if (separateIds(child, name, counts)) isChanged = true;
+  if (isChanged)
+    shadow.node = node.type.create(
+      { ...node.attrs, [name]: id },
+      children ? nodesOf(children) : node.content,
+      node.marks,
+    );
+  return isChanged;
+}
+
 export class Fitter {
   hidden = false; // whether the last result lacks something for which the schema has no room
   hasAdapted = false; // whether anything was ever shown in another way than it is stored
@@ -298,7 +331,9 @@ export class Fitter {
       return (root.shadow = line.shadow = makeShadow(type.create(attrs, inlineContent(type, line)), line, null));
     }
     this.hidden = false;
-    return (root.shadow = this.#refit(root, type, attrs, null) ?? this.#fitBox(root, type, attrs, null, true).shadow);
+    root.shadow = this.#refit(root, type, attrs, null) ?? this.#fitBox(root, type, attrs, null, true).shadow;
+    if (this.#idAttribute) separateIds(root.shadow, this.#idAttribute, new Map());
+    return root.shadow;
   }
 
   // Returns { shadow, rest } for a box or a leaf; see #fill(). There is no shadow if it cannot be completed.
