@@ -282,7 +282,8 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_rich_insert(struct weft_doc *doc, e
 
 /// Like weft_doc_delete(), but whole lines of a rich document are removed as blocks, so that what
 /// others type in them does not join another line. They may be given as "\none" or as "one\n"; the
-/// next line keeps its type either way. That takes a note for each line.
+/// next line keeps its type either way. That takes a note for each line. A deleted row or column
+/// that has come back stays if this empties it.
 /// @return As weft_doc_delete(). The text is unchanged after an error, but notes may be written.
 WEFT_API WEFT_MUST_USE enum weft_status weft_rich_delete(struct weft_doc *doc, enum weft_unit unit,
                                                          uint64_t index, uint64_t length);

@@ -351,31 +351,45 @@ async function aRowOrColumnThatCameBackStaysWhenItIsEmptied() {
   }
 }
 
-const undoingAllEditsInARowThatCameBackRemovesIt = () => Scene.play([table("a", "b")], async (scene, ada, ben) => {
+async function aRowOrColumnThatCameBackStaysAfterAnUndoOrAnEditOfThePlainText() {
+  const erase = ({ doc: { text } }) => text.delete(text.toString().indexOf("9"), 1);
+  for (const [remove, left] of [[deleteRow, table("|", "c|d")], [deleteColumn, table("a|", "c|")]]) {
+    for (const empty of [(ada, ben) => undo(ben), erase]) {
+      await Scene.play([table("a|b", "c|d")], async (scene, ada, ben) => {
+        remove(ada.at("b|").view.state, ada.view.dispatch);
+        ben.at("b|").type("9");
+        await scene.sync();
+        empty(ada, ben);
+        await scene.shows(left);
+      });
+    }
+  }
+}
+
+const aRowStaysDeletedIfTheTypingIsUndoneInTime = () => Scene.play([table("a", "b")], async (scene, ada, ben) => {
   deleteRow(ada.at("a|").view.state, ada.view.dispatch);
-  ben.at("a|").type("9");
-  await scene.sync();
-  ben.at("|9|").change((tr) => tr.deleteSelection());
-  await scene.shows(table("", "b"));
-  undo(ben);
-  undo(ben);
+  undo(ben.at("a|").type("9"));
   await scene.shows(table("b"));
 });
 
-const aProgramRefillsARowThatCameBack = () => Scene.play([table("a|b", "c|d", "e|f")], async (scene, ada, ben) => {
-  deleteRow(ada.at("d|").view.state, ada.view.dispatch);
-  ben.at("|d|").type("9");
-  await scene.sync();
-  const text = await scene.read("text/plain");
-  const putText = (body) => fetch(scene.url, { method: "PUT", headers: { "Content-Type": "text/plain" }, body });
-
-  await putText(text.replace("9", ""));
-  await scene.shows(table("a|b", "e|f"));
-  await putText(text.replace("9", "10"));
-  await scene.shows(table("a|b", "|10", "e|f"));
-  await scene.put(JSON_TYPE, JSON.stringify(make("doc")(table("a|b", "|", "e|f"))));
-  await scene.shows(table("a|b", "|", "e|f"));
-});
+async function aRowThatCameBackStaysWhenAProgramEmptiesIt() {
+  const put = (type) => async (scene) => {
+    const body = (await scene.read(type)).replace(/,"content":\[{"type":"text","text":"9"}\]|9/, "");
+    return fetch(scene.url, { method: "PUT", headers: { "Content-Type": type }, body });
+  };
+  const patch = ({ url }) =>
+    fetch(url, { method: "PATCH", headers: { "Content-Type": "application/json" }, body: '{"find":"9","replace":""}' });
+  for (const empty of [put("text/plain"), put("text/markdown"), put(JSON_TYPE), patch]) {
+    await Scene.play([table("a|b", "c|d", "e|f")], async (scene, ada, ben) => {
+      deleteRow(ada.at("d|").view.state, ada.view.dispatch);
+      ben.at("|d|").type("9").view.destroy(); // or his editor would keep the row
+      await scene.sync();
+      assert((await empty(scene)).ok);
+      await scene.sync();
+      assert.equal(String(ada.view.state.doc), `doc(${table("a|b", "|", "e|f")})`);
+    });
+  }
+}
 
 const aDeletedItemThatComesBackIsReported = () => Scene.play([list(item("a"), item("b"))], async (scene, ada, ben) => {
   ada.change((tr) => tr.delete(1, 6));
@@ -555,8 +569,9 @@ await run([
   textAtTheEndOfABlockStaysOutOfNewBlocks, theDeletedEndOfABlockComesBackInThatBlock,
   aProgramTypesIntoAnEmptyCellBesideANewOne, aLineThatAProgramDeletesFromThePlainTextKeepsLateText,
   aDeletedRowOrColumnThatComesBackIsReportedOnce, aDeletedItemThatComesBackIsReported,
-  aRowOrColumnThatCameBackStaysWhenItIsEmptied, undoingAllEditsInARowThatCameBackRemovesIt,
-  aProgramRefillsARowThatCameBack, copiesOfABlockHaveDifferentIds, blocksThatAreReorderedLeaveOtherLinesAlone,
+  aRowOrColumnThatCameBackStaysWhenItIsEmptied, aRowOrColumnThatCameBackStaysAfterAnUndoOrAnEditOfThePlainText,
+  aRowStaysDeletedIfTheTypingIsUndoneInTime, aRowThatCameBackStaysWhenAProgramEmptiesIt,
+  copiesOfABlockHaveDifferentIds, blocksThatAreReorderedLeaveOtherLinesAlone,
   writingAroundADeletedRowIsNoConflict, aSavedCursorCanFollowAMove,
   aProgramDeletesTheRowThatWasMoved, aDeletedEmptyCellIsNotMovedIntoAHole,
   aProgramsTextStaysOutOfABlockThatWasAddedSinceItsBase,

@@ -152,6 +152,8 @@ export class DocTree {
   root; // set by the first update()
   /** @type {Set<string>} */
   gone = new Set(); // the ids of the lines that are gone
+  /** @type {Line[]} */
+  returned = []; // the lines of the rows and columns that are deleted, and shown only for their content
   /** @type {Notes} */
   #notes;
   /** @type {boolean} */
@@ -283,8 +285,10 @@ export class DocTree {
       if (axis && axis.$shown !== true) fragile.add(isCell ? axis.$parent : parent.id);
     }
     this.root = open[0];
+    this.returned = [];
     for (let line = this.#head.next; line; line = line.next) {
       if (line.id !== null) line.values ??= this.#notes.values(line.id); // it is not shown
+      if (fragile.size > 0 && line.parent && this.#isReturned(line)) this.returned.push(line);
       let node = line.parent;
       let depth = line.path.length;
       while (depth > 0 && node?.id === line.path[depth - 1]) [node, depth] = [node.parent, depth - 1];
@@ -412,6 +416,15 @@ export class DocTree {
     invalidate(table);
     for (const id of [rowId, ...cells.map((cell) => cell.id)]) parts.delete(id);
     return true;
+  }
+
+  /** @param {Line} line */
+  #isReturned({ path }) {
+    const isDeleted = (id) => id !== undefined && this.#valuesOf(id).$shown !== true;
+    return path.some((id, depth) => {
+      const { $shape, $column } = this.#valuesOf(id);
+      return $shape === "cell" && (isDeleted(path[depth - 1]) || isDeleted($column));
+    });
   }
 
   #isFragile(line) {

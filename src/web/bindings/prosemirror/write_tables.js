@@ -26,8 +26,8 @@ function hide(notes, ids) {
 }
 
 /**
- * Keeps the rows and columns around a line or cell of the outline that the user empties. One that somebody has deleted
- * is shown only for its content, and would vanish from under the caret.
+ * Keeps the rows and columns around a line or cell of the outline. One that somebody has deleted is shown only for its
+ * content, and would vanish when it is emptied.
  */
 export function keepShown(notes, source) {
   for (let box = source; box; box = box.parent) {
