@@ -5,6 +5,7 @@ import gzip
 import itertools
 import json
 import os
+import random
 import re
 from html.parser import HTMLParser
 from urllib.parse import unquote
@@ -478,6 +479,7 @@ def open_suggestions_count_as_rejected():
         equal(get(node, "plan", JSON), before, "suggestions after the same Markdown")
         put(node, "plan", MARKDOWN, markdown.replace("Next", "Next week"))
         equal(get(node, "plan", JSON).replace("Next week", "Next"), before, "after a change")
+        equal(weft("cat", node.url, "plan").stdout.decode(), "\nIt wäs here\nNext week\nmilk", "the text")
         put(node, "unset", JSON, block("doc", line("a"), line("b", insertion=None)))
         equal(get(node, "unset", MARKDOWN), "a\n\nb\n", "null is no suggestion")
 
@@ -551,6 +553,126 @@ def people_read_no_suggested_text():
         put(node, "offer", JSON, offer)
         put(node, "offer", "text/plain", "\nNothing of that is left", "")
         equal(node.text("offer"), "\nNothing of that is left", "another text replaces suggestions too")
+
+
+HIDE = {"Prefer": "suggestions=hide"}
+
+
+def with_suggestions(notation):
+    """Returns the document for a plain text whose suggested parts, with their line breaks, are in braces."""
+    blocks, value = [], {"id": "a"}
+    for number, part in enumerate(re.split("[{}]", notation)):
+        for piece in re.findall("\n|[^\n]+", part):
+            if piece == "\n":
+                blocks.append({"type": "paragraph", "content": [], "attrs": {"insertion": value} if number % 2 else {}})
+            else:
+                blocks[-1]["content"].append(text(piece, *[{"type": "insertion", "attrs": value}] * (number % 2)))
+    return block("doc", *blocks)
+
+
+def notation_of(node, name):
+    """The opposite of with_suggestions(), for a node's document."""
+    parts = []
+    for each in json.loads(get(node, name, JSON))["content"]:
+        parts.append("{\n}" if each.get("attrs", {}).get("insertion") else "\n")
+        parts += ["{%s}" % piece["text"] if piece.get("marks") else piece["text"] for piece in each.get("content", [])]
+    return "".join(parts).replace("}{", "")
+
+
+def people_read_no_suggested_breaks():
+    """weft cat lacks suggested line breaks, and sending such a text back keeps them"""
+    def split(*content):
+        return {**paragraph(*content), "attrs": {"insertion": {"id": "a"}}}
+
+    new = text("Or by tram.", {"type": "insertion", "attrs": {"id": "a"}})
+    row = block("tableRow", block("tableCell", line("a"), split(text("b"))), block("tableCell", split(text("c"))))
+    cases = [([line("We gö by bus."), split(new), line("On Monday.")], "\nWe gö by bus.\nOn Monday."),
+             ([line("We gö"), split(text(" on Monday.")), split()], "\nWe gö on Monday."),
+             ([split(new), split(text("Monday")), block("codeBlock", text("x")), split(text("yes or no"))],
+              "\nMonday\nx\nyes or no"),
+             ([block("table", row), split(text("Next Monday"))], "\nab\nc\nNext Monday"),
+             ([line("On"), line("Monday", insertion=None)], "\nOn\nMonday")]
+    with Cluster(1).start() as (node,):
+        for number, (blocks, read) in enumerate(cases):
+            put(node, name := f"trip{number}", JSON, block("doc", *blocks))
+            before = get(node, name, JSON)
+            for place in node.url, node.data:
+                equal(weft("cat", place, name).stdout.decode(), read, f"weft cat {place} {name}")
+            for sent in read, node.text(name):
+                put(node, name, "text/plain", sent, "")
+                equal(get(node, name, JSON), before, f"after sending {sent!r} back")
+            put(node, name, "text/plain", read.replace("Monday", "Friday"), "")
+            equal(get(node, name, JSON), before.replace("Monday", "Friday"), f"after an edit of {read!r}")
+
+        put(node, "split", JSON, with_suggestions("\napples{\n}pears"))
+        wait_until(lambda: b"split" in weft("search", node.url, "pears", check=False).stdout, 20, "a word behind it")
+
+        put(node, "bus", JSON, with_suggestions("\nWe walk.{\nOr go by tram.}"))
+        weft("put", node.url, "bus", "-", stdin=b"\nWe walk.\nOr go by bus.")
+        equal(notation_of(node, "bus"), "\nWe walk.{\nOr go by tram.}\nOr go by bus.", "after a similar line")
+        weft("put", node.url, "bus", "-", stdin=node.text("bus").replace("walk", "run").encode())
+        equal(notation_of(node, "bus"), "\nWe run.{\nOr go by tram.}\nOr go by bus.", "after the whole text")
+
+
+def edits_beside_a_suggested_paragraph():
+    """a suggested paragraph stays as it is if the lines beside it change in a text that was read without it"""
+    first, last = "\nWe leave early in the morning.", "\nEverybody is back in time for dinner."
+    changes = ["|\nCall Ben", "\nCall Ada|", "|", "\nCall Ada now|\nCall Ben", "\nCall Ada!|", "\nCall Eve|\nAsk Ben",
+               "\nCall Ada|\nNew\nCall Ben", "\nCall Ada now|\nNew\nCall Ben", "\nTea|\nJam", "|\nCall Ben now",
+               "\nNew\nCall Ada|\nNow call Ben"]
+    cases = [(f"\nCall Ada{middle}\nCall Ben", change.replace("|", middle))
+             for change in changes for middle in ("{\nOr by tram.}", "{\n}")]
+    cases += [("\n{Tea\n}Call Ada", "{\nTea}"), ("\n{Tea\n}Call Ada", "\nNew\n{Tea\n}Call Ada"),
+              ("\nCall{\n} Ada\nBen", "\nCall{\n}Ben"), ("\ncol{ou}r", "\ncol{ou}rs"),
+              ("\nCall Ada{\nTea}\nAsk for it", "\nPhone Eve{\nTea}\nWe have got it")]
+    with Cluster(1).start() as (node,):
+        for number, ((before, after), has_base) in enumerate(itertools.product(cases, (False, True))):
+            put(node, name := f"trip{number}", JSON, with_suggestions(first + before + last))
+            base = call(node, "GET", name)[1]["X-Weft-Version"]
+            sent = re.sub("{[^}]*}", "", first + after + last)
+            put(node, name, "text/plain", sent, f"?base={base}" if has_base else "")
+            equal(notation_of(node, name), first + after + last, f"{before!r}, base: {has_base}")
+
+
+def any_edit_of_the_readers_text_comes_back():
+    """people read the text that they have sent, and suggested paragraphs stay, whatever they edit"""
+    def words(count):
+        return " ".join(dice.choice(["we", "gö", "by", "bus", "on", "Monday", f"w{dice.randrange(99)}"])
+                        for _ in range(count))
+
+    def edit(lines):
+        at, some = dice.randrange(len(lines)), words(dice.randrange(4))
+        own, cut = lines[at], dice.randint(0, len(lines[at]))
+        count, new = dice.choice([(0, [some]), (1, [own, some]), (1, []), (2, []), (1, [some]), (1, [own + some]),
+                                  (1, [some + own]), (1, [own[:cut], own[cut:]]), (1, [own[:cut]]), (1, [own[cut:]]),
+                                  (2, [" ".join(lines[at:at + 2])])])
+        return lines[:at] + new + lines[at + count:] or [some]
+
+    shapes = ["\n%", "\n%", "\n", "\n%{\n#}", "\n%{\n#\n#}", "\n%{\n}", "\n{#\n}%", "\n%{\n} %", "\n%{ ?} %",
+              "\n%{ ?}", "\n{? }%", "\n{\n#}"]
+    with Cluster(1).start() as (node,):
+        for seed in range(int(os.environ.get("WEFT_ROUNDS", 150))):
+            dice, numbers = random.Random(seed), itertools.count()
+            before = re.sub("[%#?]", lambda sign: words(dice.randint(1, 3)) if sign[0] == "%" else
+                            f"{'Line' if sign[0] == '#' else 'Word'}{next(numbers)}x",
+                            "".join(dice.choices(shapes, k=dice.randint(1, 6))))
+            put(node, name := f"law{seed}", JSON, with_suggestions(before))
+            _, fields, read = call(node, "GET", name, **HIDE)
+            equal(read, re.sub("{[^}]*}", "", before), f"seed {seed}: the text of {before!r}")
+            put(node, name, "text/plain", read, "")
+            equal(call(node, "GET", name)[1]["ETag"], fields["ETag"], f"seed {seed}: {before!r}, sent back")
+
+            lines = read.split("\n")[1:]
+            for _ in range(dice.randint(1, 3)):
+                lines = edit(lines)
+            sent = "\n" + "\n".join(lines)
+            if seed % 3 == 2:  # the base is then an older version
+                call(node, "POST", name, "/comments", {"from": 0, "to": 1, "body": "?"})
+            put(node, name, "text/plain", sent, f"?base={fields['X-Weft-Version']}" if seed % 3 else "", **HIDE)
+            after = notation_of(node, name)
+            what = f"seed {seed}: {before!r} became {after!r}"
+            equal(call(node, "GET", name, **HIDE)[2], sent, what)
+            equal(re.findall(r"Line\d+x", after), re.findall(r"Line\d+x", before), what)
 
 
 def plain_documents_stay_plain():
@@ -797,6 +919,7 @@ def the_page_begins_with_html():
 
 
 run(the_page_begins_with_html, open_suggestions_count_as_rejected, people_read_no_suggested_text,
+    people_read_no_suggested_breaks, edits_beside_a_suggested_paragraph, any_edit_of_the_readers_text_comes_back,
     moved_images_keep_comments_and_widths,
     markdown_comes_back_as_it_was_written, boxes_end_outside,
     a_change_counts_once, references_to_noncharacters, headings_have_addresses, saved_files_can_be_put_back,

@@ -237,6 +237,7 @@ static void read_fields(struct http_params_reader *reader)
     struct span none_match = reader->head->fields[HTTP_IF_NONE_MATCH];
     struct span digest;
     enum doc_format format;
+    reader->params.hides_suggestions = prefers(reader, "suggestions=hide");
     if (endpoint->kind == ENDPOINT_WRITE)
         read_prefer(reader);
     if (endpoint->kind == ENDPOINT_READ ||
@@ -244,7 +245,6 @@ static void read_fields(struct http_params_reader *reader)
         reader->params.is_head = reader->head->method == HTTP_HEAD;
         if (endpoint->flags & ENDPOINT_FORMATS)
             reader->params.format = accepted_format(reader->head->fields[HTTP_ACCEPT]);
-        reader->params.hides_suggestions = prefers(reader, "suggestions=hide");
         if (none_match.data && read_tag(&digest, &format, none_match) &&
             format == reader->params.format)
             reader->params.has = digest;

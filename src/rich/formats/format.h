@@ -64,37 +64,50 @@ WEFT_MUST_USE enum weft_status format_reject_suggestions(struct weft_doc **copy_
                                                          uint64_t work_max,
                                                          const struct weft_allocator *allocator);
 
-/// Returns whether some text is only suggested; also true if there are too many marks to tell, or
-/// if memory runs out.
-/// Cost: O(marks x log n).
+/// A range of the text.
+struct format_range {
+    uint64_t index, length;
+};
+
+/// Lists what is only suggested in the first `length` units of the text. A line break counts if its
+/// line can be joined to the one before, as in Markdown, or has only suggested text.
+/// @param out Empty. Gets struct format_range each, in order. They do not touch.
+/// @return As rich_work_marks(). Cost: as that and weft_rich_lines(), if there are suggestions.
+WEFT_MUST_USE enum weft_status format_list_suggested(struct weft_buffer *out,
+                                                     const struct weft_doc *doc,
+                                                     enum weft_unit unit, uint64_t length,
+                                                     uint64_t work_max);
+
+/// Returns whether some text or line break is only suggested; also true if there are too many marks
+/// to tell, or if memory runs out. Cost: as format_list_suggested().
 bool format_has_suggested_text(const struct weft_doc *doc);
-/// Appends the first `length` scalars of the text, without those that are only suggested. Suggested
-/// line breaks stay.
+/// Appends the first `length` scalars of the text, without what format_list_suggested() lists.
 /// @param work_max See rich/rich_work.h. Beyond it, nothing is appended.
 /// @return WEFT_OK, WEFT_RANGE, WEFT_LIMIT or WEFT_NO_MEMORY. Cost: O(length + its marks x log n).
 WEFT_MUST_USE enum weft_status format_write_accepted(struct weft_buffer *out,
                                                      const struct weft_doc *doc, uint64_t length,
                                                      uint64_t work_max);
 
-/// Like format_write_accepted(), followed by the addresses of links to other sites. Each of those
+/// Like format_write_accepted_range(), followed by the addresses of links to other sites. Each
 /// begins with a form feed. They end after 1 MiB, and are left out if they exceed `work_max`.
 WEFT_MUST_USE enum weft_status format_write_searched(struct weft_buffer *out,
                                                      const struct weft_doc *doc, uint64_t length,
                                                      uint64_t work_max);
 
-/// Like format_write_accepted(), for any range of scalars.
+/// Like format_write_accepted(), for any range of scalars. Suggested line breaks stay, and keep
+/// words apart.
 /// @param work See rich/rich_work.h. Reduced by what it took.
 WEFT_MUST_USE enum weft_status format_write_accepted_range(struct weft_buffer *out,
                                                            const struct weft_doc *doc,
                                                            uint64_t index, uint64_t length,
                                                            uint64_t *work);
-/// Puts a document's suggested text back into a new text that was made from the one without it. A
-/// text counts as such if it keeps most of that one, and is closer to it than to the whole text.
-/// @param out Empty. It stays so if `text` is to be used as it is.
-/// @param text Valid UTF-8.
-/// @return WEFT_OK or WEFT_NO_MEMORY. Cost: as two calls of diff_words(), if there are suggestions.
-WEFT_MUST_USE enum weft_status format_keep_suggested(struct weft_buffer *out,
-                                                     const struct weft_doc *doc, struct span text);
+/// If a new plain text was made from the one without suggestions, edits the document so that
+/// format_write_accepted() gives it, and keeps them. Otherwise it changes nothing.
+/// @param is_done_out Whether it was such a text.
+/// @param is_declared The sender says that it is. Only suggested words in it can then refute that.
+/// @return As merge_doc_replace_text(). Cost: as that and two calls of diff_words().
+WEFT_MUST_USE enum weft_status format_replace_accepted(bool *is_done_out, struct weft_doc *doc,
+                                                       struct span text, bool is_declared);
 
 /// New content for a document: the arguments of weft_rich_replace().
 struct format_content {

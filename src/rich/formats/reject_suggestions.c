@@ -9,6 +9,7 @@
 
 #include "base/spans.h"
 #include "rich/formats/format.h"
+#include "rich/rich_index.h"
 #include "rich/rich_values.h"
 
 #define SCRATCH_AGENT 1U // nobody ever sees the operations of the copy
@@ -196,20 +197,128 @@ static bool may_have_suggested_text(const struct weft_doc *doc)
     return weft_rich_may_have_key(doc, "insertion");
 }
 
-static bool find_suggested(void *context, const struct weft_rich_stretch *stretch)
+struct listing {
+    struct rich_index *index;
+    struct weft_buffer *out;
+    struct weft_buffer marked; // struct format_range each: the suggested text
+    size_t passed;             // how many of those are done with
+    struct weft_buffer values;
+    struct weft_rich_line previous; // the last line whose break is shown
+    enum weft_status status;
+};
+
+static void add_range(struct listing *listing, struct weft_buffer *list, struct format_range range)
 {
-    bool *found = context;
-    *found = weft_rich_values_find(stretch->marks, "insertion") != NULL;
-    return !*found;
+    struct format_range *last =
+        list->size > 0 ? (void *)(list->data + list->size - sizeof(range)) : nullptr;
+    if (last && last->index + last->length == range.index)
+        last->length += range.length;
+    else if (listing->status == WEFT_OK)
+        listing->status = weft_buffer_append(list, &range, sizeof(range));
+}
+
+static bool list_stretch(void *context, const struct weft_rich_stretch *stretch)
+{
+    struct listing *listing = context;
+    if (weft_rich_values_find(stretch->marks, "insertion"))
+        add_range(listing, &listing->marked,
+                  (struct format_range){stretch->index, stretch->length});
+    return listing->status == WEFT_OK;
+}
+
+/// Takes the suggested text before an index off `marked`, and returns its next range, if any.
+/// @param is_listed Whether that text goes into `out`.
+static struct format_range pass_marked(struct listing *listing, uint64_t index, bool is_listed)
+{
+    struct format_range *marked = (void *)listing->marked.data;
+    for (; listing->passed < listing->marked.size / sizeof(*marked); listing->passed++) {
+        struct format_range *next = &marked[listing->passed];
+        uint64_t end = next->index + next->length;
+        if (next->index >= index)
+            return *next;
+        uint64_t cut = end < index ? end : index;
+        if (is_listed)
+            add_range(listing, listing->out, (struct format_range){next->index, cut - next->index});
+        *next = (struct format_range){cut, end - cut};
+        if (next->length > 0)
+            return *next;
+    }
+    return (struct format_range){};
+}
+
+/// Returns the innermost cell around a line, or RICH_NONE.
+static uint32_t find_cell(struct rich_index *index, const struct weft_rich_line *line)
+{
+    uint32_t path[WEFT_RICH_DEPTH_MAX];
+    uint32_t box = rich_index_box(index, rich_index_atom(index->rga, line->parent), false);
+    for (uint32_t count = rich_lines_path(path, index, box); count > 0; count--)
+        if (rich_lines_box_shape(index, path[count - 1]) == WEFT_SHAPE_CELL)
+            return path[count - 1];
+    return RICH_NONE;
+}
+
+/// @param next The first suggested text from the start of the line on.
+static bool hides_break(struct listing *listing, const struct weft_rich_line *line,
+                        struct format_range next)
+{
+    struct rich_index *index = listing->index;
+    if (line->start != WEFT_LINE_TYPED || line->gone || line->shape != WEFT_SHAPE_PLAIN)
+        return false;
+    listing->values.size = 0;
+    listing->status =
+        rich_index_values(&listing->values, nullptr, index, rich_index_atom(index->rga, line->id));
+    if (listing->status || !is_set(rich_values_of(&listing->values), "insertion"))
+        return false;
+
+    return line->length == 0 || (next.index == line->index && next.length >= line->length) ||
+           (listing->previous.shape == WEFT_SHAPE_PLAIN &&
+            find_cell(index, line) == find_cell(index, &listing->previous));
+}
+
+static bool list_line(void *context, const struct weft_rich_line *line)
+{
+    struct listing *listing = context;
+    bool has_break = line->start != WEFT_LINE_HEADLESS && !line->gone;
+    pass_marked(listing, line->index - has_break, true);
+    // A mark may reach over a break, but only the line's own value makes that a suggestion.
+    struct format_range next = pass_marked(listing, line->index, false);
+    if (listing->status == WEFT_OK && hides_break(listing, line, next))
+        add_range(listing, listing->out, (struct format_range){line->index - 1, 1});
+    else
+        listing->previous = *line;
+    return listing->status == WEFT_OK;
+}
+
+enum weft_status format_list_suggested(struct weft_buffer *out, const struct weft_doc *doc,
+                                       enum weft_unit unit, uint64_t length, uint64_t work_max)
+{
+    if (!may_have_suggested_text(doc))
+        return WEFT_OK;
+    // The first line has nothing to join, like one behind a leaf.
+    struct listing listing = {.out = out, .previous.shape = WEFT_SHAPE_LEAF};
+    struct rich_work_range range = {unit, 0, length, "insertion"};
+    weft_buffer_init(&listing.marked, &out->allocator);
+    weft_buffer_init(&listing.values, &out->allocator);
+    enum weft_status status = rich_work_marks(&work_max, doc, range, list_stretch, &listing);
+    if (status == WEFT_OK)
+        status = rich_index_open(&listing.index, doc);
+    if (status == WEFT_OK && listing.status == WEFT_OK)
+        status = weft_rich_lines(doc, unit, 0, length, list_line, &listing);
+    pass_marked(&listing, length, true);
+    weft_buffer_finish(&listing.marked);
+    weft_buffer_finish(&listing.values);
+    return status ? status : listing.status;
 }
 
 bool format_has_suggested_text(const struct weft_doc *doc)
 {
-    struct rich_work_range all = {WEFT_SCALARS, 0, weft_doc_length(doc, WEFT_SCALARS), "insertion"};
-    bool found = false;
-    return may_have_suggested_text(doc) &&
-           (rich_work_marks(&(uint64_t){RICH_WORK_EDIT_MAX}, doc, all, find_suggested, &found) ||
-            found);
+    struct weft_buffer ranges;
+    weft_buffer_init(&ranges, &doc_rga(doc)->allocator);
+    bool found = format_list_suggested(&ranges, doc, WEFT_SCALARS,
+                                       weft_doc_length(doc, WEFT_SCALARS), RICH_WORK_EDIT_MAX) ||
+                 ranges.size > 0;
+    weft_buffer_finish(&ranges);
+    return found;
 }
 
 struct reading {
@@ -249,5 +358,17 @@ enum weft_status format_write_accepted_range(struct weft_buffer *out, const stru
 enum weft_status format_write_accepted(struct weft_buffer *out, const struct weft_doc *doc,
                                        uint64_t length, uint64_t work_max)
 {
-    return format_write_accepted_range(out, doc, 0, length, &work_max);
+    struct reading reading = {doc, out, false};
+    struct weft_buffer list;
+    weft_buffer_init(&list, &out->allocator);
+    enum weft_status status = format_list_suggested(&list, doc, WEFT_SCALARS, length, work_max);
+    const struct format_range *ranges = (const void *)list.data;
+    size_t count = list.size / sizeof(*ranges);
+    for (size_t i = 0; i <= count && status == WEFT_OK; i++) {
+        uint64_t start = i > 0 ? ranges[i - 1].index + ranges[i - 1].length : 0;
+        uint64_t end = i < count ? ranges[i].index : length;
+        status = weft_doc_read(doc, WEFT_SCALARS, start, end - start, read_piece, &reading);
+    }
+    weft_buffer_finish(&list);
+    return reading.failed ? WEFT_NO_MEMORY : status;
 }

@@ -34,7 +34,8 @@ static bool add_address(void *context, const struct weft_rich_stretch *stretch)
 enum weft_status format_write_searched(struct weft_buffer *out, const struct weft_doc *doc,
                                        uint64_t length, uint64_t work_max)
 {
-    enum weft_status status = format_write_accepted(out, doc, length, work_max);
+    enum weft_status status =
+        format_write_accepted_range(out, doc, 0, length, &(uint64_t){work_max});
     if (status || !weft_rich_may_have_key(doc, "link"))
         return status;
     struct addresses addresses = {.sink = {.out = out, .end = out->size + ADDRESS_BYTES_MAX}};

@@ -24,6 +24,22 @@ WEFT_MUST_USE enum weft_status merge_doc_replace_text(struct weft_doc *doc, stru
 /// @return As merge_doc_replace_text().
 WEFT_MUST_USE enum weft_status merge_doc_correct_rich(struct weft_doc *doc, struct span text);
 
+/// Finds the edits of merge_doc_replace_text() for rich text. Whole lines that are added or removed
+/// are edits of their own, which begin with their "\n".
+/// @param out Gets struct diff_box each, in the order of the text.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status merge_doc_diff_rich(struct weft_buffer *out, struct span old_text,
+                                                   struct span new_text);
+
+/// Stands in `old_text` for a "\n" that the sender has not seen. It is no byte of UTF-8.
+enum { MERGE_DOC_HIDDEN_BREAK = 0xff };
+
+/// Like merge_doc_apply(), but new words get the blocks and marks of the old. An edit that follows a
+/// MERGE_DOC_HIDDEN_BREAK leaves that break alone. The edits before a failure are not taken back.
+WEFT_MUST_USE enum weft_status merge_doc_apply_rich(struct weft_doc *doc, struct span old_text,
+                                                    struct span new_text,
+                                                    const struct weft_buffer *edits);
+
 /// Makes edits of the document's text without regard to notes, all or none.
 /// @param edits struct diff_box each, from `old_text` to `new_text`, in the order of the text.
 /// @return As weft_doc_insert().

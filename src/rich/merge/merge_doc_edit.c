@@ -168,6 +168,10 @@ static enum weft_status replace_lines(const struct marked_text *edit, uint64_t i
         old = (struct span){old.data + i + kept, old.size - i - kept};
         new = (struct span){new.data + j + kept, new.size - j - kept};
     }
+    // weft_rich_delete() would take the break before "one\n" in place of its own.
+    if (status == WEFT_OK && new.size == 0 && old.size > 0 && old.data > edit->text &&
+        old.data[-1] == MERGE_DOC_HIDDEN_BREAK && old.data[old.size - 1] == '\n')
+        return weft_doc_delete(edit->doc, WEFT_UTF8, index, old.size);
     return status ? status : edit_rich(edit->doc, index, old.size, new);
 }
 
@@ -218,9 +222,8 @@ static struct diff_box lead_with_break(struct span old_text, struct span new_tex
                              lines.new_end - 1};
 }
 
-/// Like merge_doc_apply(), for rich text. The edits before a failure are not taken back.
-static enum weft_status apply_rich(struct weft_doc *doc, struct span old_text, struct span new_text,
-                                   const struct weft_buffer *edits)
+enum weft_status merge_doc_apply_rich(struct weft_doc *doc, struct span old_text,
+                                      struct span new_text, const struct weft_buffer *edits)
 {
     if (edits->size == 0)
         return WEFT_OK;
@@ -275,6 +278,90 @@ enum weft_status merge_doc_correct_rich(struct weft_doc *doc, struct span text)
     return status;
 }
 
+static enum weft_status find_edits(struct weft_buffer *out, const struct tokens_texts *texts)
+{
+    enum weft_status status = tokens_diff(out, texts);
+    for (size_t i = 0; i < tokens_count(out); i++)
+        *tokens_box(out, i) =
+            tokens_trim(*tokens_box(out, i), texts->old_text, texts->new_text, WORD_BYTES_MAX);
+    return status;
+}
+
+static bool follows_break(struct span text, int32_t at)
+{
+    return at > 0 && text.data[at - 1] == '\n';
+}
+
+/// Moves an edit that only deletes or inserts to the start of its line, if it then has whole lines.
+/// From "Call Ada\nCall Ben" to "Call Ben", that deletes "Call Ada\n" instead of "Ada\nCall ".
+/// @param equal_size How many bytes before it are the same in both texts.
+static struct diff_box slide_to_line(struct span old_text, struct span new_text,
+                                     struct diff_box edit, int32_t equal_size)
+{
+    bool deletes = edit.new_start == edit.new_end;
+    struct span changed = deletes ? tokens_part(old_text, edit.old_start, edit.old_end)
+                                  : tokens_part(new_text, edit.new_start, edit.new_end);
+    for (int32_t by = 0; by < equal_size && (size_t)by < changed.size; by++) {
+        uint8_t before = old_text.data[edit.old_start - 1 - by];
+        if (before != changed.data[changed.size - 1 - (size_t)by])
+            break;
+        if (before == '\n')
+            return (struct diff_box){edit.old_start - by, edit.old_end - by, edit.new_start - by,
+                                     edit.new_end - by};
+    }
+    return edit;
+}
+
+/// Extends an edit over the rest of its last line, if it replaces that line's break and most of its
+/// text. The rest is then equal by chance, and not because the line was joined to another.
+/// @param limit Where the next edit begins in the old text.
+static struct diff_box finish_line(struct span old_text, struct diff_box edit, int32_t limit)
+{
+    for (int32_t at = edit.old_end, rest = 0; at > edit.old_start; at--) {
+        if (old_text.data[at - 1] == '\n' && tokens_ends_line(old_text, edit.old_end + rest))
+            return (struct diff_box){edit.old_start, edit.old_end + rest, edit.new_start,
+                                     edit.new_end + rest};
+        if (old_text.data[at - 1] == '\n')
+            break;
+        rest += edit.old_end + rest < limit && !tokens_ends_line(old_text, edit.old_end + rest);
+    }
+    return edit;
+}
+
+enum weft_status merge_doc_diff_rich(struct weft_buffer *out, struct span old_text,
+                                     struct span new_text)
+{
+    struct weft_buffer edits;
+    weft_buffer_init(&edits, &out->allocator);
+    enum weft_status status = find_edits(
+        &edits, &(struct tokens_texts){old_text, new_text, true, &(int64_t){TOKENS_WORK_MAX}});
+    int32_t floor = 0; // where the edit before ends
+    for (size_t i = 0; i < tokens_count(&edits) && status == WEFT_OK; i++) {
+        struct diff_box edit = *tokens_box(&edits, i);
+        bool replaces = edit.old_start < edit.old_end && edit.new_start < edit.new_end;
+        int32_t limit = i + 1 < tokens_count(&edits) ? tokens_box(&edits, i + 1)->old_start
+                                                     : (int32_t)old_text.size;
+        edit = replaces ? finish_line(old_text, edit, limit)
+                        : slide_to_line(old_text, new_text, edit, edit.old_start - floor);
+        struct diff_box extra = replaces ? find_extra_lines(old_text, new_text, edit) : edit;
+        int32_t lead = follows_break(old_text, extra.old_start) &&
+                       follows_break(new_text, extra.new_start) &&
+                       follows_break(old_text, extra.old_end) &&
+                       follows_break(new_text, extra.new_end) && floor < extra.old_start;
+        const struct diff_box steps[] = {
+            {edit.old_start, extra.old_start - lead, edit.new_start, extra.new_start - lead},
+            {extra.old_start - lead, extra.old_end - lead, extra.new_start - lead,
+             extra.new_end - lead},
+            {extra.old_end, edit.old_end, extra.new_end, edit.new_end}};
+        for (const struct diff_box *step = steps; step < steps + 3 && status == WEFT_OK; step++)
+            if (step->old_start < step->old_end || step->new_start < step->new_end)
+                status = weft_buffer_append(out, step, sizeof(*step));
+        floor = edit.old_end;
+    }
+    weft_buffer_finish(&edits);
+    return status;
+}
+
 enum weft_status merge_doc_replace_text(struct weft_doc *doc, struct span text)
 {
     struct weft_buffer old;
@@ -292,12 +379,9 @@ enum weft_status merge_doc_replace_text(struct weft_doc *doc, struct span text)
         status = weft_doc_text(&old, doc);
     texts.old_text = span_of_buffer(&old);
     if (status == WEFT_OK)
-        status = tokens_diff(&edits, &texts);
-    for (size_t i = 0; i < tokens_count(&edits); i++)
-        *tokens_box(&edits, i) =
-            tokens_trim(*tokens_box(&edits, i), texts.old_text, text, WORD_BYTES_MAX);
+        status = find_edits(&edits, &texts);
     if (status == WEFT_OK)
-        status = texts.breaks_lead ? apply_rich(doc, texts.old_text, text, &edits)
+        status = texts.breaks_lead ? merge_doc_apply_rich(doc, texts.old_text, text, &edits)
                                    : merge_doc_apply(doc, texts.old_text, text, &edits);
     weft_buffer_finish(&old);
     weft_buffer_finish(&edits);

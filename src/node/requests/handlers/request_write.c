@@ -82,7 +82,7 @@ static enum weft_status replace_text(struct node *node, const struct request_par
                                      struct weft_doc *doc, bool writes_notes)
 {
     bool has_base = params->base.size > 0;
-    bool is_plain = !has_base && !writes_notes;
+    bool is_plain = !has_base && !writes_notes && !weft_rich_may_have_key(doc, "insertion");
     if (!fits_any_difference(node, params, doc)) {
         enum weft_status status = check_difference(node, params, doc, is_plain);
         if (status || is_plain)
@@ -90,6 +90,12 @@ static enum weft_status replace_text(struct node *node, const struct request_par
     }
     if (is_plain)
         return weft_doc_replace_text(doc, params->body.data, params->body.size);
+
+    bool is_done = false;
+    enum weft_status status =
+        format_replace_accepted(&is_done, doc, params->body, params->hides_suggestions);
+    if (status || is_done)
+        return status;
     return has_base ? merge_doc_replace_text(doc, params->body)
                     : merge_doc_correct_rich(doc, params->body);
 }
@@ -128,18 +134,7 @@ enum weft_status request_change_text(struct node *node, const struct request_par
 {
     if (request_has_rich_body(params, doc))
         return request_put_rich(node, params, doc, agent);
-
-    struct request_params whole = *params;
-    struct weft_buffer text;
-    weft_buffer_init(&text, &node->allocator);
-    enum weft_status status =
-        params->json ? WEFT_OK : format_keep_suggested(&text, doc, params->body);
-    if (text.size > 0)
-        whole.body = span_of_buffer(&text);
-    if (status == WEFT_OK)
-        status = change_plain_text(node, &whole, doc, agent);
-    weft_buffer_finish(&text);
-    return status;
+    return change_plain_text(node, params, doc, agent);
 }
 
 enum weft_status handle_put_text(struct node *node, const struct request_params *params,

@@ -145,6 +145,7 @@ static int put(const struct arguments *arguments, struct remote *remote,
                                      .path = {"/v1/docs/", name, converts ? "?rich=1" : NULL},
                                      .author = arguments_value(arguments, "author"),
                                      .replicas = replicas,
+                                     .hides_suggestions = true,
                                      .fields = {type_field},
                                      .body = span_of_buffer(text)};
     snprintf(match_field, sizeof(match_field), "If-Match: \"%.80s\"", match ? match : "");

@@ -189,9 +189,12 @@ static struct curl_slist *make_fields(const struct remote *remote,
         fields = curl_slist_append(fields, line);
         curl_free(escaped);
     }
-    if (request->replicas > 1) {
-        snprintf(line, sizeof(line), "Prefer: wait=replicated:%" PRIu64, request->replicas);
+    if (request->replicas > 1) { // a node reads only the first Prefer
+        snprintf(line, sizeof(line), "Prefer: wait=replicated:%" PRIu64 "%s", request->replicas,
+                 request->hides_suggestions ? ", suggestions=hide" : "");
         fields = curl_slist_append(fields, line);
+    } else if (request->hides_suggestions) {
+        fields = curl_slist_append(fields, "Prefer: suggestions=hide");
     }
     for (size_t i = 0; request->fields[i]; i++)
         fields = curl_slist_append(fields, request->fields[i]);

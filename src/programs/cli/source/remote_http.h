@@ -68,17 +68,18 @@ struct remote_stream {
 
 /// A request to a node. Every second part of the path is escaped: {"/v1/docs/", name, "/digest"}.
 struct remote_request {
-    const char *method;    // NULL: GET
-    const char *path[7];   // ends with NULL
-    const char *subject;   // what the request is about, for errors; NULL: the document in path[1]
-    const char *accept;    // NULL: JSON
-    const char *author;    // author of the edit, or NULL
-    uint64_t replicas;     // wait until this many disks have it; 0: one is enough
-    const char *fields[5]; // more header lines; ends with NULL
-    struct span body;      // for POST and PUT
-    bool slow;             // the node may work for a long time before it responds
-    bool optional;         // give up after a few seconds, and print nothing if there is no response
-    FILE *file;            // receives the body of a 200 response instead of remote.body; NULL: none
+    const char *method;     // NULL: GET
+    const char *path[7];    // ends with NULL
+    const char *subject;    // what the request is about, for errors; NULL: the document in path[1]
+    const char *accept;     // NULL: JSON
+    const char *author;     // author of the edit, or NULL
+    uint64_t replicas;      // wait until this many disks have it; 0: one is enough
+    bool hides_suggestions; // the plain text lacks what is only suggested
+    const char *fields[5];  // more header lines; ends with NULL
+    struct span body;       // for POST and PUT
+    bool slow;              // the node may work for a long time before it responds
+    bool optional; // give up after a few seconds, and print nothing if there is no response
+    FILE *file;    // receives the body of a 200 response instead of remote.body; NULL: none
 };
 
 /// Prepares requests.

@@ -178,9 +178,8 @@ static int url_file(struct source *source, const char *name, const char *hash,
 
 static int url_text(struct source *source, const char *name, struct weft_buffer *text_out)
 {
-    struct remote_request request = {.path = {"/v1/docs/", name},
-                                     .accept = "text/plain",
-                                     .fields = {"Prefer: suggestions=hide"}};
+    struct remote_request request = {
+        .path = {"/v1/docs/", name}, .accept = "text/plain", .hides_suggestions = true};
     int code = remote_expect(&source->remote, &request);
     return code == EXIT_OK ? append(text_out, &source->remote.body) : code;
 }
