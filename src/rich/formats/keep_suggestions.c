@@ -74,7 +74,7 @@ static enum weft_status split_text(struct split *split, const struct weft_buffer
     return weft_buffer_append(&split->accepted, whole + at, split->whole.size - at);
 }
 
-// ------------------------------------------------------------------------------ which text was read
+// ----------------------------------------------------------------------------- which text was read
 
 /// The size of a difference, in bytes.
 struct distance {
@@ -139,7 +139,7 @@ static enum weft_status compare(bool *is_accepted_out, struct split *split, bool
     return status;
 }
 
-// ------------------------------------------------------------------------ editing around the pieces
+// ----------------------------------------------------------------------- editing around the pieces
 
 /// Returns whether a piece has lines of its own that follow a line of the accepted text.
 static bool follows_line(const struct split *split, const struct piece *piece)
@@ -225,8 +225,8 @@ static enum weft_status add_edit(struct weft_buffer *out, struct diff_box edit, 
     return weft_buffer_append(out, &edit, sizeof(edit));
 }
 
-/// Cuts the edits of the accepted text at the pieces that stay, and counts their positions in a text
-/// that has those pieces.
+/// Cuts the edits of the accepted text at the pieces that stay, and counts their positions in a
+/// text that has those pieces.
 static enum weft_status cut_edits(struct weft_buffer *out, struct split *split,
                                   const struct weft_buffer *edits)
 {

@@ -34,7 +34,7 @@ WEFT_MUST_USE enum weft_status merge_doc_diff_rich(struct weft_buffer *out, stru
 /// Stands in `old_text` for a "\n" that the sender has not seen. It is no byte of UTF-8.
 enum { MERGE_DOC_HIDDEN_BREAK = 0xff };
 
-/// Like merge_doc_apply(), but new words get the blocks and marks of the old. An edit that follows a
+/// Like merge_doc_apply(), but new words get the blocks and marks of the old. An edit behind a
 /// MERGE_DOC_HIDDEN_BREAK leaves that break alone. The edits before a failure are not taken back.
 WEFT_MUST_USE enum weft_status merge_doc_apply_rich(struct weft_doc *doc, struct span old_text,
                                                     struct span new_text,
