@@ -240,6 +240,23 @@ async function valuesAreReadBackWhateverTheirKeysAndInheritNone() {
   assert.deepEqual({ ...box.values }, { $order: 1 }); // a type that is no string is left out
 }
 
+async function aRefusedNoteLeavesTheOthersOfItsEdit() {
+  const [ada, ben] = await Promise.all([open("refused-note", "Ada"), open("refused-note", "Ben")]);
+  const { notes } = ada.rich, write = () => notes.edit(() => {
+    notes.insert(0, "\nBuy milk\nToday");
+    const refused = notes.create({ $type: "aside", $parent: "1.1" });
+    notes.set(notes.idAt(0), { $type: "paragraph" });
+    notes.set(notes.idAt(0), { $type: "heading", $parent: refused });
+    const quote = notes.create({ $type: "figure" });
+    notes.set(quote, { $type: "blockquote" });
+    notes.set(notes.idAt(9), { $type: "paragraph", $parent: quote });
+    notes.mark("bold", {}, 5, "before", 9, "after");
+  });
+  assert.throws(write, { status: "NOT_FOUND" });
+  await inSync(ada, ben);
+  assert.deepEqual([contentOf(ada), contentOf(ben)], [BOLD, BOLD]);
+}
+
 await run([
   theRichPartsLoadOnDemandAndKeepTheEditsSoFar, theRichPartsCanLoadWhileOfflineEditsAreSent,
   dataMergesKeyByKey, commentsWorkOnPlainTextAndBelongToTheirAuthors,
@@ -248,6 +265,7 @@ await run([
   theHistoryShowsAndRestoresFormatting, notesWrittenOfflineSurviveAReload,
   notesThatCameTooLateForARenewalAreWrittenAgain, formattingThatCannotBeWrittenAgainIsInTheRecoveryCopy,
   aBlockThatWasMovedTooLateForARenewalKeepsItsComment, valuesAreReadBackWhateverTheirKeysAndInheritNone,
+  aRefusedNoteLeavesTheOthersOfItsEdit,
 ], { eachMs: 60000 });
 for (const each of devices) await each.stop();
 await cluster.stop();

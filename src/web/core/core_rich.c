@@ -8,11 +8,13 @@
 //   values   an object; a value of the wrong type for its key is left out
 //   entries  [[key, its JSON as a string, or null], ...]
 //
-// Values to write arrive as bytes:
+// Notes and values to write arrive as bytes:
 //
-//   id       u64 agent | u64 seq
+//   id       u32 0 | u64 agent | u64 seq, or u32 n + 1 for the box "new n" of this call
 //   string   u32 size | UTF-8
 //   values   u32 count | count x (string key | u32 enum weft_rich_type | nothing, id or string)
+//   note     u32 FORM_SET | id | values, u32 FORM_MARK | 2 x (id | u32 enum weft_side) | values,
+//            or u32 FORM_MOVE | id | id of the copy | u32 length
 #include <stdarg.h>
 #include <string.h>
 
@@ -139,16 +141,18 @@ static void put_string(struct output *out, struct span text, uint8_t next)
     put_byte(out, next);
 }
 
+// Like span_is(), without measuring the literal each time.
+#define KEY_IS(key, literal)                                                                       \
+    ((key).size == sizeof(literal) - 1 && memcmp((key).data, literal, (key).size) == 0)
+
 // Only the keys of REFERENCES in rich.js hold ids, and a $type is a string.
 static bool has_right_type(const struct weft_rich_value *value)
 {
     struct span key = rich_values_key(value);
-    if (key.size == 0 || key.data[0] != '$')
-        return value->type == WEFT_RICH_JSON;
-    if (span_is(key, "$parent") || span_is(key, "$column") || span_is(key, "$from") ||
-        span_is(key, "$to"))
+    if (KEY_IS(key, "$parent") || KEY_IS(key, "$column") || KEY_IS(key, "$from") ||
+        KEY_IS(key, "$to"))
         return value->type == WEFT_RICH_REF;
-    return value->type == WEFT_RICH_JSON && (value->json[0] == '"' || !span_is(key, "$type"));
+    return value->type == WEFT_RICH_JSON && (value->json[0] == '"' || !KEY_IS(key, "$type"));
 }
 
 static void put_values(struct output *out, struct weft_rich_values values)
@@ -250,48 +254,95 @@ enum weft_status rich_marks(const struct weft_doc *doc, uint32_t index, uint32_t
     return output_end(&out, weft_rich_marks(doc, WEFT_UTF16, index, length, put_stretch, &out));
 }
 
+struct lines {
+    struct output out;
+    uint64_t last; // the visit ends with the first line that begins after this index
+    bool with_values;
+};
+
 static bool put_line(void *context, const struct weft_rich_line *line)
 {
-    struct output *out = context;
+    struct lines *lines = context;
+    struct output *out = &lines->out;
+    struct weft_buffer *found = core_part(1);
     struct weft_rich_path path;
-    enum weft_status status = weft_rich_path(&path, out->doc, line->parent);
-    if (status != WEFT_OK)
-        out->status = status;
-    return status == WEFT_OK &&
-           put_record(out, "nninnp", (uint64_t)line->start, (uint64_t)line->gone, line->id,
-                      line->index, line->length, &path);
+    if (out->status == WEFT_OK)
+        out->status = weft_rich_path(&path, out->doc, line->parent);
+    if (out->status == WEFT_OK && lines->with_values && line->start == WEFT_LINE_TYPED)
+        out->status = weft_rich_get(found, out->doc, line->id);
+    return put_record(out, lines->with_values ? "nninnpv" : "nninnp", (uint64_t)line->start,
+                      (uint64_t)line->gone, line->id, line->index, line->length, &path,
+                      rich_values_of(found)) &&
+           line->index <= lines->last;
 }
 
 /// Answer: for each line, [enum weft_rich_start, gone, id, index, length, path]. The range may end
 /// inside a surrogate pair.
+/// @param in_full Whether to add the values of each line, and the line that follows the range.
 enum weft_status CORE_EXPORT(rich_lines)(const struct weft_doc *doc, uint32_t index,
-                                         uint32_t length);
-enum weft_status rich_lines(const struct weft_doc *doc, uint32_t index, uint32_t length)
+                                         uint32_t length, bool in_full);
+enum weft_status rich_lines(const struct weft_doc *doc, uint32_t index, uint32_t length,
+                            bool in_full)
 {
-    struct output out = output_begin(doc);
+    struct lines lines = {output_begin(doc), (uint64_t)index + length, in_full};
     struct weft_cursor end;
-    if (weft_doc_cursor_at(&end, doc, WEFT_UTF16, (uint64_t)index + length, WEFT_AFTER) != WEFT_OK)
+    if (in_full)
+        length = (uint32_t)weft_doc_length(doc, WEFT_UTF16) - index;
+    else if (weft_doc_cursor_at(&end, doc, WEFT_UTF16, lines.last, WEFT_AFTER) != WEFT_OK)
         length++;
-    return output_end(&out, weft_rich_lines(doc, WEFT_UTF16, index, length, put_line, &out));
+    return output_end(&lines.out,
+                      weft_rich_lines(doc, WEFT_UTF16, index, length, put_line, &lines));
+}
+
+struct blocks {
+    struct output out;
+    size_t start; // of the values that were last written for a line
+    size_t size;
+};
+
+// Most lines have the same values as the one before them. JavaScript then shares them.
+static void put_line_values(struct blocks *blocks, struct weft_rich_values values)
+{
+    struct weft_buffer *buffer = blocks->out.buffer;
+    size_t start = buffer->size;
+    put_values(&blocks->out, values);
+    size_t size = buffer->size - start;
+    if (size == blocks->size &&
+        memcmp(buffer->data + start, buffer->data + blocks->start, size) == 0) {
+        buffer->size = start;
+        put_number(&blocks->out, 0);
+    } else {
+        blocks->start = start;
+        blocks->size = size;
+    }
 }
 
 static enum weft_status put_block(void *context, const struct weft_rich_node *node)
 {
-    struct output *out = context;
-    if (node->kind == WEFT_NODE_LINE)
-        put_record(out, "nivn", (uint64_t)node->depth, node->id, node->values, node->index);
-    else if (node->kind == WEFT_NODE_BOX)
+    struct blocks *blocks = context;
+    struct output *out = &blocks->out;
+    if (node->kind == WEFT_NODE_BOX)
         put_record(out, "niv", (uint64_t)node->depth, node->id, node->values);
+    if (node->kind != WEFT_NODE_LINE)
+        return out->status;
+
+    put_byte(out, '[');
+    put_number(out, node->depth);
+    put_id(out, node->id);
+    put_line_values(blocks, node->values);
+    put_number(out, (uint32_t)node->index);
+    put_end(out, ']');
     return out->status;
 }
 
-/// Answer: for each box of the tree [depth, id, values], and for each line also its index.
+/// Answer: for each box of the tree [depth, id, values], and for each line also its index. A line
+/// has 0 in place of its values if they are those of the line before it.
 enum weft_status CORE_EXPORT(rich_structure)(const struct weft_doc *doc);
 enum weft_status rich_structure(const struct weft_doc *doc)
 {
-    struct output out = output_begin(doc);
-    struct weft_rich_visitor visitor = {.enter = put_block, .context = &out};
-    return output_end(&out, weft_rich_visit(doc, WEFT_UTF16, 0, UINT64_MAX, &visitor));
+    struct blocks blocks = {.out = output_begin(doc)};
+    struct weft_rich_visitor visitor = {.enter = put_block, .context = &blocks};
+    return output_end(&blocks.out, weft_rich_visit(doc, WEFT_UTF16, 0, UINT64_MAX, &visitor));
 }
 
 /// Answer: the ids of a table's rows or columns.
@@ -515,105 +566,134 @@ enum weft_status rich_deletes(const struct weft_doc *doc, uint64_t agent, uint64
 
 // ----------------------------------------------------------------------------------------- writing
 
-static void take_bytes(void *value_out, const uint8_t **input, size_t size)
+enum { FORM_SET, FORM_MARK, FORM_MOVE };
+
+// Bytes that rich.js has encoded.
+struct input {
+    const uint8_t *at;
+    struct weft_buffer *boxes; // the id of each new box, by its number; zeros until it is created
+};
+
+static uint32_t take_number(struct input *in)
 {
-    memcpy(value_out, *input, size);
-    *input += size;
+    uint32_t number;
+    memcpy(&number, in->at, sizeof(number));
+    in->at += sizeof(number);
+    return number;
 }
 
-static const uint8_t *take_string(size_t *size_out, const uint8_t **input)
+static const uint8_t *take_string(size_t *size_out, struct input *in)
 {
-    take_bytes(size_out, input, sizeof(uint32_t));
-    *input += *size_out;
-    return *input - *size_out;
+    *size_out = take_number(in);
+    in->at += *size_out;
+    return in->at - *size_out;
 }
 
-// Reads values that rich.js encoded. They point into `input`, and are valid until the next call.
-static enum weft_status take_values(struct weft_rich_values *values_out, const uint8_t *input)
+// Takes the rest of an id. A box that was not created gets one that no document knows.
+// @param number Its first word.
+static struct weft_id take_id_after(struct input *in, uint32_t number)
+{
+    struct weft_id id = {0};
+    if (number == 0) {
+        memcpy(&id, in->at, sizeof(id));
+        in->at += sizeof(id);
+    } else if (in->boxes && number <= in->boxes->size / sizeof(id)) {
+        memcpy(&id, in->boxes->data + (number - 1) * sizeof(id), sizeof(id));
+    }
+    return id;
+}
+
+static struct weft_id take_id(struct input *in)
+{
+    return take_id_after(in, take_number(in));
+}
+
+static struct weft_cursor take_cursor(struct input *in)
+{
+    struct weft_id id = take_id(in);
+    return (struct weft_cursor){id, (enum weft_side)take_number(in)};
+}
+
+// The values point into the input, and are valid until the next call.
+static enum weft_status take_values(struct weft_rich_values *values_out, struct input *in)
 {
     struct weft_buffer *all = core_part(1);
-    uint32_t count;
-    take_bytes(&count, &input, sizeof(count));
+    uint32_t count = take_number(in);
+    if (weft_buffer_reserve(all, count * sizeof(struct weft_rich_value)) != WEFT_OK)
+        return WEFT_NO_MEMORY;
+    struct weft_rich_value *values = (void *)all->data;
     for (uint32_t i = 0; i < count; i++) {
-        struct weft_rich_value value = {0};
-        value.key = take_string(&value.key_size, &input);
-        take_bytes(&value.type, &input, sizeof(uint32_t));
-        if (value.type == WEFT_RICH_REF)
-            take_bytes(&value.ref, &input, sizeof(value.ref));
-        else if (value.type == WEFT_RICH_JSON)
-            value.json = take_string(&value.json_size, &input);
-        enum weft_status status = weft_buffer_append(all, &value, sizeof(value));
-        if (status != WEFT_OK)
-            return status;
+        struct weft_rich_value *value = &values[i];
+        *value = (struct weft_rich_value){0};
+        value->key = take_string(&value->key_size, in);
+        value->type = (enum weft_rich_type)take_number(in);
+        if (value->type == WEFT_RICH_REF)
+            value->ref = take_id(in);
+        else if (value->type == WEFT_RICH_JSON)
+            value->json = take_string(&value->json_size, in);
     }
-    *values_out = (struct weft_rich_values){(const void *)all->data, count};
+    *values_out = (struct weft_rich_values){values, count};
     return WEFT_OK;
 }
 
-/// Answer: the handle of a writer, which rich_commit() destroys.
-enum weft_status CORE_EXPORT(rich_begin)(struct weft_doc *doc, bool comments);
-enum weft_status rich_begin(struct weft_doc *doc, bool comments)
+static enum weft_status write_set(struct weft_rich_writer *writer, struct input *in)
 {
+    uint32_t number = take_number(in);
+    struct weft_id subject = take_id_after(in, number);
+    struct weft_rich_values values;
+    enum weft_status status = take_values(&values, in);
+    if (status != WEFT_OK)
+        return status;
+    if (number == 0 || subject.agent != 0)
+        return weft_rich_set(writer, subject, values);
+
+    while (in->boxes->size < number * sizeof(subject))
+        if (weft_buffer_append(in->boxes, &subject, sizeof(subject)) != WEFT_OK)
+            return WEFT_NO_MEMORY;
+    return weft_rich_new((struct weft_id *)(void *)in->boxes->data + number - 1, writer, values);
+}
+
+static enum weft_status write_note(struct weft_rich_writer *writer, struct input *in)
+{
+    uint32_t form = take_number(in);
+    if (form == FORM_SET)
+        return write_set(writer, in);
+    if (form == FORM_MOVE) {
+        struct weft_rich_move move = {.first = take_id(in)};
+        move.copy = take_id(in);
+        move.length = take_number(in);
+        return weft_rich_move(writer, &move);
+    }
+
+    struct weft_cursor from = take_cursor(in);
+    struct weft_cursor to = take_cursor(in);
+    struct weft_rich_values marks;
+    enum weft_status status = take_values(&marks, in);
+    return status == WEFT_OK ? weft_rich_mark(writer, from, to, marks) : status;
+}
+
+/// Commits notes. If one is refused, the others are still written, unless memory has run out.
+/// @return The status of the commit, or else that of the first note that was refused.
+enum weft_status CORE_EXPORT(rich_write)(struct weft_doc *doc, const uint8_t *input, size_t size,
+                                         bool comments);
+enum weft_status rich_write(struct weft_doc *doc, const uint8_t *input, size_t size, bool comments)
+{
+    struct input in = {input, core_part(2)};
     struct weft_rich_writer *writer = NULL;
+    enum weft_status refusal = WEFT_OK;
     enum weft_status status =
         weft_rich_writer_create(&writer, doc, comments ? WEFT_RUN_COMMENTS : WEFT_RUN_NOTES);
-    return core_give_handle(status, writer);
-}
+    if (status != WEFT_OK)
+        return status;
 
-enum weft_status CORE_EXPORT(rich_commit)(struct weft_rich_writer *writer);
-enum weft_status rich_commit(struct weft_rich_writer *writer)
-{
-    enum weft_status status = weft_rich_commit(writer);
+    while (in.at < input + size && status != WEFT_NO_MEMORY) {
+        status = write_note(writer, &in);
+        refusal = refusal == WEFT_OK ? status : refusal;
+    }
+
+    status = weft_rich_commit(writer);
     weft_rich_writer_destroy(writer);
-    return status;
-}
-
-/// Answer: the box's agent and seq, as numbers.
-enum weft_status CORE_EXPORT(rich_new)(struct weft_rich_writer *writer, const uint8_t *input);
-enum weft_status rich_new(struct weft_rich_writer *writer, const uint8_t *input)
-{
-    struct weft_rich_values values;
-    struct weft_id box = {0};
-    enum weft_status status = take_values(&values, input);
-    if (status != WEFT_OK)
-        return status;
-    return give_id(weft_rich_new(&box, writer, values), &box);
-}
-
-enum weft_status CORE_EXPORT(rich_set)(struct weft_rich_writer *writer, const uint8_t *input,
-                                       uint64_t agent, uint64_t seq);
-enum weft_status rich_set(struct weft_rich_writer *writer, const uint8_t *input, uint64_t agent,
-                          uint64_t seq)
-{
-    struct weft_rich_values values;
-    enum weft_status status = take_values(&values, input);
-    if (status != WEFT_OK)
-        return status;
-    return weft_rich_set(writer, (struct weft_id){agent, seq}, values);
-}
-
-/// The sides are values of enum weft_side.
-enum weft_status CORE_EXPORT(rich_mark)(struct weft_rich_writer *writer, const uint8_t *input,
-                                        uint64_t from_agent, uint64_t from_seq, uint32_t from_side,
-                                        uint64_t to_agent, uint64_t to_seq, uint32_t to_side);
-enum weft_status rich_mark(struct weft_rich_writer *writer, const uint8_t *input,
-                           uint64_t from_agent, uint64_t from_seq, uint32_t from_side,
-                           uint64_t to_agent, uint64_t to_seq, uint32_t to_side)
-{
-    struct weft_rich_values marks;
-    enum weft_status status = take_values(&marks, input);
-    if (status != WEFT_OK)
-        return status;
-    struct weft_cursor from = {{from_agent, from_seq}, (enum weft_side)from_side};
-    struct weft_cursor to = {{to_agent, to_seq}, (enum weft_side)to_side};
-    return weft_rich_mark(writer, from, to, marks);
-}
-
-enum weft_status CORE_EXPORT(rich_move)(struct weft_rich_writer *writer,
-                                        const struct weft_rich_move *move);
-enum weft_status rich_move(struct weft_rich_writer *writer, const struct weft_rich_move *move)
-{
-    return weft_rich_move(writer, move);
+    return status == WEFT_OK ? refusal : status;
 }
 
 /// Answer: the comment's agent and seq, as numbers.
@@ -624,7 +704,7 @@ enum weft_status rich_add_comment(struct weft_doc *doc, const uint8_t *input, ui
 {
     struct weft_rich_values values;
     struct weft_id id = {0};
-    enum weft_status status = take_values(&values, input);
+    enum weft_status status = take_values(&values, &(struct input){.at = input});
     if (status != WEFT_OK)
         return status;
     return give_id(weft_rich_add_comment(&id, doc, WEFT_UTF16, index, length, values), &id);
@@ -638,7 +718,7 @@ enum weft_status rich_add_reply(struct weft_doc *doc, const uint8_t *input, uint
 {
     struct weft_rich_values values;
     struct weft_id id = {0};
-    enum weft_status status = take_values(&values, input);
+    enum weft_status status = take_values(&values, &(struct input){.at = input});
     if (status != WEFT_OK)
         return status;
     return give_id(weft_rich_add_reply(&id, doc, (struct weft_id){agent, seq}, values), &id);

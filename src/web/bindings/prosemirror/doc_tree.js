@@ -33,6 +33,7 @@ import { sameHead, sameValue } from "./diff.js";
  * @property {string | null} id null for a hole in a table
  * @property {Values} values
  * @property {Source[]} children
+ * @property {boolean} showsDeleted of a table: a row or column is deleted, and shown only for its content
  * @property {Box | null} parent
  */
 /** @typedef {Line | Box} Source */
@@ -45,6 +46,9 @@ const SPLICED_LINES_MAX = 64; // a splice takes time for each sibling, so regrou
 const UNCHECKED_MAX = 4096; // characters that are read before the core has confirmed that the tree is not too large
 /** @type {Set<unknown>} */
 const TABLE_SHAPES = new Set(["table", "row", "column", "cell"]);
+
+/** @type {(piece: Line["pieces"][number]) => boolean} */
+export const isEmbed = ({ embed }) => Boolean(embed);
 
 /** Identifies a line. Text without a "\n" of its own is known by the leaf before it, or by nothing. */
 export const keyOf = ({ id, after }) => id ?? `after ${after}`;
@@ -59,6 +63,13 @@ export function startOf(notes, line) {
   return id ? notes.indexOf(id) + (line.gone ? 0 : 1) : (line.offset ?? 0);
 }
 
+/**
+ * The number of columns that a table shows. No cell spans into its first row from above.
+ * @param {Box} table
+ */
+export const widthOf = ({ children: [first] }) =>
+  first?.children?.reduce((sum, { values: { colspan = 1 } }) => sum + Number(colspan), 0);
+
 const samePath = (a, b) => a.path.length === b.path.length && sameHead(a.path, b.path) === a.path.length;
 const samePlace = (a, b) => keyOf(a) === keyOf(b) && a.gone === b.gone && samePath(a, b);
 const hasContent = (line) => line.length > 0 || line.values.$shape === "leaf";
@@ -72,7 +83,7 @@ function invalidate(node) {
 }
 
 function makeBox(id, values, children) {
-  const box = { id, values, children, parent: null, shadow: null, refused: null, fitted: null };
+  const box = { id, values, children, showsDeleted: false, parent: null, shadow: null, refused: null, fitted: null };
   for (const child of children) child.parent = box;
   return box;
 }
@@ -103,28 +114,28 @@ function detach(line) {
 }
 
 // Reads the text, marks and embeds of consecutive lines. A piece is { text, marks, embed }, where `embed` has the
-// values of a U+FFFC. Without `withValues`, the caller has to set the values of typed lines.
-function readContent(notes, found, withValues = true) {
+// values of a U+FFFC. If a typed line was found without its values, the caller has to set them.
+function readContent(notes, found) {
   if (found.length === 0) return [];
   const first = found[0].start;
   const last = found.at(-1).end;
   const text = notes.read(first, last);
   const stretches = notes.marks(first, last);
+  const hasEmbeds = text.includes(EMBED);
   let next = 0;
-  return found.map(({ id, after, offset, bare, gone, path, start, end }) => {
+  return found.map(({ id, after, offset, bare, gone, path, values, start, end }) => {
     const pieces = [];
     for (let at = start; at < end;) {
       while (stretches[next].end <= at) next++;
       const { marks, end: stop } = stretches[next];
-      const stretch = text.slice(at - first, Math.min(stop, end) - first);
-      for (const part of stretch.includes(EMBED) ? stretch.split(/(\ufffc)/) : [stretch]) {
-        const element = part === EMBED ? notes.idAt(at) : undefined;
-        if (part !== "") pieces.push({ text: part, marks, embed: element ? notes.values(element) : null, id: element });
-        at += part.length;
-      }
+      let to = Math.min(stop, end);
+      const offsetOfEmbed = hasEmbeds ? text.slice(at - first, to - first).indexOf(EMBED) : -1;
+      if (offsetOfEmbed >= 0) to = at + Math.max(1, offsetOfEmbed);
+      const element = offsetOfEmbed === 0 ? notes.idAt(at) : undefined;
+      const embed = element ? notes.values(element) : null;
+      pieces.push({ text: text.slice(at - first, to - first), marks, embed, id: element });
+      at = to;
     }
-    let values = id === null || bare ? NO_VALUES : null;
-    if (withValues) values ??= notes.values(id);
     return {
       id,
       after,
@@ -132,7 +143,7 @@ function readContent(notes, found, withValues = true) {
       bare,
       gone,
       path,
-      values,
+      values: id === null || bare ? NO_VALUES : values,
       pieces,
       length: end - start,
       previous: null,
@@ -186,9 +197,9 @@ export class DocTree {
     const size = ranges.reduce((sum, { from, to }) => sum + to - from, 0);
     if (size > UNCHECKED_MAX && 2 * size > this.#notes.length) return this.#readAll();
     const work = { regroup: false, covered: -1, parts: new Set() };
-    const moved = this.#updateBoxes(boxes, work);
+    const moved = boxes.size > 0 ? this.#updateBoxes(boxes, work) : [];
     const structure = size > UNCHECKED_MAX ? this.#notes.structure() : undefined;
-    for (const { from, to } of [...ranges, ...moved].sort((a, b) => a.from - b.from))
+    for (const { from, to } of moved.length > 0 ? [...ranges, ...moved].sort((a, b) => a.from - b.from) : ranges)
       if (to > work.covered) this.#reread(Math.max(from, work.covered), to, work);
     if (work.regroup || work.parts.size > 0) this.#regroup(structure);
   }
@@ -198,7 +209,7 @@ export class DocTree {
    * Returns whether it did.
    */
   takeOver({ line, offset, text, marks }) {
-    const isPlain = !text.includes(EMBED) && !text.includes("\n") && line.pieces.every(({ embed }) => embed === null);
+    const isPlain = !text.includes(EMBED) && !text.includes("\n") && !line.pieces.some(isEmbed);
     if (!isPlain || line.length === 0 || this.#lines.get(line.id) !== line) return false;
     const pieces = [];
     const add = (part, own) => {
@@ -240,11 +251,11 @@ export class DocTree {
     const found = this.#flat
       ? [{ id: null, after: null, offset, path: [], start: offset, end: length }]
       : notes.lines(0, length);
-    const lines = readContent(notes, found, false);
+    const lines = readContent(notes, found);
     this.#lines.clear();
     this.gone.clear();
     this.#boxes.clear();
-    for (const { id, values, isLine } of structure) if (!isLine && id !== null) this.#boxes.set(id, values);
+    structure.forEach(({ id, values, isLine }) => isLine || id === null || this.#boxes.set(id, values));
     this.#link(this.#head, lines, null);
     if (this.#flat) this.root = makeBox("root", notes.values("root"), lines);
     else this.#regroup(structure);
@@ -259,7 +270,6 @@ export class DocTree {
     for (const line of lines) {
       this.#lines.set(keyOf(line), line);
       if (line.gone) this.gone.add(line.id);
-      for (const id of line.path) this.#valuesOf(id);
       line.previous = previous;
       previous = previous.next = line;
     }
@@ -272,17 +282,25 @@ export class DocTree {
     const fragile = (this.#fragile = new Set());
     for (let line = this.#head.next; line; line = line.next) line.parent = null;
     const open = [makeBox("root", this.#notes.values("root"), [])];
-    for (const block of structure) {
-      const { depth, id, values, isLine } = block;
+    let next = this.#head.next; // outside of tables, lines are shown in the order of the text
+    for (let i = 0; i < structure.length; i++) {
+      const { depth, id, values, isLine } = structure[i];
       const parent = open[depth - 1];
-      const node = isLine ? this.#lines.get(keyOf(block)) : (open[depth] = makeBox(id, values, []));
+      let node;
+      if (isLine) {
+        node = id !== null && id === next?.id ? next : this.#lines.get(keyOf(structure[i]));
+        next = node.next;
+      } else node = open[depth] = makeBox(id, values, []);
       node.values ??= values;
       node.parent = parent;
       parent.children.push(node);
       if (isLine) continue;
       const isCell = values.$shape === "cell";
       const axis = isCell ? this.#valuesOf(values.$column) : values.$shape === "row" && values;
-      if (axis && axis.$shown !== true) fragile.add(isCell ? axis.$parent : parent.id);
+      if (!axis || axis.$shown === true) continue;
+      const table = (isCell && parent.parent) || parent;
+      table.showsDeleted = true;
+      fragile.add(table.id);
     }
     this.root = open[0];
     this.returned = [];
@@ -291,7 +309,7 @@ export class DocTree {
       if (fragile.size > 0 && line.parent && this.#isReturned(line)) this.returned.push(line);
       let node = line.parent;
       let depth = line.path.length;
-      while (depth > 0 && node?.id === line.path[depth - 1]) [node, depth] = [node.parent, depth - 1];
+      for (; depth > 0 && node?.id === line.path[depth - 1]; depth--) node = node.parent;
       if (node === this.root && depth === 0) continue;
       for (const id of line.path) if (TABLE_SHAPES.has(this.#valuesOf(id).$shape)) fragile.add(id);
     }
@@ -307,8 +325,8 @@ export class DocTree {
       const values = this.#notes.values(id);
       if (before === undefined && (values.$shape === "row" || values.$shape === "cell")) work.parts.add(id);
       else if (TABLE_SHAPES.has(values.$shape) || TABLE_SHAPES.has(before?.$shape)) work.regroup = true;
-      if (before === undefined) continue;
       this.#boxes.set(id, values);
+      if (before === undefined) continue;
       changed.add(id);
       if (before.$parent !== values.$parent) moved.add(id);
     }
@@ -337,8 +355,8 @@ export class DocTree {
       const known = line.id !== null && !line.gone && line.start > to && this.#lines.get(line.id);
       return known && !known.gone && known.bare === line.bare && samePath(known, line);
     };
-    for (let reach = Math.min(to + 1, length); ;) {
-      const found = notes.lines(from, reach);
+    for (let reach = Math.min(to, length); ;) {
+      const found = notes.lines(from, reach, true);
       const stable = found.findIndex(isStable);
       if (found[0]?.id === null && found[0].start > 0)
         from = found[0].start - 1; // include the leaf before it
@@ -361,7 +379,10 @@ export class DocTree {
     const flips = (old, line) => hasContent(old) !== hasContent(line) && this.#isFragile(old);
     const keep = (old, line) => {
       if (flips(old, line)) work.regroup = true;
-      Object.assign(old, { bare: line.bare, values: line.values, pieces: line.pieces, length: line.length });
+      old.bare = line.bare;
+      old.values = line.values;
+      old.pieces = line.pieces;
+      old.length = line.length;
       invalidate(old);
       return old;
     };
@@ -371,12 +392,14 @@ export class DocTree {
     for (; left < shorter && samePlace(olds[left], news[left]); left++) previous = keep(olds[left], news[left]);
     for (; left + right < shorter && samePlace(olds.at(-1 - right), news.at(-1 - right)); right++)
       after = keep(olds.at(-1 - right), news.at(-1 - right));
-    [olds, news] = [olds, news].map((lines) => lines.slice(left, lines.length - right));
+    olds = olds.slice(left, olds.length - right);
+    news = news.slice(left, news.length - right);
     if (olds.length + news.length === 0) return;
     for (const old of olds) {
       this.#lines.delete(keyOf(old));
       this.gone.delete(old.id);
     }
+    for (const { path } of news) for (const id of path) this.#valuesOf(id);
     this.#link(previous, news, after);
     if (!work.regroup && olds.length === 0 && this.#addRow(previous, news, work.parts)) return;
     work.regroup ||= work.parts.size > 0 || !this.#canSplice(previous, olds, news, after);
@@ -394,7 +417,17 @@ export class DocTree {
     while (table && table.id !== path.at(-3)) table = table.parent;
     if (!parts.has(rowId) || table?.values.$shape !== "table" || this.#fragile.size > 0) return false;
     const row = this.#valuesOf(rowId);
-    const columns = this.#notes.axis(table.id, "column").filter((id) => this.#valuesOf(id).$shown === true);
+    const rows = table.children;
+    let y = 0;
+    for (let i = 0; i < rows.length; i++) {
+      const order = rows[i].values.$order;
+      if (typeof order !== "number") return false;
+      if (!(order > row.$order)) y = i + 1;
+    }
+    const above = rows[y - 1];
+    if (!(above?.values.$order < row.$order) || above.children.length !== widthOf(table)) return false;
+
+    const columns = above.children.map(({ values }) => values.$column);
     const isPlain = ({ $shape, $column, colspan = 1, rowspan = 1 }, x) =>
       $shape === "cell" && $column === columns[x] && colspan === 1 && rowspan === 1;
     const isCell = (line, x) =>
@@ -402,17 +435,11 @@ export class DocTree {
       line.path.at(-2) === rowId &&
       parts.has(line.path.at(-1)) &&
       isPlain(this.#valuesOf(line.path.at(-1)), x);
-    const y = table.children.findLastIndex(({ values }) => !(values.$order > row.$order)) + 1;
-    const above = table.children[y - 1];
-    const isBelowPlain =
-      above?.children.length === columns.length && above.children.every(({ values }, x) => isPlain(values, x));
-    const isInOrder =
-      table.children.every(({ values }) => typeof values.$order === "number") && above?.values.$order < row.$order;
-    if (row.$shape !== "row" || row.$shown !== true || typeof row.$order !== "number" || !isInOrder || !isBelowPlain)
-      return false;
+    if (row.$shape !== "row" || row.$shown !== true || typeof row.$order !== "number") return false;
+    if (!above.children.every(({ values }, x) => isPlain(values, x))) return false;
     if (lines.length !== columns.length || !lines.every(isCell)) return false;
     const cells = lines.map((line) => makeBox(line.path.at(-1), this.#valuesOf(line.path.at(-1)), [line]));
-    table.children.splice(y, 0, Object.assign(makeBox(rowId, row, cells), { parent: table }));
+    rows.splice(y, 0, Object.assign(makeBox(rowId, row, cells), { parent: table }));
     invalidate(table);
     for (const id of [rowId, ...cells.map((cell) => cell.id)]) parts.delete(id);
     return true;
