@@ -80,18 +80,23 @@ const wholeAt = (doc, pos) => (/^[\udc00-\udfff]/.test(doc.resolve(pos).nodeAfte
 const hasFillers = ({ source, children }) => !source || Boolean(children?.some(hasFillers));
 const hasDeletedRows = ({ source: { values }, children }) =>
   (values.$shape === "row" && values.$shown !== true) || Boolean(children?.some(hasDeletedRows));
+const hasCutSpans = (notes, { source: { id, values }, children }) =>
+  ["colspan", "rowspan"].some((span) => id && values[span] && values[span] !== notes.values(id)[span]) ||
+  Boolean(children?.some((child) => hasCutSpans(notes, child)));
 const lettersOf = (doc) => doc.textContent.match(/[\u4e00-\u9fff]/g) ?? [];
 
 function firstContent({ text }) {
   const node = (type, ...content) => schema.node(type, null, content);
   const line = (type = "paragraph") => node(type, schema.text(text()));
-  const row = () => node("table_row", node("table_cell", line()), node("table_cell", line()));
+  const cell = (spans = null) => schema.node("table_cell", spans, line());
+  const row = (...cells) => node("table_row", ...cells);
   const item = (...rest) => node("list_item", line(), ...rest);
   return [
     line("heading"),
     node("paragraph", schema.text(`${text()}😀`), schema.node("image", { src: "x" })),
     node("bullet_list", item(node("ordered_list", item())), item()),
-    node("table", row(), row()),
+    node("table", row(cell(), cell()), row(cell(), cell())),
+    node("table", row(cell({ colspan: 2 }), cell({ rowspan: 2 })), row(cell(), cell()), row(cell(), cell(), cell())),
     line("code"),
     line(),
   ];
@@ -219,9 +224,10 @@ async function play(seed, counts) {
     if (author === direct) matching.notes.mend();
     if (!tr.docChanged) continue;
     record(tr);
-    // These are the two exceptions that write_steps.js names.
+    // These are the exceptions that write_steps.js names.
     const mayEmpty = name === "delete" || name === "move";
-    const isComparable = !hasFillers(author.shadow) && !(mayEmpty && hasDeletedRows(author.shadow));
+    const { notes, shadow } = author;
+    const isComparable = !hasFillers(shadow) && !(mayEmpty && hasDeletedRows(shadow)) && !hasCutSpans(notes, shadow);
     const wasDirect = author.write(tr, true);
     if (author === direct) {
       matching.write(tr, !isComparable);

@@ -15,7 +15,7 @@
 // The result is a shadow of the editor's document. Unchanged sources keep their shadows.
 import { Fragment, Mark, MarkType } from "prosemirror-model";
 import { sameHead, sameTail } from "./diff.js";
-import { EMBED, END_TYPE, NO_VALUES } from "./doc_tree.js";
+import { EMBED, END_TYPE, isEmbed, NO_VALUES } from "./doc_tree.js";
 
 /** @import { Node, NodeType, Schema } from "prosemirror-model" */
 /** @import { RichNode } from "../../client/index.js" */
@@ -34,10 +34,8 @@ import { EMBED, END_TYPE, NO_VALUES } from "./doc_tree.js";
 const INLINE_DEPTH_MAX = 16; // WEFT_RICH_INLINE_DEPTH_MAX
 const REFITTED_MAX = 64; // if more children of a box change, fitting all of them costs little more
 
-function isEmpty(values) {
-  for (const key in values) if (key !== undefined) return false;
-  return true;
-}
+/** Whether an object has no keys. */
+export const isEmpty = (values) => Object.keys(values).length === 0;
 
 // Few schemas validate their attributes, and an exception while drawing would break the editor of every reader.
 function canDraw(type, attrs) {
@@ -51,9 +49,22 @@ function canDraw(type, attrs) {
   }
 }
 
+/** @type {WeakMap<NodeType | MarkType, string[]>} */
+const namesByType = new WeakMap();
+
+/** The names of a type's attributes. They are cached, because engines are slow to list objects without a prototype. */
+export function attrNames(type) {
+  let names = namesByType.get(type);
+  if (names === undefined) namesByType.set(type, (names = Object.keys(type.attrs)));
+  return names;
+}
+
 // Throws if the type refuses its own defaults.
-function hasOnlyDefaults({ attrs, defaultAttrs }, values) {
-  for (const name in defaultAttrs) {
+function hasOnlyDefaults(type, values) {
+  const { attrs, defaultAttrs } = type;
+  const names = attrNames(type);
+  for (let i = 0; i < names.length; i++) {
+    const name = names[i];
     if (values !== null && Object.hasOwn(values, name) && values[name] !== defaultAttrs[name]) return false;
     attrs[name].validate?.(defaultAttrs[name]);
   }
@@ -174,8 +185,9 @@ function inlineContent(lineType, line) {
 
 // Splits a line at the embeds that are blocks in a schema, as images are in Tiptap. Returns null if it has none.
 function partsOf(schema, line) {
+  if (!line.pieces?.some(isEmbed)) return null;
   const isBlock = ({ embed }) => embed && schema.nodes[embed.$type]?.isBlock && schema.nodes[embed.$type].isLeaf;
-  if (!line.pieces?.some(isBlock)) return null;
+  if (!line.pieces.some(isBlock)) return null;
   const common = { path: line.path, bare: false, gone: false, after: null };
   const parts = [{ ...line, pieces: [], length: 0 }];
   for (const piece of line.pieces) {
@@ -223,8 +235,9 @@ const nodesOf = (shadows) => Fragment.fromArray(shadows.map(({ node }) => node))
 function spliced(fragment, from, count, shadows) {
   const nodes = fragment.content.slice();
   let { size } = fragment;
-  for (const { nodeSize } of nodes.splice(from, count, ...shadows.map(({ node }) => node))) size -= nodeSize;
-  for (const { node } of shadows) size += node.nodeSize;
+  for (let i = 0; i < count; i++) size -= nodes[from + i].nodeSize;
+  for (let i = 0; i < shadows.length; i++) size += shadows[i].node.nodeSize;
+  nodes.splice(from, count, ...shadows.map(({ node }) => node));
   return Reflect.construct(Fragment, [nodes, size]); // its types hide the constructor
 }
 
@@ -363,13 +376,16 @@ export class Fitter {
     if (fitted?.shadow.node.type !== type) return null;
     source.fitted = null;
     const { shadow, matches, sources } = fitted;
-    const changed = [...(fitted.changed ?? [])];
     const shorter = Math.min(sources.length, children.length);
     let from = sameHead(sources, children);
     let tail = from === children.length && from === sources.length ? from : sameTail(sources, children, 0);
-    if (changed.length > REFITTED_MAX) return null;
-    for (const index of changed.map((child) => children.indexOf(child)).filter((index) => index >= 0))
-      [from, tail] = [Math.min(from, index), Math.min(tail, children.length - 1 - index)];
+    if (fitted.changed?.size > REFITTED_MAX) return null;
+    fitted.changed?.forEach((child) => {
+      const index = children.indexOf(child);
+      if (index < 0) return;
+      from = Math.min(from, index);
+      tail = Math.min(tail, children.length - 1 - index);
+    });
     tail = Math.min(tail, shorter - from);
     const middle = children.slice(from, children.length - tail);
     const count = sources.length - tail - from;
@@ -381,7 +397,8 @@ export class Fitter {
       if (child.shadow?.within !== type) this.#place(type, match, child);
       const next = child.shadow?.within === type && match.matchType(child.shadow.node.type);
       if (!next) return null;
-      shadows.push(Object.assign(child.shadow, { parent: shadow }));
+      child.shadow.parent = shadow;
+      shadows.push(child.shadow);
       states.push(next);
     }
     const last = states.at(-1) ?? matches[from];
@@ -425,10 +442,10 @@ export class Fitter {
     const own = this.#schema.nodes[values.$type];
     if (!children) {
       const fits = own?.isBlock && (own.isTextblock || values.$shape === "leaf");
-      return fits ? [own, ...this.#textblocks] : this.#textblocks;
+      return fits && own !== this.#textblocks[0] ? [own, ...this.#textblocks] : this.#textblocks;
     }
-    const types = own?.isBlock && !own.isLeaf && !own.isTextblock ? [own] : [];
-    return [...types, ...(this.#gridTypes.get(values.$shape) ?? [])];
+    const inGrid = this.#gridTypes.get(values.$shape) ?? [];
+    return own?.isBlock && !own.isLeaf && !own.isTextblock && own !== inGrid[0] ? [own, ...inGrid] : inGrid;
   }
 
   // Returns the children for a node of type `parent`, and the rest of `sources`, which is left to the node around it.
@@ -449,11 +466,12 @@ export class Fitter {
         continue;
       }
       const placed = this.#place(parent, match, source);
-      for (const child of placed?.shadows ?? []) {
-        children.push(child);
-        matches.push((match = match.matchType(child.node.type)));
+      for (let i = 0; placed && i < placed.shadows.length; i++) {
+        children.push(placed.shadows[i]);
+        matches.push((match = match.matchType(placed.shadows[i].node.type)));
       }
       const rest = placed?.rest ?? source.children ?? source.parts;
+      if (rest?.length === 0) continue;
       if (placed && inGrid)
         for (const each of rest) spilled.push(each); // shown after the table, which stays whole
       else if (rest) for (let i = rest.length - 1; i >= 0; i--) stack.push(rest[i]);
@@ -463,7 +481,7 @@ export class Fitter {
         break;
       }
     }
-    const end = match.fillBefore(Fragment.empty, true);
+    const end = match.validEnd ? Fragment.empty : match.fillBefore(Fragment.empty, true);
     return {
       children: end?.size ? children.concat(this.#fillers(end, `in-${key}`)) : children,
       matches,
@@ -478,15 +496,16 @@ export class Fitter {
     const key = idKeyOf(source);
     source.shadow = null;
     if ((source.parts ??= partsOf(this.#schema, source))) return null;
-    for (const type of types) {
+    for (let i = 0; i < types.length; i++) {
+      const type = types[i];
       const attrs = source.refused?.includes(type) ? null : attrsOf(type, source.values);
       if (attrs === null) continue;
       const before = match.matchType(type) ? Fragment.empty : match.fillBefore(Fragment.from(type.create(attrs)));
-      const wrappers = before ? [] : match.findWrapping(type);
-      if (!wrappers || wrappers.some(({ spec }) => spec.tableRole)) continue;
-      const marks = marksOf(wrappers.at(-1) ?? parent, source.values.$marks);
+      const wrappers = before ? null : match.findWrapping(type);
+      if (!before && (!wrappers || wrappers.some(({ spec }) => spec.tableRole))) continue;
+      const marks = marksOf(wrappers?.at(-1) ?? parent, source.values.$marks);
       const { shadow: own, rest } = this.#fitAs(source, type, this.#withId(type, attrs, key), marks);
-      const outer = own && !isBadTable(own) && this.#wrap(own, wrappers, key);
+      const outer = own && !isBadTable(own) && (wrappers ? this.#wrap(own, wrappers, key) : own);
       if (!outer) {
         source.fitted = null;
         source.refused = [...(source.refused ?? []), type]; // or nested refusals would take exponential time

@@ -13,6 +13,7 @@ import { sameValue } from "./diff.js";
 import { recordDecisions } from "./suggestion_decisions.js";
 import { markKey, markValue, writeMarks } from "./write_marks.js";
 import { EMBED, END_TYPE, NO_VALUES, startOf } from "./doc_tree.js";
+import { attrNames } from "./fit_schema.js";
 import { END, LINE, open, pair, rangesOf, withoutRuns } from "./match_blocks.js";
 import { hideTable, isGrid, writeTable } from "./write_tables.js";
 
@@ -128,9 +129,10 @@ export function newValues(node, reserved) {
   /** @type {Record<string, unknown>} */
   const values = { $type: node.type.name };
   for (const key in reserved) if (reserved[key] !== undefined) values[key] = reserved[key];
-  for (const name in node.attrs) {
-    const value = storedAttr(node, name);
-    if (value !== undefined && !name.startsWith("$")) values[name] = value;
+  const names = attrNames(node.type);
+  for (let i = 0; i < names.length; i++) {
+    const value = storedAttr(node, names[i]);
+    if (value !== undefined && !names[i].startsWith("$")) values[names[i]] = value;
   }
   return values;
 }
@@ -261,7 +263,8 @@ export class Writer {
   }
 
   #writeBox(item, path, shape, reserved, previous = null) {
-    item.id = this.reuseBox(item, path, shape, reserved, previous) ?? this.createBox(item, path, shape, reserved);
+    const old = item.isNew ? null : this.reuseBox(item, path, shape, reserved, previous);
+    item.id = old ?? this.createBox(item, path, shape, reserved);
     if (shape !== "table") return this.writeChildren(item, [...path, item.id]);
     writeTable(this, item, [...path, item.id]);
     this.#passed.push(item);
@@ -312,6 +315,7 @@ export class Writer {
 
   // A new line stays in a box that the editor cannot show, if it was split off a line in there or lies between two.
   #parentOfLine(item, path, previous, next) {
+    if (item.isNew && (!next || next.isNew)) return path.at(-1);
     const own = item.tokens[0].partner?.item ?? this.firstKept(item);
     if (own?.shadow.source.id === null || item.tokens[0].partner) return parentFor(own, path);
     const parentOf = (other) => parentFor(other && !other.children ? this.firstKept(other) : null, path);
@@ -371,7 +375,7 @@ export class Writer {
     const added = this.#added.splice(0);
     if (added.length === 0) return;
     const tokens = [];
-    for (const { item } of added) for (const token of item.tokens) tokens.push(token);
+    added.forEach(({ item }) => item.tokens.forEach((token) => tokens.push(token)));
     this.#writeTokens(tokens);
     added.forEach(({ item, values }, i) => {
       const { index } = item.tokens[0];
@@ -389,14 +393,15 @@ export class Writer {
       if (!token.partner && (i === 0 || tokens[i - 1].partner)) {
         let text = "";
         for (let end = i; end < tokens.length && !tokens[end].partner; end++)
-          text += CHARACTERS.get(tokens[end].text) ?? wellFormed(tokens[end].text);
+          text += tokens[end].node ? wellFormed(tokens[end].text) : CHARACTERS.get(tokens[end].text);
         notes.insert(this.#at, text, !areFillers);
         this.inserted += text.length > 2 ? text.length : [...text].length;
       }
       token.index = this.#at;
       this.#at += token.size;
     });
-    for (const { text, node, index, partner, opens } of tokens) {
+    for (let i = 0; i < tokens.length; i++) {
+      const { text, node, index, partner, opens } = tokens[i];
       if (text === END && !partner) notes.set(notes.idAt(index), { $type: END_TYPE });
       if (node === null || node.isText || node === partner?.node) continue;
       const id = notes.idAt(index);
@@ -409,9 +414,9 @@ export class Writer {
   #writeLine(item, $parent) {
     const { notes } = this;
     const { node, tokens } = item;
-    const isPre = node.type.whitespace === "pre" || node.textContent.includes("\n");
+    const isPre = node.type.whitespace === "pre" || tokens.some(({ text }) => text.includes("\n"));
     const textShape = isPre ? "pre" : undefined;
-    const reserved = { $shape: node.isTextblock ? textShape : "leaf", $parent };
+    const $shape = node.isTextblock ? textShape : "leaf";
     if (item.anchor) this.flush();
     this.#moveTo(item.anchor ? notes.indexOf(item.anchor) : this.#nextIndex());
     const lead = tokens[0].partner?.item.shadow.source.lead;
@@ -421,13 +426,13 @@ export class Writer {
       tokens[0].partner = null;
     }
     if (lead || !item.anchor) {
-      this.#added.push({ item, values: newValues(node, { ...reserved, $gone: false }) });
+      this.#added.push({ item, values: newValues(node, { $shape, $parent, $gone: false }) });
       return;
     }
     this.#writeTokens(tokens);
     const id = notes.idAt(tokens[0].index);
     const stored = tokens[0].partner ? notes.values(id) : NO_VALUES;
-    notes.set(id, changes(stored, node, tokens[0].partner?.item.node, reserved));
+    notes.set(id, changes(stored, node, tokens[0].partner?.item.node, { $shape, $parent }));
     item.written = { id, length: this.#at - tokens[0].index - 1 };
     this.#lines.push({ tokens, type: node.type, start: () => notes.indexOf(id) });
   }
@@ -449,7 +454,8 @@ export class Writer {
     const spans = [];
     for (const { tokens, type, start } of this.#lines) {
       let index = start();
-      for (const { node, size, partner } of tokens) {
+      for (let i = 0; i < tokens.length; i++) {
+        const { node, size, partner } = tokens[i];
         const from = index;
         const marks = node?.marks ?? null;
         const last = spans.at(-1);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Writes marks: it adds a note wherever the text does not have the marks that the editor shows.
 import { canonicalJson } from "../../core/canonical_json.js";
-import { markOf } from "./fit_schema.js";
+import { isEmpty, markOf } from "./fit_schema.js";
 
 // FNV-1a, 32 bits.
 function hashOf(text) {
@@ -37,47 +37,38 @@ function changesOf(schema, stored, wanted) {
   return changes;
 }
 
-// Returns a function that gives the stored stretches of a span. It reads those of adjacent spans at once.
-function readerOf(notes, spans) {
-  const ends = new Map();
-  for (let i = spans.length - 1; i >= 0; i--)
-    ends.set(spans[i], spans[i + 1]?.from === spans[i].to ? ends.get(spans[i + 1]) : spans[i].to);
-  let stretches = [];
-  let next = 0;
-  return (span) => {
-    const { from, to } = span;
-    while (stretches[next]?.end <= from) next++;
-    if (!(stretches[next]?.start <= from && stretches[stretches.length - 1].end >= to))
-      [stretches, next] = [notes.marks(from, ends.get(span)), 0];
-    const found = [];
-    for (let i = next; stretches[i]?.start < to; i++)
-      found.push({
-        start: Math.max(from, stretches[i].start),
-        end: Math.min(to, stretches[i].end),
-        marks: stretches[i].marks,
-      });
-    return found;
-  };
-}
-
 /**
  * Gives spans of the text their marks, in an edit of its own.
  *
  * @param spans [{ from, to, marks }] in the editor's order. `marks` is null for a "\n", which any mark may cross.
  * @param typed whether the spans are one typed key. Its marks always grow, or each further key would need a note.
- * @returns the stored stretches of the last span; null if any marks had to be written
+ * @returns the stored stretches that were read last; null if any marks had to be written
  */
 export function writeMarks(notes, schema, spans, typed) {
   const runs = [];
   const open = new Map();
   let stretches = [];
-  const read = readerOf(notes, spans);
-  for (const span of spans) {
+  let next = 0; // the first stretch that has not ended
+  let unread = 0; // the first span that the stretches don't cover
+  for (let i = 0; i < spans.length; i++) {
+    const span = spans[i];
     if (span.marks === null) {
-      for (const run of open.values()) if (run.reach === span.from) run.reach = span.to;
+      if (open.size > 0) for (const run of open.values()) if (run.reach === span.from) run.reach = span.to;
       continue;
     }
-    for (const { start, end, marks } of (stretches = read(span))) {
+    if (i >= unread) {
+      // Adjacent spans are read at once.
+      for (unread = i + 1; unread < spans.length && spans[unread].from === spans[unread - 1].to;) unread++;
+      stretches = notes.marks(span.from, spans[unread - 1].to);
+      next = 0;
+    }
+
+    while (next < stretches.length && stretches[next].end <= span.from) next++;
+    for (let j = next; j < stretches.length && stretches[j].start < span.to; j++) {
+      const { marks } = stretches[j];
+      if (span.marks.length === 0 && isEmpty(marks)) continue;
+      const start = Math.max(span.from, stretches[j].start);
+      const end = Math.min(span.to, stretches[j].end);
       for (const change of changesOf(schema, marks, span.marks)) {
         let run = open.get(change.key);
         if (run?.reach !== start || (run.mark && change.mark ? !run.mark.eq(change.mark) : run.mark !== change.mark))

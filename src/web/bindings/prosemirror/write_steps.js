@@ -6,8 +6,9 @@
 //     a new row                                  below a row without spans
 //
 // Each is first checked without writing anything. Whatever is unusual, such as a line that is not stored, is left to
-// write() in write_changes.js. Both give the same operations, with two exceptions. write() also stores the fillers and
-// types the lines that it passes. And it keeps a deleted row only if a whole cell is emptied, not just one line of it.
+// write() in write_changes.js. Both give the same operations, with three exceptions. write() also stores the fillers
+// and types the lines that it passes. It keeps a deleted row only if a whole cell is emptied, not just one line of it.
+// And if a colleague's cell is in the way of an edited cell's span, it stores the smaller span.
 import { Mark } from "prosemirror-model";
 import { ReplaceStep } from "prosemirror-transform";
 import { sameHead, sameTail } from "./diff.js";
@@ -53,7 +54,7 @@ const HALF_A_PAIR = /^[\udc00-\udfff]|[\ud800-\udbff]$/;
  * @returns {boolean | Typed}
  */
 export function writeSteps(notes, shadow, steps, doc, mayAddBlocks) {
-  const [step] = steps;
+  const step = steps[0];
   const isInsertion = steps.length === 1 && step instanceof ReplaceStep && step.from === step.to;
   if (isInsertion && step.slice.content.firstChild?.isBlock) {
     const plan = step.slice.openStart > 0 ? planSplit : planNewRow;
@@ -66,8 +67,8 @@ export function writeSteps(notes, shadow, steps, doc, mayAddBlocks) {
     steps.length === 1 && step instanceof ReplaceStep ? findTyping(shadow, step) : findLineEdits(shadow, steps, doc);
   if (edits === null) return false;
   const stretches = writeWithMarks(notes, doc.type.schema, () => writeLineEdits(notes, edits));
-  const [gap] = edits[0]?.gaps ?? [];
   if (!isInsertion || edits[0]?.spans.length !== 1 || stretches?.length !== 1) return true;
+  const gap = edits[0].gaps[0];
   if (gap.text !== step.slice.content.firstChild?.text) return true; // it was not well-formed
   return { line: edits[0].line, offset: gap.from, text: gap.text, marks: stretches[0].marks };
 }
@@ -218,33 +219,38 @@ function compareLine(old, node, gaps) {
  */
 function writeLineEdits(notes, edits) {
   // In and around tables, the text can have another order than the editor shows. So each pass looks the lines up again.
-  let starts = edits.map(({ line }) => startOf(notes, line));
+  const findStarts = () => edits.map(({ line }) => startOf(notes, line));
+  let starts = findStarts();
   const cuts = [];
   let inserted = "";
-  edits.forEach(({ line, gaps }, i) => {
-    for (const { from, to, text } of gaps) {
+  for (let i = 0; i < edits.length; i++) {
+    const { line, gaps } = edits[i];
+    for (let j = 0; j < gaps.length; j++) {
+      const { from, to, text } = gaps[j];
       if (from < to) cuts.push({ index: starts[i] + from, length: to - from, isAll: to - from === line.length });
       inserted += text;
     }
-  });
-  for (const { index, length, isAll } of cuts.sort((a, b) => b.index - a.index))
-    notes.deleteInLine(index, length, isAll);
+  }
+  if (cuts.length > 0)
+    for (const { index, length, isAll } of cuts.sort((a, b) => b.index - a.index))
+      notes.deleteInLine(index, length, isAll);
 
   const isShifted = edits.length > 1 && (cuts.length > 0 || inserted !== "");
-  edits.forEach(({ line, gaps }, i) => {
+  for (let i = 0; i < edits.length; i++) {
+    const { line, gaps } = edits[i];
     const start = isShifted ? startOf(notes, line) : starts[i];
-    for (const { newFrom, text } of gaps) if (text !== "") notes.insert(start + newFrom, text);
+    for (let j = 0; j < gaps.length; j++) if (gaps[j].text !== "") notes.insert(start + gaps[j].newFrom, gaps[j].text);
     const last = gaps.at(-1);
     if (last?.newTo === 0 && last.to === line.length) keepShown(notes, line);
-  });
+  }
 
-  if (isShifted) starts = edits.map(({ line }) => startOf(notes, line));
+  if (isShifted) starts = findStarts();
   /** @type {Span[]} */
   const spans = [];
-  edits.forEach((edit, i) => {
+  for (let i = 0; i < edits.length; i++) {
     if (i > 0) spans.push({ from: starts[i] - 1, to: starts[i], marks: null });
-    for (const { from, to, marks } of edit.spans) spans.push({ from: starts[i] + from, to: starts[i] + to, marks });
-  });
+    for (const { from, to, marks } of edits[i].spans) spans.push({ from: starts[i] + from, to: starts[i] + to, marks });
+  }
   return { spans, isKey: inserted.length === 1 || (inserted.length === 2 && [...inserted].length === 1) };
 }
 

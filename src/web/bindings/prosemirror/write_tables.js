@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Writes the rows, columns and cells of a table that follows the conventions of prosemirror-tables.
 import { differences, forEachCommon } from "./diff.js";
+import { widthOf } from "./doc_tree.js";
 import { newItem, withoutRuns } from "./match_blocks.js";
 import { shadowAt } from "./positions.js";
 
@@ -212,19 +213,19 @@ function unchangedColumns(writer, table) {
  * unless the row above has a cell of its own in each column, and no other row needs a note.
  */
 export function planRow(notes, table, y, node) {
-  const { id, values, fitted, children: rows } = table?.source ?? {};
-  if (values?.$shape !== "table" || !fitted || y === 0 || roleOf(node) !== "row") return null;
-  let previous = 0;
-  for (const { values: row } of rows) {
-    if (row.$shown !== true || typeof row.$order !== "number" || row.$order <= previous) return null;
-    previous = row.$order;
+  const { id, values, fitted, showsDeleted, children: rows } = table?.source ?? {};
+  if (values?.$shape !== "table" || !fitted || showsDeleted || y === 0 || roleOf(node) !== "row") return null;
+  for (let i = 0, previous = 0; i < rows.length; i++) {
+    const { $order } = rows[i].values;
+    if (typeof $order !== "number" || $order <= previous) return null;
+    previous = $order;
   }
   const above = table.children[y - 1];
-  const columns = notes.axis(id, "column").filter((column) => notes.values(column).$shown === true);
+  const columns = above.children.map(({ source }) => source?.id && source.values.$column);
   const isFull = ({ content: { content: cells } }) =>
     cells.length === columns.length && cells.every((cell) => isCell(cell) && hasNoSpan(cell));
-  const isStored = ({ source }, x) => source?.id && source.values.$column === columns[x];
-  if (!isFull(node) || !isFull(above.node) || !above.children.every(isStored)) return null;
+  if (widthOf(table.source) !== columns.length || !columns.every(Boolean)) return null;
+  if (!isFull(node) || !isFull(above.node)) return null;
 
   return (writer) => {
     const row = newItem(node);
