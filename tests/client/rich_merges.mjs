@@ -8,8 +8,10 @@ import { binding, load } from "./tiptap_editors.mjs";
 import { schema, Writer } from "./headless_editors.mjs";
 
 const { Schema } = await load("prosemirror-model"), { TextSelection } = await load("prosemirror-state");
-const { addColumnAfter, addRowAfter, deleteColumn, deleteRow, moveTableColumn, moveTableRow } =
-  await load("prosemirror-tables");
+const {
+  addColumnAfter, addRowAfter, cellAround, CellSelection, deleteColumn, deleteRow, mergeCells, moveTableColumn,
+  moveTableRow,
+} = await load("prosemirror-tables");
 
 const cluster = await Cluster.start(1), [node] = cluster.nodes, { marks } = schema;
 const make = (type) => (...content) =>
@@ -136,6 +138,17 @@ const rowsAndColumnsThatMoveKeepTheirText = () => Scene.play([table("a|1", "b|2"
   assert(ada.doc.deltaSince().length < length + 120 && ada.doc.text.toString() === ben.doc.text.toString());
   moveTableRow({ from: 2, to: 0 })(ben.at("3|").type("0").view.state, ben.view.dispatch);
   await scene.shows(table("30|c", "1|a", "2|b"));
+});
+
+const mergedCellsKeepTheirOrderAfterAMove = () => Scene.play([table("a|1", "b|2")], async (scene, ada, ben) => {
+  const cellAt = (pattern) => cellAround(ada.at(pattern).view.state.selection.$head);
+  moveTableRow({ from: 1, to: 0 })(ada.at("b|").view.state, ada.view.dispatch);
+  const cells = new CellSelection(cellAt("b|"), cellAt("1|"));
+  mergeCells(ada.change((tr) => tr.setSelection(cells)).view.state, ada.view.dispatch);
+  ben.at("2|").type("0"); // this cell is in order, so its text is not copied
+  await scene.sync();
+  for (const { view } of [ada, ben])
+    assert.equal(view.state.doc.textBetween(0, view.state.doc.content.size, " "), "b 20 a 1");
 });
 
 const rowsThatTwoPeopleAppendDoNotInterleave = () => Scene.play([table("top")], async (scene, ...writers) => {
@@ -558,6 +571,7 @@ await run([
   theNodesJsonFitsTheSchemaAsTheEditorsDo,
   aTableThatIsUndoneStaysForThoseWhoFilledIt, boldThatWasTypedKeepsItsTextWhenItIsSplitAndJoined,
   acceptingWinsOverRejectingEvenWithoutAnEditor, aDecisionThatWasUndoneDoesNotCount,
+  mergedCellsKeepTheirOrderAfterAMove,
   rowsAndColumnsThatMoveKeepTheirText, rowsThatTwoPeopleAppendDoNotInterleave, commentsAndCaretsFollowAMovedItem,
   lateTextStaysBehindAndBothAreTold, editsBesideAMovedBlockAreNoConflict, twoDragsLeaveTwoCopies,
   aCopyThatLacksADeleteOrFormattingIsReported, aNumberThatIsMovedWhileItIsCorrectedStaysWhole,
