@@ -89,7 +89,7 @@ PARTS = {
 SOME_SERVERS = "{full} --servers {peers}"
 REPEATED = {**dict.fromkeys(["hold", "storm", "readers", "steady", "documents", "nodes", "idle"], SOME_SERVERS),
             "slow_disk": "{full}", "compare": "-s 0.5 -p {peers} automerge-paper", "editors": "",
-            "morning": "overload_ws"}
+            "morning": "baseline_ws"}
 COUNTS = {"crowd", "gossip", "scaling"}  # parts that take no times, and so need no quiet machine
 
 
