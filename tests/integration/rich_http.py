@@ -613,6 +613,10 @@ def people_read_no_suggested_breaks():
         weft("put", node.url, "bus", "-", stdin=node.text("bus").replace("walk", "run").encode())
         equal(notation_of(node, "bus"), "\nWe run.{\nOr go by tram.}\nOr go by bus.", "after the whole text")
 
+        put(node, "comma", JSON, with_suggestions("\nYes{,} we walk{!}"))
+        weft("put", node.url, "comma", "-", stdin=node.text("comma").replace("we", "they").encode())
+        equal(notation_of(node, "comma"), "\nYes{,} they walk{!}", "after the whole text with suggested punctuation")
+
 
 def edits_beside_a_suggested_paragraph():
     """a suggested paragraph stays as it is if the lines beside it change in a text that was read without it"""

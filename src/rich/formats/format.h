@@ -104,7 +104,7 @@ WEFT_MUST_USE enum weft_status format_write_accepted_range(struct weft_buffer *o
 /// If a new plain text was made from the one without suggestions, edits the document so that
 /// format_write_accepted() gives it, and keeps them. Otherwise it changes nothing.
 /// @param is_done_out Whether it was such a text.
-/// @param is_declared The sender says that it is. Only suggested words in it can then refute that.
+/// @param is_declared The sender says that it is. Only visible suggested text can then refute that.
 /// @return As merge_doc_replace_text(). Cost: as that and two calls of diff_words().
 WEFT_MUST_USE enum weft_status format_replace_accepted(bool *is_done_out, struct weft_doc *doc,
                                                        struct span text, bool is_declared);

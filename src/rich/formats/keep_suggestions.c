@@ -17,7 +17,6 @@
 #include "base/utf8.h"
 #include "doc/diff/diff_tokens.h"
 #include "doc/diff/diff_words.h"
-#include "doc/diff/word_boundaries.h"
 #include "doc/doc_impl.h"
 #include "rich/formats/format.h"
 #include "rich/merge/merge.h"
@@ -93,10 +92,18 @@ static struct distance measure(const struct weft_buffer *edits)
     return distance;
 }
 
-/// Returns whether edits of the whole text leave the words of some piece as they are. A suggested
+static bool is_blank(struct span text)
+{
+    for (size_t i = 0; i < text.size; i++)
+        if (text.data[i] > ' ')
+            return false;
+    return true;
+}
+
+/// Returns whether edits of the whole text leave some visible piece as it is. A suggested
 /// paragraph that they fill or rewrite is rather a new line, so its break is added to `distance`.
 /// @param edits From the end to the start.
-static bool keeps_words(struct distance *distance, const struct split *split,
+static bool keeps_piece(struct distance *distance, const struct split *split,
                         const struct weft_buffer *edits)
 {
     const struct diff_words_edit *all = (const void *)edits->data;
@@ -109,7 +116,7 @@ static bool keeps_words(struct distance *distance, const struct split *split,
         while (left > 0 && all[left - 1].old_end <= start)
             left--;
         const struct diff_words_edit *edit = left > 0 ? &all[left - 1] : nullptr;
-        keeps |= words_any(piece->text) && (!edit || edit->old_start >= end);
+        keeps |= !is_blank(piece->text) && (!edit || edit->old_start >= end);
         if (edit && *start == '\n' && edit->old_start == start + 1 && edit->old_end == end &&
             (end == limit || *end == '\n'))
             *distance = (struct distance){distance->deleted + 1, distance->inserted + 1};
@@ -125,14 +132,14 @@ static enum weft_status compare(bool *is_accepted_out, struct split *split, bool
     weft_buffer_init(&edits, &split->whole.allocator);
     enum weft_status status = diff_words(&edits, span_of_buffer(&split->whole), split->text);
     struct distance whole = measure(&edits);
-    bool has_words = keeps_words(&whole, split, &edits);
+    bool has_piece = keeps_piece(&whole, split, &edits);
     edits.size = 0;
     if (status == WEFT_OK)
         status = diff_words(&edits, span_of_buffer(&split->accepted), split->text);
     struct distance accepted = measure(&edits);
     weft_buffer_finish(&edits);
 
-    *is_accepted_out = (is_declared && !has_words) ||
+    *is_accepted_out = (is_declared && !has_piece) ||
                        accepted.deleted + accepted.inserted < whole.deleted + whole.inserted;
     for (size_t i = 0; i < split->count; i++)
         split->pieces[i].is_dropped = !is_declared && accepted.deleted > split->accepted.size / 2;
