@@ -12,8 +12,7 @@
 #include "base/utf8.h"
 #include "rich/formats/impl.h"
 
-#define CODE_INDENT 4         // columns; a line that is indented this far continues a block
-#define INLINE_STARTS "![$\\" // verbatim_inline_size() is 0 for a text that begins otherwise
+#define CODE_INDENT 4 // columns; a line that is indented this far continues a block
 
 static bool begins(struct span text, const char *prefix)
 {
@@ -159,6 +158,12 @@ static size_t measure_brackets(struct span text)
     return is_known && byte_at(text, end) != '(' ? end : 0;
 }
 
+/// Returns false if verbatim_inline_size() is 0 for every text with this first byte.
+static bool may_begin_inline(uint8_t byte)
+{
+    return byte == '!' || byte == '[' || byte == '$' || byte == '\\';
+}
+
 size_t verbatim_inline_size(struct span text)
 {
     uint8_t first = byte_at(text, 0);
@@ -203,7 +208,9 @@ void markdown_find_bare_signs(char signs_out[MARKDOWN_BARE_SIGNS_SIZE], const ch
 {
     // Brackets stay text only while the signs that would complete a link keep their backslashes.
     bool brackets = true, tildes = true, asterisks = true;
-    for (const char *at = source; (at = strpbrk(at, "\\&")) && at[1] != '\0'; at++) {
+    for (const char *at = source; *at != '\0' && at[1] != '\0'; at++) {
+        if (*at != '\\' && *at != '&')
+            continue;
         uint8_t escaped = *at == '&' ? 0 : (uint8_t)*++at;
         bool hides_any = escaped == 0 && may_hide_sign(at);
         brackets &= !hides_any && !is_one_of(escaped, "[]()!:^<>\"'");
@@ -267,7 +274,6 @@ static cmark_node *match_inline(cmark_syntax_extension *self, cmark_parser *pars
 }
 
 /// Copies a text with signals, and returns the size of the copy.
-/// @param text A whole C string.
 /// @param out NULL: only measure.
 static size_t copy_with_signals(char *out, struct span text)
 {
@@ -283,7 +289,8 @@ static size_t copy_with_signals(char *out, struct span text)
             size += signal_size;
         } else if (step == 0) {
             step = text.data[0] == '\\' && text.size > 1 ? 2 : 1;
-            step += strcspn((const char *)text.data + step, INLINE_STARTS);
+            while (step < text.size && !may_begin_inline(text.data[step]))
+                step++;
         }
         if (out)
             memcpy(out + size, text.data, step);
