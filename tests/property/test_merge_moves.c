@@ -317,6 +317,59 @@ Test(merge_moves, if_both_shuffle_a_list_each_item_is_there_once_in_one_order_wh
     }
 }
 
+enum { BLOCKS = 6 };
+
+/// Writes blocks with an empty line between them, after moving some of them.
+/// @param left_out The block that is deleted; BLOCKS: none.
+static struct markdown with_moved_blocks(char blocks[BLOCKS][32], struct random *random,
+                                         uint64_t moves, unsigned left_out)
+{
+    struct note note = {{0, 1, 2, 3, 4, 5}, {0}};
+    struct markdown text = {""};
+    for (; moves > 0; moves--)
+        move_section(&note, random, 0, BLOCKS);
+    for (unsigned i = 0; i < BLOCKS; i++) {
+        if (note.order[i] == left_out)
+            continue;
+        append(&text, text.bytes[0] ? "\n" : "");
+        append(&text, blocks[note.order[i]]);
+    }
+    return text;
+}
+
+Test(merge_moves, if_both_move_blocks_of_a_plain_text_one_empty_line_stays_between_them)
+{
+    static const char *const leads[] = {"- ", "- ", "- ", ""};
+    for (struct property p = property_start("gaps", 1500); property_next(&p);) {
+        char blocks[BLOCKS][32];
+        for (unsigned i = 0; i < BLOCKS; i++) {
+            const char *lead = leads[random_below(&p.random, 4)];
+            snprintf(blocks[i], sizeof(blocks[i]), "%sfirst%u\n%slast%u\n", lead, i, lead, i);
+        }
+        unsigned left_out = p.seed & 1 ? BLOCKS : (unsigned)random_below(&p.random, BLOCKS);
+        struct markdown texts[3];
+        for (size_t i = 0; i < 3; i++)
+            texts[i] = with_moved_blocks(blocks, &p.random, i, i == 1 ? left_out : BLOCKS);
+        struct outcome came = merged(&p, texts, false, 1 + (p.seed >> 1 & 1));
+        const char *text = came.text.bytes;
+        CHECK(&p, text[0] != '\n' && !strstr(text, "\n\n\n"), "%s", text);
+        for (const char *at = text; (at = strstr(at, "last")); at++)
+            CHECK(&p, !strcmp(at + 5, "\n") || (!strncmp(at + 5, "\n\n", 2) && at[7]), "%s", text);
+    }
+}
+
+Test(merge_moves, a_new_empty_line_stays_between_lines_that_a_mover_has_edited)
+{
+    static const struct markdown texts[] = {
+        {KEYS YARD "Lock the front door.\nFeed the old cat.\n"},
+        {KEYS YARD "Lock the front door.\n\nFeed the old cat.\n"},
+        {YARD KEYS "Lock the back door.\nFeed the new cat.\n"},
+        {YARD KEYS "Lock the back door.\n\nFeed the new cat.\n"}};
+    struct property p = property_start("new gap", 1);
+    for (size_t first = 1; first <= 2; first++)
+        cr_assert_str_eq(merged(&p, texts, false, first).text.bytes, texts[3].bytes);
+}
+
 // ----------------------------------------------------------------------------- retries and authors
 
 Test(merge_moves, two_nodes_that_merge_the_same_texts_carry_the_words_once)

@@ -11,6 +11,7 @@
 #include "base/spans.h"
 #include "doc/diff/diff_tokens.h"
 #include "doc/diff/word_boundaries.h"
+#include "rich/merge/merge_gaps.h"
 #include "rich/merge/merge_heading.h"
 #include "rich/merge/merge_moves.h"
 #include "rich/merge/merge_slide.h"
@@ -961,6 +962,8 @@ enum weft_status merge_texts(struct merge *merge, const struct merge_input *inpu
     enum weft_status status = merger.failed ? WEFT_NO_MEMORY : separate_words(merge);
     if (status == WEFT_OK && merge->has_moves)
         status = add_moved_overlaps(merge, &merger.moved);
+    if (status == WEFT_OK && merge->has_moves && !input->is_rich)
+        status = merge_gaps_repair(merge, input);
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_finish(buffers[i]);
     return status;

@@ -76,7 +76,8 @@ struct merge {
     struct weft_buffer
         lines[MERGE_SIDES]; // struct diff_box each: the edits of lines in those texts
     struct weft_buffer text;
-    struct weft_buffer pieces;   // struct merge_piece each, in order; separators have none
+    /// struct merge_piece each, in order. Separators have none, nor has plain text with moves.
+    struct weft_buffer pieces;
     struct weft_buffer overlaps; // struct merge_overlap each, in order
     uint32_t conflicts;          // one or more for each overlap
     bool has_shared_lines;       // both have changed the same lines or neighbours
