@@ -141,6 +141,34 @@ def verify_accepts_suggestions() -> None:
             proxy.shutdown()
 
 
+def verify_waits_for_a_node_that_catches_up():
+    """weft verify waits for a node that does not know a document yet, but no longer than it was told to"""
+    with Cluster(2).start() as (first, second):
+        refusals = [1, 2, 3]
+
+        class Behind(http.server.BaseHTTPRequestHandler):
+            def do_GET(self) -> None:
+                response = second.request("GET", self.path)
+                is_refused = self.path.endswith("/digest") and refusals and refusals.pop()
+                body = b'{"status": 503, "reason": "behind"}' if is_refused else response.body
+                self.send_response_only(503 if is_refused else response.status)
+                for key, value in response.getheaders():
+                    self.send_header(key, len(body) if key.lower() == "content-length" else value)
+                self.send_header("Connection", "close")
+                self.end_headers()
+                self.wfile.write(body)
+
+        first.request("PUT", first.document("d"), b"news\n")
+        with http.server.ThreadingHTTPServer((second.address, 0), Behind) as proxy:
+            threading.Thread(target=proxy.serve_forever, args=(0.02,), daemon=True).start()
+            verify = ["verify", "d", "--nodes", f"{first.url},http://{second.address}:{proxy.server_port}", "--wait"]
+            hasty = weft(*verify, "0s", check=False)
+            if hasty.returncode != 3 or len(refusals) != 2:
+                raise Failed(f"{hasty.returncode}, {refusals}: {hasty.stderr}")
+            weft(*verify, "50s")
+            proxy.shutdown()
+
+
 def verify_waits_for_a_deletion():
     """weft verify --all accepts a document that is deleted while it waits, and does not count it"""
     def requests():
@@ -418,7 +446,7 @@ def bench_clients_follow_documents_to_their_shard():
 run(a_new_node_copies_everything,
     edits_reach_all, a_fourth_node_joins_empty, a_node_says_how_to_add_one,
     people_on_other_machines_are_told_where_to_go, verify_names_the_difference, verify_waits_for_a_deletion,
-    verify_accepts_suggestions, membership, pages_of_members, a_power_cut,
+    verify_waits_for_a_node_that_catches_up, verify_accepts_suggestions, membership, pages_of_members, a_power_cut,
     a_data_directory_gives_access_to_its_node, bench_serve_reaches_every_client,
     bench_serve_prints_edits_and_throughput, bench_serve_measures_a_store_and_a_slow_link, bench_clients_use_a_prefix,
     bench_clients_follow_documents_to_their_shard)

@@ -421,6 +421,9 @@ int remote_call(struct remote *remote, const struct remote_request *request)
 {
     char error[CURL_ERROR_SIZE];
     CURLcode code = perform(remote, request, error);
+    while (code == CURLE_OK && clock_monotonic_ms() < remote->behind_until_ms &&
+           remote_is(remote, 503, "behind") && pause_unlocked(remote))
+        code = perform(remote, request, error);
     if (code == CURLE_OK && !request->optional && !remote->is_impatient && must_wait(remote))
         code = outlast_shortage(remote, request, error);
     if (code != CURLE_OK && request->optional)

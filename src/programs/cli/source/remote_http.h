@@ -37,7 +37,8 @@ struct remote {
     char base[REMOTE_URL_BYTES]; // http://HOST:PORT without a slash at the end, or the directory
     char socket[UNIX_SOCKET_PATH_BYTES]; // for a directory; otherwise empty
     int directory_fd;                    // keeps `socket` valid
-    bool is_impatient; // never wait for memory, because the caller tries again later
+    bool is_impatient;        // never wait for memory, because the caller tries again later
+    uint64_t behind_until_ms; // until then, requests wait for a node that is catching up
     // Requests go below /shard/NAME/; empty: they have no prefix.
     char shard[SHARD_NAME_BYTES_MAX + 1];
     pthread_mutex_t *lock;        // the caller holds it, except while a request waits; NULL: none
