@@ -119,20 +119,24 @@ static bool find_fork(struct sync_job *job, const json_t *download, const json_t
     json_t *commits = sync_git_read_commits(job->sync, job->pair->path);
     bool has_crlf = sync_merge_line_ends(span_of_json(base)) == SYNC_CRLF; // git may store LF
     bool is_committed = false;
-    size_t least = SIZE_MAX;
+    size_t least = SIZE_MAX; // of the commits so far that lack the download
+    size_t fork_distance = SIZE_MAX;
     for (size_t i = 0; i < json_array_size(commits); i++) {
         const json_t *commit = json_array_get(commits, i);
         json_t *text = json_object_get(commit, "text");
         text = has_crlf ? sync_merge_convert(text, SYNC_CRLF) : json_incref(text);
         size_t distance = sync_merge_distance(span_of_json(text), span_of_json(base));
         bool lacks = lacks_changes(download, synced, text);
-        if (distance < least && lacks) {
+        // A fork that is too new would hide edits of the file. One that is too old loses none.
+        json_int_t age = count_of(download, "time") - count_of(commit, "time");
+        bool is_older = age > 0 || (age == 0 && !json_equal(text, job->file));
+        if (lacks && is_older && distance <= fork_distance) {
             json_decref(job->fork);
             job->fork = json_incref(text);
-            least = distance;
+            fork_distance = distance;
         }
-        is_committed |=
-            !lacks && distance < least && count_of(commit, "time") >= count_of(download, "time");
+        least = lacks && distance < least ? distance : least;
+        is_committed |= !lacks && distance < least && age <= 0;
         json_decref(text);
     }
     json_decref(commits);
