@@ -248,6 +248,20 @@ def separate_accents():
         same(sorted(ada.files()), ["cafe\u0301/b.md", "cafe\u0301/menu\u0308.md"])
 
 
+def folders_keep_their_accents():
+    """new and renamed files stay in a folder whose documents have separate accents, where their writer has rights"""
+    office = "Bu\u0308ro"
+    with two_folders({}) as (team, ada, _):
+        team.ask("PUT", f"{office}/a.md", "", "Apples\n")
+        cy = team.folder("cy", rights=f"{office}/*=write")
+        cy.sync()
+        cy.append(f"{office}/su\u0308d/b.md", "Beets\n")
+        cy.move(f"{office}/a.md", f"{office}/a\u0308.md")
+        cy.sync()
+        ada.sync()
+        same(sorted(ada.files()), [f"{office}/s\u00fcd/b.md", f"{office}/\u00e4.md"])
+
+
 def git_lags_behind():
     """a clone, a reset or a pull that brings a renamed file's old path makes no second document"""
     text = "Everybody gets four per cent more from May on.\n"
@@ -393,6 +407,27 @@ def older_folders_catch_up():
         team.agree(ada, ben)
 
 
+def older_titles_are_no_renames():
+    """a file that an earlier release has named after an old title moves no other file, but its next rename does"""
+    for path, is_renamed in ("Inbox/Draft.md", False), ("Budget.md", False), ("Inbox/Draft.md", True):
+        with two_folders({}) as (team, ada, ben):
+            team.ask("PUT", RANDOM, "?rich=1", "Words\n")
+            team.ask("PATCH", RANDOM, "/data", {"title": "Budget", "folder": "Money"})
+            for folder in ada, ben:
+                folder.sync()
+            record = {**read_records(ada.root)[RANDOM], "path": path}
+            del record["placed"]
+            write_old_record(ada.root, record)
+            ada.move("Money/Budget.md", "mine.md" if is_renamed else path)
+            for folder in ada, ben, ada:
+                folder.sync()
+            same([*ada.files(), *ben.files()], ["mine.md"] * 2 if is_renamed else [path, "Money/Budget.md"])
+            team.ask("PATCH", RANDOM, "/data", {"title": "Costs"})
+            for folder in ada, ben:
+                folder.sync()
+            same([*ada.files(), *ben.files()], ["Money/Costs.md"] * 2)
+
+
 def play(seed):
     chance = random.Random(seed)
     words = (f"word{number}" for number in range(10**6))
@@ -496,6 +531,6 @@ def random_renames():
 
 run(renames_reach_everybody, swaps_and_reused_names, files_become_folders, renames_meet_edits_and_renames,
     renamed_and_edited, repaired_images, another_image_of_that_name, separate_accents, git_lags_behind,
-    titles_move_files, guests_choose_no_path, folders_follow_only_to_free_places,
-    another_spelling_is_no_copy, older_folders_catch_up, files_come_back, clones_from_before_a_rename,
-    random_renames)
+    folders_keep_their_accents, older_titles_are_no_renames, titles_move_files, guests_choose_no_path,
+    folders_follow_only_to_free_places, another_spelling_is_no_copy, older_folders_catch_up, files_come_back,
+    clones_from_before_a_rename, random_renames)

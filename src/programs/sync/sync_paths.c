@@ -67,13 +67,11 @@ json_t *sync_paths_first(const struct sync *sync, const char *name, const char *
     return paths.ms > 0 || paths.is_titled ? placed_at(&paths, path) : NULL;
 }
 
-/// Returns whether a file of a titled document is where the command has put it, and not its user.
-static bool seems_chosen_here(const char *path, const char *own, const char *target)
+/// Returns whether a file of a titled document has a name that only the command would choose.
+static bool seems_chosen_here(const char *path, const char *own)
 {
     const char *leaf = strrchr(path, '/') ? strrchr(path, '/') + 1 : path;
-    const char *wanted = strrchr(target, '/') ? strrchr(target, '/') + 1 : target;
-    return strcmp(leaf, "Untitled.md") == 0 || strstr(path, strrchr(own, '-') + 1) ||
-           (leaf == path && strcmp(leaf, wanted) == 0);
+    return strcmp(leaf, "Untitled.md") == 0 || strstr(path, strrchr(own, '-') + 1);
 }
 
 /// Compares a document's paths with their base.
@@ -93,9 +91,11 @@ static bool compare(struct paths *paths, const struct sync *sync, const char *na
     const char *old_home = sync_string(placed, "home");
     read_target(paths, sync, name);
     if (!old_path || !old_target || !old_home) {
-        paths->is_mine = !spelling_is_same(path, paths->home) &&
-                         !(paths->is_titled && seems_chosen_here(path, own, paths->target));
-        paths->is_theirs = paths->ms > 0 || (paths->is_titled && !paths->is_mine);
+        // Without a base, an old title looks like a rename. Then neither side changes.
+        bool is_renamed = !paths->is_titled || json_object_size(json_object_get(entry, "left")) > 0;
+        paths->is_mine = is_renamed && !spelling_is_same(path, paths->home);
+        paths->is_theirs =
+            paths->ms > 0 || (paths->is_titled && !paths->is_mine && seems_chosen_here(path, own));
     } else {
         // Any writer can remove a path, or put back an older one. So can a new key of the cluster.
         json_int_t old_ms = json_integer_value(json_object_get(placed, "ms"));
@@ -110,8 +110,8 @@ static bool compare(struct paths *paths, const struct sync *sync, const char *na
     }
     if (sync_string(row, "path") && !sync_paths_of_row(sync, row))
         paths->is_theirs = false; // it has left the prefix, so its file stays
-    return (placed || paths->is_mine || paths->is_theirs) && !sync_is_unknown(sync, name) &&
-           !sync_scan_ignores(&sync->scan, path);
+    return (placed || paths->is_titled || paths->is_mine || paths->is_theirs) &&
+           !sync_is_unknown(sync, name) && !sync_scan_ignores(&sync->scan, path);
 }
 
 /// Records that a file may stay where it is.
@@ -360,7 +360,7 @@ static bool rename_document(struct sync *sync, struct remote *remote, const char
                             struct paths *paths)
 {
     char composed[PATH_MAX]; // like the name of a new document
-    if (!spelling_convert(composed, paths->path, SPELLING_COMPOSED))
+    if (!sync_compose(composed, sync, paths->path))
         snprintf(composed, sizeof(composed), "%s", paths->path);
     json_t *change = json_pack("{ss+}", "to", sync->prefix, composed);
     char *body = json_dumps(change, JSON_COMPACT);

@@ -127,11 +127,41 @@ const char *sync_spell_path(char buffer[PATH_MAX], const struct sync *sync, cons
                                                                                       : buffer;
 }
 
+/// Returns the length of the longest start of a path that is a folder in the name of some document.
+static size_t measure_used_folder(const struct sync *sync, const char *path)
+{
+    size_t skipped = strlen(sync->prefix);
+    size_t longest = 0;
+    const char *name;
+    json_t *row;
+    json_object_foreach(sync->rows, name, row)
+    {
+        if (strncmp(name, sync->prefix, skipped) != 0)
+            continue;
+        for (size_t i = 0; path[i] != '\0' && path[i] == name[skipped + i]; i++)
+            longest = path[i] == '/' && i >= longest ? i + 1 : longest;
+    }
+    return longest;
+}
+
+bool sync_compose(char path_out[PATH_MAX], const struct sync *sync, const char *path)
+{
+    char rest[PATH_MAX];
+    const char *slash = strrchr(path, '/');
+    if (!spelling_convert(path_out, path, SPELLING_COMPOSED))
+        return false;
+    if (!slash || strncmp(path, path_out, (size_t)(slash + 1 - path)) == 0)
+        return true;
+    size_t kept = measure_used_folder(sync, path);
+    return spelling_convert(rest, path + kept, SPELLING_COMPOSED) &&
+           snprintf(path_out, PATH_MAX, "%.*s%s", (int)kept, path, rest) < PATH_MAX;
+}
+
 void sync_spell_name(char name[SYNC_NAME_BYTES], const struct sync *sync)
 {
     char path[PATH_MAX];
     char composed[SYNC_NAME_BYTES];
-    if (!spelling_convert(path, name + strlen(sync->prefix), SPELLING_COMPOSED) ||
+    if (!sync_compose(path, sync, name + strlen(sync->prefix)) ||
         snprintf(composed, sizeof(composed), "%s%s", sync->prefix, path) >= SYNC_NAME_BYTES)
         return;
     const json_t *row = json_object_get(sync->rows, composed);
