@@ -37,8 +37,7 @@ struct remote {
     char base[REMOTE_URL_BYTES]; // http://HOST:PORT without a slash at the end, or the directory
     char socket[UNIX_SOCKET_PATH_BYTES]; // for a directory; otherwise empty
     int directory_fd;                    // keeps `socket` valid
-    bool is_impatient;        // never wait for memory, because the caller tries again later
-    uint64_t behind_until_ms; // until then, requests wait for a node that is catching up
+    bool is_impatient; // never wait for memory, because the caller tries again later
     // Requests go below /shard/NAME/; empty: they have no prefix.
     char shard[SHARD_NAME_BYTES_MAX + 1];
     pthread_mutex_t *lock;        // the caller holds it, except while a request waits; NULL: none
@@ -46,6 +45,7 @@ struct remote {
     const char *other_url;        // see remote_init_other(); NULL for a node
     struct remote_stream *stream; // during remote_follow()
     FILE *file;                   // of the current request
+    uint64_t behind_until_ms;     // until then, requests wait for a node that is catching up
     // From the last answer:
     long status;
     struct weft_buffer body;
