@@ -135,12 +135,20 @@ static void put_members(struct node *node, struct pack_writer *writer)
             members_put(writer, node->cluster.members[i]);
 }
 
+static uint32_t flags_of(struct node *node)
+{
+    return (node->draining ? PEER_DRAINING : 0U) | catch_up_flags(node) |
+           (disk_is_well(node) ? 0U : PEER_READ_ONLY) | (node->leaving ? PEER_LEAVING : 0U) |
+           (node->cluster.identity.seeking ? PEER_SEEKING : 0U) |
+           (node->guard ? PEER_GUARDED : 0U) |
+           (node->metrics.fetch_problem[0] ? PEER_CANNOT_FETCH : 0U);
+}
+
 void gossip_beat(struct node *node, bool now)
 {
     uint64_t since = node->now_ms - node->cluster.beat_ms;
-    bool read_only = !disk_is_well(node);
-    // Members with failing disks refuse clients for as long as they believe that this one works.
-    bool has_news = node->cluster.beat_soon || read_only != node->cluster.beat_read_only;
+    // Members refuse clients for as long as they believe that this one can save, or knows of more.
+    bool has_news = node->cluster.beat_soon || flags_of(node) != node->cluster.beat_flags;
     bool due = now || since >= node->heartbeat_ms || (has_news && since >= HEARTBEAT_HASTE_MS);
     if (!due || !node->opened || !members_any(node))
         return;
@@ -162,11 +170,7 @@ void gossip_beat(struct node *node, bool now)
         .level = format_level_known(),
     };
 
-    message.flags = (node->draining ? PEER_DRAINING : 0U) | catch_up_flags(node) |
-                    (read_only ? PEER_READ_ONLY : 0U) | (node->leaving ? PEER_LEAVING : 0U) |
-                    (node->cluster.identity.seeking ? PEER_SEEKING : 0U) |
-                    (node->guard ? PEER_GUARDED : 0U) |
-                    (node->metrics.fetch_problem[0] ? PEER_CANNOT_FETCH : 0U);
+    message.flags = flags_of(node);
     if (held_slots_is_sharded(node)) {
         message.shard = span_of_text(node->shard);
         message.stamp = node->cluster.handover.stamp;
@@ -184,7 +188,7 @@ void gossip_beat(struct node *node, bool now)
 
     if (send(node, &writer)) {
         node->cluster.beat_ms = node->now_ms;
-        node->cluster.beat_read_only = read_only;
+        node->cluster.beat_flags = message.flags;
         node->cluster.beat_soon = false;
         node->metrics.gossip_heartbeats_sent++;
     }

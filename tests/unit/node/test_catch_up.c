@@ -291,6 +291,27 @@ Test(catch_up, a_single_node_with_documents_is_ready_as_soon_as_its_join_answers
     cr_assert(rig_shows(b, document, "text"));
 }
 
+Test(catch_up, the_node_from_which_all_others_copy_waits_for_no_regular_heartbeat)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    rig_put(a, document, "text");
+    restart_with_join(a, "b");
+    struct rig *b = rig_start("b", NULL, "a");
+    struct rig *c = rig_start("c", NULL, "b");
+    partition(a, b, true);
+    partition(a, c, true);
+    rig_mesh(1000);
+    b->pulls_wait = c->pulls_wait = true;
+    partition(a, b, false);
+    mesh_until_copying(b);
+    partition(a, c, false);
+    rig_mesh(200);
+    cr_assert_eq(node_unready(a->node), NODE_UNREADY_CATCHING_UP);
+    b->pulls_wait = c->pulls_wait = false;
+    rig_mesh(a->node->heartbeat_ms / 2);
+    cr_assert_eq(node_unready(a->node), 0, "two failed probes would make a proxy drop its clients");
+}
+
 Test(catch_up, many_restarts_of_a_member_do_not_delay_a_later_start)
 {
     struct rig *a = rig_start("a", NULL, NULL);
