@@ -83,7 +83,7 @@ PARTS = {
     "worst": (60, "build/bench/bench_worst", "", "500", worst_lines),
     "crowd": (2, "build/bench/bench_crowd", "", "50", crowd_lines),
     "gossip": (3, "build/tests/sim/sim_cost", "", "2 3", markdown_tables),
-    "scaling": (300, "tests/sim/cost_shards.py build/tests/sim/sim_cost", "", "100", markdown_tables),
+    "scaling": (900, "tests/sim/cost_shards.py build/tests/sim/sim_cost", "", "100", markdown_tables),
 }
 # The parts of the summary run several times. After the first run, these arguments leave out all but the best peers.
 SOME_SERVERS = "{full} --servers {peers}"
@@ -105,18 +105,14 @@ def busy_percent():
     return percent
 
 
-def optimization():
-    options = json.loads(read("build/meson-info/intro-buildoptions.json"))
-    return next(option["value"] for option in options if option["name"] == "optimization")
-
-
-def origin():
+def origin(command):
     """Describes the code and the machine."""
+    build = "the build of ./dev" if re.search(r"build/(bench/bench_|tests/)", command) else "the packages' build"
     commit = subprocess.getoutput("git rev-parse --short=8 HEAD")
     changed = subprocess.getoutput("git status --porcelain -- src include bench ':!bench/results'")
     model = re.search(r"model name\s*: (.*)", read("/proc/cpuinfo"))
     return {"date": datetime.date.today().isoformat(), "commit": commit + ("+changes" if changed else ""),
-            "machine": f"{os.cpu_count()} cores of {model[1] if model else os.uname().machine}, the packages' build"}
+            "machine": f"{os.cpu_count()} cores of {model[1] if model else os.uname().machine}, {build}"}
 
 
 def execute(command, limit_s):
@@ -144,7 +140,7 @@ def run(name, folder, quick, run_count):
     """Runs one part. Returns whether it succeeded. Without any figures, the previous result stays."""
     seconds, program, full_arguments, quick_arguments, parse = PARTS[name]
     command = f"{program} {quick_arguments if quick else full_arguments}".strip()
-    result = {**origin(), "command": command}
+    result = {**origin(command), "command": command}
     busy, failure, runs, began = 0, None, [], time.monotonic()
     for _ in range(run_count if name in REPEATED and not quick else 1):
         print(f"{name}: {command}", flush=True)
