@@ -105,6 +105,11 @@ def busy_percent():
     return percent
 
 
+def optimization():
+    options = json.loads(read("build/meson-info/intro-buildoptions.json"))
+    return next(option["value"] for option in options if option["name"] == "optimization")
+
+
 def origin(command):
     """Describes the code and the machine."""
     build = "the build of ./dev" if re.search(r"build/(bench/bench_|tests/)", command) else "the packages' build"
