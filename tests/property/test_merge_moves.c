@@ -366,8 +366,10 @@ Test(merge_moves, a_new_empty_line_stays_between_lines_that_a_mover_has_edited)
         {YARD KEYS "Lock the back door.\nFeed the new cat.\n"},
         {YARD KEYS "Lock the back door.\n\nFeed the new cat.\n"}};
     struct property p = property_start("new gap", 1);
-    for (size_t first = 1; first <= 2; first++)
-        cr_assert_str_eq(merged(&p, texts, false, first).text.bytes, texts[3].bytes);
+    for (size_t first = 1; first <= 2; first++) {
+        struct outcome came = merged(&p, texts, false, first);
+        cr_assert_str_eq(came.text.bytes, texts[3].bytes);
+    }
 }
 
 // ----------------------------------------------------------------------------- retries and authors
