@@ -8,12 +8,12 @@
 #include "codec/wire.h"
 #include "node/node.h"
 
-#include "final_survey.h"
 #include "node/endpoints.h"
 #include "sim_client.h"
 #include "sim_disk.h"
 #include "sim_entropy.h"
 #include "sim_node.h"
+#include "sim_peek.h"
 #include "sim_store.h"
 
 #define PROBE_PER_MILLE 20 // of the acks
@@ -173,17 +173,18 @@ static uint64_t covered_end(const struct sim_room *room, uint32_t number)
 static bool has_moved_on(struct probe *probe, const struct sim_room *room)
 {
     struct weft_epoch epoch;
-    struct span json = {probe->text.data, probe->text.size};
+    struct span name = cluster_document_name(room->document);
     bool is_sharded = room->client->cluster->plan.shard_count > 0;
     return probe->status == 404 || (is_sharded && (probe->status == 307 || probe->status == 503)) ||
-           (survey_read_epoch(&epoch, json) && weft_epoch_compare(&epoch, &room->epoch) > 0);
+           (sim_peek_epoch(&epoch, probe->node, name) &&
+            weft_epoch_compare(&epoch, &room->epoch) > 0);
 }
 
 static void compare(struct sim_node *node, const struct sim_room *room, struct probe *probe,
                     uint64_t end)
 {
     struct weft_doc *doc;
-    struct weft_apply_result result;
+    struct weft_apply_result result = {};
     struct span name = cluster_document_name(room->document);
     struct weft_doc_options options = {
         .name = name.data, .name_size = name.size, .epoch = room->epoch};

@@ -3,6 +3,7 @@
 #include "sim_peek.h"
 
 #include "node/requests/request.h"
+#include "node/rooms/epoch.h"
 #include "node/sync/fetch_document.h"
 
 bool sim_peek_creation(struct weft_epoch *epoch_out, struct node *node, struct request_id id)
@@ -12,6 +13,11 @@ bool sim_peek_creation(struct weft_epoch *epoch_out, struct node *node, struct r
         return false;
     *epoch_out = request->epoch;
     return true;
+}
+
+bool sim_peek_epoch(struct weft_epoch *epoch_out, struct node *node, struct span name)
+{
+    return epoch_find(epoch_out, node, name) == WEFT_OK;
 }
 
 static bool are_counters_in_order(const struct subscription *subscription)

@@ -9,6 +9,9 @@
 /// Returns whether a request that the node is answering has created its document, and if so, in
 /// which epoch.
 bool sim_peek_creation(struct weft_epoch *epoch_out, struct node *node, struct request_id id);
+/// Returns whether the node has a document, and if so, in which epoch. Unlike a request, this also
+/// works while the node waits for the text of that epoch.
+bool sim_peek_epoch(struct weft_epoch *epoch_out, struct node *node, struct span name);
 /// Checks the invariants that the node's headers state for subscriptions, feeds and fetches.
 /// @return The one that is broken, as a static string; NULL if all hold.
 const char *sim_peek_broken_invariant(const struct node *node);
