@@ -51,7 +51,7 @@ async function documentsAreFoundByNameOrTextAndOpenUnderAnyName() {
   await until("one is left", async () => String(await rows(page)) === june);
   await page.fill("#wanted", "OF PLAN");
   await until("its text is searched", async () => String(await rows(page)) === "Plan|# Plan - [ ] Of Plan|Just now");
-  await page.unroute("**/v1/docs?*");
+  await page.unrouteAll({ behavior: "wait" });
   await page.click("#documents a");
   await page.waitForSelector(CONTENT);
   expect(await page.textContent("#name") === "Plan", "another one is open");
@@ -61,6 +61,10 @@ async function documentsAreFoundByNameOrTextAndOpenUnderAnyName() {
     expect(await page.textContent("#name") === name, name);
     await page.click(CONTENT);
     await page.keyboard.type(name);
+    await until("it has arrived", async () => { // the status lags, and a late edit would reorder the list
+      const { documents } = await (await node.get("/v1/docs")).json();
+      return documents.some((row) => row.name === name && row.length === name.length);
+    });
     await saying(page, /on 2 of 2 servers/);
   }
   const ben = await come(1);
@@ -70,7 +74,11 @@ async function documentsAreFoundByNameOrTextAndOpenUnderAnyName() {
   await ben.hover("#documents li:first-child"); // where nothing moves
   await node.put("Latest", "x");
   await page.click("#sheet header a");
-  await page.waitForSelector("#documents li:first-child >> text=Latest");
+  await until("the latest comes first", async () => {
+    const shown = await rows(page);
+    if (!shown[0]?.startsWith("Latest|")) throw new Error(`${page.url()} lists ${shown.join("; ")}`);
+    return true;
+  });
   await until("she left", async () => await ben.locator("#documents li:first-child .disc").count() === 0);
   expect(/^Übersicht/.test((await rows(ben))[0]), "a row moved under the pointer");
   await ben.hover("#list h1");
